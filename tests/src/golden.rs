@@ -354,7 +354,7 @@ impl Golden {
 }
 
 /// What the lines `-- rows: TABLE NUMBER` say.
-fn sizes(text: &str) -> BTreeMap<String, Size> {
+pub(crate) fn sizes(text: &str) -> BTreeMap<String, Size> {
     let size = |line: &str| {
         let (table, rows) = line.strip_prefix("-- rows: ")?.rsplit_once(' ')?;
         Some((table.to_owned(), Size { rows: rows.parse().ok()?, bytes: None }))
@@ -504,14 +504,14 @@ impl Stand {
     }
 
     /// From now on, scripts are run as the agent's role: what they make is the agent's.
-    async fn as_agent(&self) -> Result<()> {
+    pub(crate) async fn as_agent(&self) -> Result<()> {
         if self.dsn.contains("user=lockstep") {
             self.connection.batch("SET goldens.owner = 'lockstep'; SET search_path = public").await?;
         }
         Ok(())
     }
 
-    fn quote(&self, name: &str) -> String {
+    pub(crate) fn quote(&self, name: &str) -> String {
         match self.engine {
             Engine::Sqlite | Engine::Postgres => name::quote(name),
             Engine::Mariadb | Engine::Mysql => format!("`{}`", name.replace('`', "``")),

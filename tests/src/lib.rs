@@ -24,3 +24,4 @@ pub mod suite;
 pub mod traffic;
 pub mod upgrade;
 pub mod wait;
+pub mod whole_upgrade;

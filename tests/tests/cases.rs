@@ -21,3 +21,41 @@ async fn sqlite() {
 async fn mariadb_or_mysql() {
     run_all(Target { engine: chosen(), version: 0 }).await;
 }
+
+/// See `lockstep_tests::whole_upgrade`.
+mod upgrades {
+    use lockstep_core::Engine;
+    use lockstep_database::local_mysql::chosen;
+    use lockstep_planner::Target;
+    use lockstep_tests::whole_upgrade::{cases, random};
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn postgres() {
+        cases::run_all(Target { engine: Engine::Postgres, version: 15 }).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn sqlite() {
+        cases::run_all(Target { engine: Engine::Sqlite, version: 3 }).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn mariadb_or_mysql() {
+        cases::run_all(Target { engine: chosen(), version: 0 }).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn random_on_postgres() {
+        random::run_all(Target { engine: Engine::Postgres, version: 15 }, 0..24).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn random_on_sqlite() {
+        random::run_all(Target { engine: Engine::Sqlite, version: 3 }, 0..24).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn random_on_mariadb_or_mysql() {
+        random::run_all(Target { engine: chosen(), version: 0 }, 0..12).await;
+    }
+}

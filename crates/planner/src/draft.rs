@@ -211,7 +211,7 @@ pub(crate) enum Finish {
     /// It ends the filling of columns that older releases leave out.
     Fill { table: String, columns: Vec<String> },
     /// It drops the view that has the old name of a table.
-    OldTableName,
+    OldTableName { old: String, new: String },
     /// It drops an index or a unique constraint.
     DropIndex,
 }

@@ -236,10 +236,7 @@ impl<'a> Claims<'a> {
                 self.claim(Object::part("data", name, column), writes.iter().any(reaches_column));
             }
             if !writes.is_empty() {
-                self.add_consequences(
-                    name,
-                    !writes.iter().any(|write| matches!(write, Write::Delete | Write::Truncate)),
-                );
+                self.add_consequences(name, &writes);
             }
         }
     }
@@ -289,17 +286,18 @@ impl<'a> Claims<'a> {
     }
 
     /// What triggers and foreign keys may write when rows of a table are written, and so on from there.
-    fn add_consequences(&mut self, table: &str, keeps_rows: bool) {
+    fn add_consequences(&mut self, table: &str, writes: &[&Write]) {
+        let keeps_rows = !writes.iter().any(|write| matches!(write, Write::Delete | Write::Truncate));
+        let keeps_keys = self.keeps_keys(table, writes);
         let (tables, mut reached) = (&self.before.schema.tables, BTreeSet::from([table.to_owned()]));
         let mut open = vec![table.to_owned()];
         while let Some(name) = open.pop() {
             let triggers = tables.get(&name).into_iter().flat_map(application_triggers);
             let mut words = Words::of(triggers.map(|(_, definition)| definition));
             let deletes = !keeps_rows || name != table;
-            let children = self
-                .keys_to(&name)
-                .iter()
-                .filter(|(_, key)| key.follows_updates || (deletes && key.follows_deletes));
+            let children = self.keys_to(&name).iter().filter(|(_, key)| {
+                (key.follows_updates && !(keeps_keys && name == table)) || (deletes && key.follows_deletes)
+            });
             children.for_each(|(child, _)| words.add(child));
             for (other, columns) in self.mentioned_tables(&mut words) {
                 let columns = columns.iter().filter(|column| other != table || words.has(column));
@@ -310,6 +308,22 @@ impl<'a> Claims<'a> {
                 }
             }
         }
+    }
+
+    /// True when the writes are updates of columns that no foreign key can point at, in a table without triggers.
+    fn keeps_keys(&self, table: &str, writes: &[&Write]) -> bool {
+        let Some(known) = self.before.schema.tables.get(table) else { return false };
+        let is_referred_to = |column: &String| {
+            let is_it = |other: &String| name::is_same(self.engine, other, column);
+            let mut primary = known.constraints.values().filter(|key| key.kind == ConstraintKind::PrimaryKey);
+            primary.any(|key| key.columns.iter().any(is_it))
+                || self.keys_to(table).iter().any(|(_, key)| key.parent_columns.iter().any(is_it))
+        };
+        let keeps =
+            |write: &&Write| matches!(write, Write::Update { columns } if !columns.iter().any(is_referred_to));
+        let computes =
+            known.columns.iter().any(|column| column.generated.is_some() && is_referred_to(&column.name));
+        application_triggers(known).next().is_none() && !computes && writes.iter().all(keeps)
     }
 
     /// The foreign keys that point at a table, each with its own table.

@@ -5,9 +5,11 @@ use crate::draft::Drafts;
 use crate::footprint::{self, Created};
 use crate::rules::outline::Outline;
 use crate::script::Statement;
+use crate::tokens::plain_words;
 use lockstep_core::Engine;
-use lockstep_core::footprint::{Claim, Footprint};
+use lockstep_core::footprint::{Claim, Footprint, Object};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
+use std::collections::BTreeSet;
 
 /// What a statement reads and writes.
 #[derive(Clone, Debug, Default)]
@@ -16,6 +18,8 @@ pub(super) struct Access {
     pub(super) footprint: Option<Footprint>,
     /// How it changes the columns of tables that stay.
     pub(super) edits: Vec<ColumnEdit>,
+    /// The columns of the indexes and constraints that it drops or changes. The footprint reads them.
+    pub(super) constrained: Vec<Object>,
     pub(super) changes_primary_key: bool,
     pub(super) adds_foreign_key: bool,
 }
@@ -58,12 +62,20 @@ impl Access {
         };
         for (name, old) in &before.schema.tables {
             let Some(new) = after.schema.tables.get(name).filter(|new| *new != old) else { continue };
-            access.changes_primary_key |= primary_key(old).map(|key| key.columns.len())
-                != primary_key(new).map(|key| key.columns.len())
-                || (old.columns == new.columns && primary_key(old) != primary_key(new));
+            let has_renames = old.columns.iter().zip(&new.columns).any(|(one, other)| one.name != other.name);
+            access.changes_primary_key |= match (primary_key(old), primary_key(new)) {
+                (Some(old), Some(new)) => old.columns != new.columns && !has_renames,
+                (old, new) => old.is_some() != new.is_some(),
+            };
             let edit =
                 |(column, kind): (&String, Edit)| ColumnEdit { table: name.clone(), column: column.clone(), kind };
             access.edits.extend(edits(old, new).into_iter().map(edit));
+            let columns = constrained_columns(engine, old, new);
+            access.constrained.extend(columns.map(|column| Object::part("column", name, &column.name)));
+        }
+        if let Some(footprint) = &mut access.footprint {
+            let read = Footprint::of(BTreeSet::new(), access.constrained.iter().cloned().collect());
+            footprint.claims.extend(read.claims);
         }
         access
     }
@@ -75,6 +87,7 @@ impl Access {
             own
         });
         self.edits.extend(other.edits.iter().cloned());
+        self.constrained.extend(other.constrained.iter().cloned());
         self.changes_primary_key |= other.changes_primary_key;
         self.adds_foreign_key |= other.adds_foreign_key;
     }
@@ -87,6 +100,17 @@ impl Access {
 
 fn primary_key(table: &Table) -> Option<&Constraint> {
     table.constraints.values().find(|constraint| constraint.kind == ConstraintKind::PrimaryKey)
+}
+
+fn constrained_columns<'a>(engine: Engine, old: &'a Table, new: &Table) -> impl Iterator<Item = &'a Column> {
+    let indexes = old.indexes.iter().filter(|(name, index)| new.indexes.get(*name) != Some(index));
+    let constraints = old.constraints.iter().filter(|(name, known)| new.constraints.get(*name) != Some(known));
+    let mut words = Vec::from_iter(indexes.flat_map(|(_, index)| plain_words(engine, &index.definition)));
+    for (_, constraint) in constraints {
+        words.extend(plain_words(engine, &constraint.definition));
+        words.extend(constraint.columns.iter().map(|column| column.to_lowercase()));
+    }
+    old.columns.iter().filter(move |column| words.contains(&column.name.to_lowercase()))
 }
 
 fn edits<'a>(old: &'a Table, new: &'a Table) -> Vec<(&'a String, Edit)> {

@@ -48,7 +48,7 @@ pub(super) fn draft<'a>(
         after_each(&rest[..taken], &drafts, catalog);
         let now = self::names(catalog, &drafts.touches);
         copies.warn(statement, &names, &now, &mut drafts);
-        copies.note(statement, &names, catalog, &drafts);
+        copies.note(statement, &names, catalog, &mut drafts);
         drafts.makes_names = !now.is_subset(&names);
         for table in &drafts.touches {
             for name in Vec::from_iter(lost_writes::of_table(&names, table).cloned()) {

@@ -1,11 +1,11 @@
 //! A file that copies rows elsewhere and then drops where they came from loses what clients write in between.
 
 use crate::catalog::Catalog;
-use crate::draft::Drafts;
+use crate::draft::{Drafts, add_missing};
 use crate::name;
 use crate::script::{Line, Statement};
 use crate::tokens::plain_words;
-use crate::wording::hazard;
+use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_sql::postgres;
 use std::collections::{BTreeMap, BTreeSet};
@@ -40,8 +40,8 @@ impl Copies {
         }
     }
 
-    /// Notes what the statement copies from, if it copies rows of tables in use.
-    pub(super) fn note(&mut self, statement: &Statement, names: &Names, catalog: &Catalog, drafts: &Drafts) {
+    /// Notes what the statement copies from, and warns of it, if it copies rows of tables in use.
+    pub(super) fn note(&mut self, statement: &Statement, names: &Names, catalog: &Catalog, drafts: &mut Drafts) {
         self.add_tables(&drafts.touches);
         let words = plain_words(self.engine, &statement.sql);
         let says = |word: &str| words.iter().any(|said| said == word);
@@ -69,6 +69,7 @@ impl Copies {
             |(_, column): &&(String, String)| column.is_empty() || says(&column.to_lowercase()) || says("*");
         let read: Names = sources.flat_map(|table| of_table(names, table)).filter(is_read).cloned().collect();
         if !read.is_empty() {
+            add_missing(&mut drafts.hazards, (!is_update).then_some(Hazard::InsertMissesWrites));
             self.read.push((statement.line.clone(), read));
         }
     }

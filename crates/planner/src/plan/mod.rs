@@ -255,7 +255,7 @@ pub(crate) fn plan_script(
 /// A file keeps its order unless that leaves no moment for both releases. An upgrade is always ordered by its dependencies, so that
 /// it waits for the old release only once.
 fn choose(target: Target, written: &[Statement], catalog: &Catalog) -> Result<Candidate, Refusals> {
-    let is_upgrade = written.iter().any(|statement| statement.line.file.is_some());
+    let is_upgrade = written.iter().any(Statement::is_of_upgrade);
     let as_written = Candidate::in_order(target, written, written, catalog);
     let has_gap = as_written.as_ref().is_ok_and(|candidate| !candidate.gaps.is_empty());
     if !(is_upgrade || has_gap) || written.len() > overlap::STATEMENTS_MAX {

@@ -8,7 +8,7 @@ use lockstep_core::Engine;
 
 /// Adds a hazard to each statement of an upgrade that creates a table with such a key.
 pub(super) fn warn(engine: Engine, drafted: &mut Drafted<'_>, before: &Catalog, after: &Catalog) {
-    for (_, drafts) in drafted.iter_mut().filter(|(statement, _)| statement.line.file.is_some()) {
+    for (_, drafts) in drafted.iter_mut().filter(|(statement, _)| statement.is_of_upgrade()) {
         let Some(table) = drafts.steps.iter().find_map(|draft| draft.creates.clone()) else { continue };
         let constraints = after.schema.tables.get(&table).into_iter().flat_map(|known| &known.constraints);
         for (name, key) in constraints.filter_map(|(name, known)| Some((name, KeyOutline::of(engine, known)?))) {

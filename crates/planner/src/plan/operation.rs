@@ -52,21 +52,24 @@ impl<'a> Operation<'a> {
         made.any(|made| made.kind == "function" && earlier.drafts.outdates.contains(&made.name))
     }
 
+    /// True when the two are about different columns, and can run side by side whatever else they read.
+    pub(super) fn is_beside(&self, other: &Self) -> bool {
+        let is_shared = |own: &Object| other.written().any(|written| written == own && own.kind != "options");
+        self.drafts.is_apart_from(other.drafts) && !self.written().any(is_shared)
+    }
+
     /// True when it can run before the late steps of `earlier`, with the same result.
     pub(super) fn can_overtake(&self, earlier: &Self) -> bool {
-        if earlier.late.is_empty()
-            || self.updates_function_of(earlier)
-            || self.drafts.is_apart_from(earlier.drafts)
-        {
+        if earlier.late.is_empty() || self.updates_function_of(earlier) || self.is_beside(earlier) {
             return true;
         }
-        if self.access.footprint.is_none() || earlier.access.footprint.is_none() {
+        let is_unknown = self.access.footprint.is_none() || earlier.access.footprint.is_none();
+        if is_unknown || self.may_rely_on_key_of(earlier) {
             return false;
         }
-        if self.may_rely_on_key_of(earlier) {
-            return false;
-        }
-        let removes = earlier.finishes().is_none_or(|finishes| finishes.contains(&&Finish::DropIndex));
+
+        let finishes = earlier.finishes();
+        let removes = finishes.as_ref().is_none_or(|finishes| finishes.contains(&&Finish::DropIndex));
         if removes && self.writes_rows_of(earlier) {
             return false;
         }
@@ -74,19 +77,30 @@ impl<'a> Operation<'a> {
         if !self.meets(earlier) && (removes || !writes_rows) {
             return true;
         }
-        let replaces_table = |own: &Object| {
-            let is_whole = ["table", "view", "options"].contains(&own.kind.as_str());
-            is_whole && earlier.access.claims().iter().any(|claim| claim.object.owner() == own.owner())
-        };
-        if self.written().any(replaces_table) {
-            return false;
-        }
         (!writes_rows && self.only_loosens_for(earlier))
-            || earlier.finishes().is_some_and(|finishes| finishes.iter().all(|finish| self.suits(finish, earlier)))
+            || finishes.is_some_and(|finishes| finishes.iter().all(|finish| self.suits(finish, earlier)))
+    }
+
+    /// The object that `earlier` removes, and whose name this operation takes.
+    pub(super) fn reused_name<'e>(&self, earlier: &'e Self) -> Option<&'e Object> {
+        let removed = earlier.access.claims().iter().filter(|claim| claim.removes).map(|claim| &claim.object);
+        let is_taken = |removed: &&Object| {
+            self.access.claims().iter().any(|claim| claim.writes && !claim.removes && claim.object == **removed)
+        };
+        removed.into_iter().find(is_taken)
     }
 
     fn written(&self) -> impl Iterator<Item = &Object> {
         self.access.footprint.iter().flat_map(Footprint::written)
+    }
+
+    /// True when it creates, drops, renames or copies the table or view, or changes what the catalog does not follow.
+    fn replaces(&self, table: &str) -> bool {
+        self.written().any(|own| own.owner() == table && (own.table.is_none() || own.kind == "options"))
+    }
+
+    fn replaces_any_of(&self, earlier: &Self) -> bool {
+        earlier.access.claims().iter().any(|claim| self.replaces(claim.object.owner()))
     }
 
     /// What its late steps do; `None` if one of them does not say.
@@ -99,20 +113,24 @@ impl<'a> Operation<'a> {
     fn may_rely_on_key_of(&self, earlier: &Self) -> bool {
         let drops_key = earlier.access.changes_primary_key
             || earlier.late.iter().any(|placed| placed.draft.index.as_ref().is_some_and(|work| work.is_unique));
-        let mut columns = earlier.access.claims().iter().filter(|claim| claim.object.kind == "column").peekable();
-        let is_used = |claim: &Claim| self.access.claims().iter().any(|own| own.object == claim.object);
-        self.access.adds_foreign_key && drops_key && columns.peek().is_some() && columns.all(is_used)
+        let columns = &earlier.access.constrained;
+        let is_used = |column: &Object| self.access.claims().iter().any(|own| own.object == *column);
+        self.access.adds_foreign_key && drops_key && !columns.is_empty() && columns.iter().all(is_used)
     }
 
     /// Keys, triggers and constraints that `earlier` has yet to remove would act on these rows.
     fn writes_rows_of(&self, earlier: &Self) -> bool {
-        let acts_on = |written: &Object, Claim { object, .. }: &Claim| match written.kind.as_str() {
-            _ if object.owner() != written.owner() => false,
-            "rows" => true,
-            "data" => object.table.is_none() || object.kind == "trigger" || object.name == written.name,
-            _ => false,
-        };
-        self.written().any(|written| earlier.access.claims().iter().any(|claim| acts_on(written, claim)))
+        self.written().any(|written| {
+            let table = written.owner();
+            let column = Object::part("column", table, &written.name);
+            let acts_on_all =
+                |object: &Object| object.owner() == table && (object.table.is_none() || object.kind == "trigger");
+            match written.kind.as_str() {
+                "rows" => earlier.access.claims().iter().any(|claim| claim.object.owner() == table),
+                "data" => earlier.access.constrained.contains(&column) || earlier.written().any(acts_on_all),
+                _ => false,
+            }
+        })
     }
 
     /// Before its own late steps, it only allows NULL in columns that `earlier` does not change.
@@ -127,6 +145,7 @@ impl<'a> Operation<'a> {
         !edits.is_empty()
             && edits.iter().all(|edit| matches!(edit.kind, Edit::Dropped | Edit::AllowsNull))
             && self.early.iter().all(|placed| placed.draft.index.is_none() && placed.draft.made().is_none())
+            && !self.replaces_any_of(earlier)
             && !earlier.access.changes_primary_key
             && !earlier.written().any(is_in_the_way)
             && earlier
@@ -162,12 +181,14 @@ impl<'a> Operation<'a> {
                     && !self.access.changes_primary_key
                     && !self.drafts.steps.iter().any(is_batch_key)
                     && !copies(table)
+                    && !self.replaces(table)
             }
             Finish::NoDefault { table, column, is_nullable } => {
                 let may_use_default = *is_nullable && (writes("rows", table, "") || writes("data", table, column));
                 let nullability = &[Edit::AllowsNull, Edit::ForbidsNull];
                 edits_only(&|edit| edit.table == *table && edit.column == *column, nullability)
                     && !may_use_default
+                    && !self.replaces(table)
                     && !copies(table)
             }
             Finish::Fill { table, columns } => {
@@ -179,15 +200,24 @@ impl<'a> Operation<'a> {
                 let of_source = &[Edit::Default, Edit::AllowsNull, Edit::ForbidsNull, Edit::Dropped];
                 edits_only(&|edit| edit.table == *table && columns.contains(&edit.column), ATTRIBUTES)
                     && edits_only(&is_used_by_earlier, of_source)
+                    && !self.replaces_any_of(earlier)
                     && !writes("rows", table, "")
                     && !columns.iter().any(|column| writes("data", table, column))
                     && !earlier.access.claims().iter().filter(is_of_rows).any(shares_values)
             }
-            Finish::OldTableName => {
-                !self.access.edits.iter().any(|edit| edit.kind == Edit::Redefined && is_used_by_earlier(edit))
+            Finish::OldTableName { old, new } => {
+                // The view depends on the type of each column, and its revert names them as they are when it runs.
+                let is_of_view = |edit: &&ColumnEdit| edit.table == *new;
+                let breaks_view = |edit: &ColumnEdit| {
+                    edit.kind == Edit::Redefined || (edit.kind == Edit::Renamed && self.late.is_empty())
+                };
+                !self.replaces(old)
+                    && !self.replaces(new)
+                    && !self.access.edits.iter().filter(is_of_view).any(breaks_view)
             }
             Finish::DropIndex => {
                 edits_only(&is_used_by_earlier, ATTRIBUTES)
+                    && !self.replaces_any_of(earlier)
                     && !self.written().any(|own| earlier.written().any(|other| own.overlaps(other)))
             }
         }

@@ -15,7 +15,6 @@ use crate::footprint::Created;
 use crate::rules::rewrite;
 use crate::script::Statement;
 use crate::wording::{GapCause, message};
-use lockstep_core::footprint::Claim;
 use std::ops::RangeInclusive;
 
 /// How often the statements are planned, at most.
@@ -141,6 +140,14 @@ fn own_cause(operation: &Operation<'_>) -> GapCause {
 }
 
 fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked }: Wait) -> GapCause {
+    let mut before =
+        schedule.operations[..blocked].iter().zip(drafted).filter(|(earlier, _)| !earlier.late.is_empty());
+    let reused = before
+        .find_map(|(earlier, (one, _))| Some((schedule.operations[blocked].reused_name(earlier)?, &one.line)));
+    if let Some((name, line)) = reused {
+        return message!(GapCause NameStillInUse { name, line });
+    }
+
     let [earlier, later] = [blocker, blocked].map(|at| &schedule.operations[at]);
     let [line, waiting] = [blocker, blocked].map(|at| &drafted[at].0.line);
     if earlier.access.footprint.is_none() {
@@ -150,13 +157,6 @@ fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked
         return message!(GapCause UnknownEffects { line: waiting, other: line });
     }
 
-    let is_reused = |removed: &&Claim| {
-        let creates = |claim: &Claim| claim.writes && !claim.removes && claim.object == removed.object;
-        removed.removes && later.access.claims().iter().any(creates)
-    };
-    if let Some(reused) = earlier.access.claims().iter().find(is_reused) {
-        return message!(GapCause NameStillInUse { name: reused.object, line });
-    }
     let steps = earlier.late.iter().map(|placed| &placed.draft);
     let step = steps.min_by_key(|draft| arrange::is_switch(draft)).map_or("", |draft| &draft.step.name);
     message!(GapCause DependsOnLateStep { step, line })

@@ -29,12 +29,11 @@ impl<'a> Schedule<'a> {
         let mut schedule = Self { operations, rounds: Vec::new(), waits: Vec::new() };
         loop {
             schedule.assign_rounds();
-            let mut blockers = schedule.needed_too_late().filter_map(|(_, wait)| Some(wait?.blocker));
+            let mut blockers =
+                schedule.needed_too_late().into_iter().map(|(at, wait)| wait.map_or(at, |wait| wait.blocker));
             let Some(blocker) = blockers.find(|blocker| schedule.operations[*blocker].can_be_early()) else {
-                drop(blockers);
                 return schedule;
             };
-            drop(blockers);
             let Operation { early, late, .. } = &mut schedule.operations[blocker];
             early.append(late);
         }
@@ -66,20 +65,21 @@ impl<'a> Schedule<'a> {
 
     /// The operations with a step that the new release needs, and that runs after the old release has left. Without a [`Wait`], that
     /// step is one of their own late steps.
-    pub(super) fn needed_too_late(&self) -> impl Iterator<Item = (usize, Option<Wait>)> {
+    pub(super) fn needed_too_late(&self) -> Vec<(usize, Option<Wait>)> {
         let is_needed = |placed: &Placed| arrange::is_needed(&placed.draft);
-        self.operations.iter().enumerate().filter_map(move |(at, operation)| {
+        let too_late = |(at, operation): (usize, &Operation<'_>)| {
             if operation.late.iter().any(is_needed) {
                 return Some((at, None));
             }
             self.waits[at].filter(|_| operation.early.iter().any(is_needed)).map(|wait| (at, Some(wait)))
-        })
+        };
+        self.operations.iter().enumerate().filter_map(too_late).collect()
     }
 
     /// False when a function would be replaced only after a name that it uses is gone.
     pub(super) fn updates_functions_in_time(&self) -> bool {
-        let outdating = self.operations.iter().enumerate().filter(|(_, one)| !one.drafts.outdates.is_empty());
-        outdating.into_iter().all(|(before, earlier)| {
+        let mut outdating = self.operations.iter().enumerate().filter(|(_, one)| !one.drafts.outdates.is_empty());
+        outdating.all(|(before, earlier)| {
             let mut later = self.operations.iter().zip(&self.rounds).skip(before + 1);
             let update = later.find(|(operation, _)| operation.updates_function_of(earlier));
             update.is_none_or(|(operation, round)| *round == self.rounds[before] && operation.late.is_empty())
@@ -115,7 +115,7 @@ impl<'a> Schedule<'a> {
             let depends_on = |earlier: &&Operation<'_>| {
                 arrange::meet(earlier.drafts, operation.drafts)
                     || operation.updates_function_of(earlier)
-                    || (operation.meets(earlier) && !operation.drafts.is_apart_from(earlier.drafts))
+                    || (operation.meets(earlier) && !operation.is_beside(earlier))
             };
             if busy.iter().any(depends_on) {
                 steps.extend(arrange::by_phase(std::mem::take(&mut segment)));
@@ -136,7 +136,7 @@ impl<'a> Schedule<'a> {
         let mut later = self.operations.iter().zip(&self.rounds).skip(at + 1).filter(|(one, _)| one.has_steps());
         later.any(|(other, round)| {
             let follows = *round > self.rounds[at] || !other.late.is_empty();
-            follows && !other.drafts.is_apart_from(own.drafts) && (other.meets(own) || !other.can_overtake(own))
+            follows && !other.is_beside(own) && (other.meets(own) || !other.can_overtake(own))
         })
     }
 }

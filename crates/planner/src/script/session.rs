@@ -24,6 +24,7 @@ pub struct LeftOut {
 pub(super) const OWN_LIMITS: &str = "the agents set time limits of their own for each step";
 pub(super) const NO_EFFECT: &str = "it has no bearing on what the statements make";
 const OWN_TRANSACTION: &str = "each step has a transaction of its own";
+const OWN_LOCKS: &str = "each step takes the locks that it needs, briefly";
 const CHECKED_AT_COMMIT: &str = "each step is committed by itself, and that checks its constraints";
 
 /// Settings that limit how long something may take.
@@ -64,7 +65,7 @@ const RESETS: &[&str] = &[
 /// A transaction that is not ended, or given up; a setting on which the statements after it could depend; a directive above
 /// something that is not run.
 pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<Piece<'_>>, Vec<LeftOut>), Error> {
-    check_transactions(&pieces)?;
+    check_transactions(engine, &pieces)?;
     let zone_matters = engine != Engine::Sqlite
         && pieces.iter().any(|piece| !is_setting(piece) && time_zone::matters(engine, &piece.sql));
     let zero_matters = is_mysql(engine) && pieces.iter().any(session_mysql::may_number_zero);
@@ -72,6 +73,7 @@ pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<P
     for piece in pieces {
         let why = match engine {
             _ if controls_transaction(&piece) => Some(OWN_TRANSACTION),
+            Engine::Postgres if starts(&piece, &["lock"]) => Some(OWN_LOCKS),
             Engine::Postgres if is_setting(&piece) => Some(postgres_setting(&piece, zone_matters)?),
             Engine::Mariadb | Engine::Mysql => session_mysql::without_bearing(&piece, zone_matters, zero_matters)?,
             // SQLite's settings have rules of their own.
@@ -90,22 +92,25 @@ pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<P
     Ok((kept, left_out))
 }
 
-/// Each BEGIN must be followed by its COMMIT, without nesting, savepoints or a rollback.
-fn check_transactions(pieces: &[Piece<'_>]) -> Result<(), Error> {
-    let controls: Vec<&Piece<'_>> = pieces.iter().filter(|piece| controls_transaction(piece)).collect();
-    for pair in controls.chunks(2) {
-        let begins = starts(pair[0], &["begin", "start transaction"]);
-        let stray = match pair {
-            [_, second] if begins && commits(second) => continue,
-            [_, second] if begins => second,
-            _ => pair[0],
-        };
-        return Err(stray.error(&format!(
+/// Each BEGIN must be followed by a COMMIT, without savepoints or a rollback. Only PostgreSQL ignores a nested BEGIN.
+fn check_transactions(engine: Engine, pieces: &[Piece<'_>]) -> Result<(), Error> {
+    let stray = |piece: &Piece<'_>| {
+        piece.error(&format!(
             "does not go with transactions that are begun and committed one after the other, which is all that can be left \
              out: {OWN_TRANSACTION}. Take it out, or make a file of each part"
-        )));
+        ))
+    };
+    let (mut open, mut depth) = (None, 0_usize);
+    for piece in pieces.iter().filter(|piece| controls_transaction(piece)) {
+        if starts(piece, &["begin", "start transaction"]) && (open.is_none() || engine == Engine::Postgres) {
+            (open, depth) = (open.or(Some(piece)), depth + 1);
+        } else if commits(piece) && depth > 0 {
+            (open, depth) = (None, depth - 1);
+        } else {
+            return Err(stray(piece));
+        }
     }
-    Ok(())
+    open.map_or(Ok(()), |piece| Err(stray(piece)))
 }
 
 /// The first words, in lower case.
@@ -215,7 +220,13 @@ mod tests {
 
     #[test]
     fn any_other_transaction_is_refused_where_it_stands() {
-        check(Postgres, "BEGIN;\na;\nBEGIN;\nb;\nCOMMIT", "line 3: `BEGIN` does not go with");
+        check(Sqlite, "BEGIN;\na;\nBEGIN;\nb;\nCOMMIT", "line 3: `BEGIN` does not go with");
+        check(Postgres, "BEGIN; a; BEGIN; b; COMMIT; COMMIT", "a; b | BEGIN; BEGIN; COMMIT; COMMIT");
+        check(
+            Postgres,
+            "BEGIN; LOCK TABLE t IN SHARE MODE; a; COMMIT",
+            "a | BEGIN; LOCK TABLE t IN SHARE MODE; COMMIT",
+        );
         check(Postgres, "BEGIN;\na;\nCOMMIT;\nb;\nCOMMIT", "line 5: `COMMIT` does not go with");
         check(Postgres, "BEGIN;\na", "line 1: `BEGIN` does not go with");
         check(Postgres, "a;\nCOMMIT", "line 2: `COMMIT` does not go with");

@@ -105,6 +105,11 @@ impl Statement {
         })
     }
 
+    /// True when it is planned together with the other files of a release.
+    pub(crate) fn is_of_upgrade(&self) -> bool {
+        self.line.file.is_some()
+    }
+
     /// True when a directive says exactly this.
     pub(crate) fn says(&self, directive: &Directive) -> bool {
         self.directives.contains(directive)

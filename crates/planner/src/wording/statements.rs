@@ -37,7 +37,6 @@ pub(crate) const POSTGRES: &[Entry] = &[
     (&["VACUUM FULL"], REWRITES, "use plain VACUUM by hand, or a tool that repacks online"),
     (&["VACUUM"], MAINTENANCE, "leave it to autovacuum, or run it by hand"),
     (&["CLUSTER"], REWRITES, "leave it out, or use a tool that repacks online"),
-    (&["LOCK"], LOCKS, OWN_LOCKS),
     TRUNCATE,
     (
         &["SELECT"],

@@ -76,7 +76,7 @@ impl<D: Dialect> DropTable<D> {
         };
         if found.is_new {
             let step = drop(&found.name, Phase::Expand, None).why("The table is new: nobody uses it.");
-            return on(found, vec![step.drops(&found.to_string())]).touching(&self.parents);
+            return on(found, vec![step.drops(&found.to_string()).can_follow_release()]).touching(&self.parents);
         }
         let mut leave = do_without(found);
         leave.require(self.precondition);

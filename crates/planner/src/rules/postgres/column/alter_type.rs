@@ -146,7 +146,10 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Result<(
         return Ok((widened(rule, change), false));
     }
     let is_handed_over = found.primary_key_over(column).is_some() || move_sequence::is_numbered(existing);
-    if is_handed_over && found.is_empty_here() {
+    // The table would have to stay empty until the old release has left, while the new one runs.
+    let can_follow_release =
+        rule.statement.is_of_upgrade() && conversion::widens_within_family(&existing.data_type, to);
+    if is_handed_over && found.is_empty_here() && !can_follow_release {
         return Ok((while_empty(rule, change), false));
     }
     let before = rule.catalog.clone();

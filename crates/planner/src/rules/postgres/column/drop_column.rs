@@ -42,6 +42,8 @@ pub(crate) fn plan(
     let mut attached = found.clone();
     attached.table.constraints.retain(|_, constraint| constraint_uses(constraint, &name));
     attached.table.indexes.retain(|_, index| index_uses(index, &name));
+    let names_on_it =
+        Vec::from_iter(attached.table.indexes.keys().chain(attached.table.constraints.keys()).cloned());
     let detach = drop_constraint::before_hiding(rule, &mut attached, Some(&name));
     let locked: Vec<String> = detach.iter().flat_map(|draft| draft.step.targets.clone()).collect();
     let mut drafts = functions
@@ -57,7 +59,10 @@ pub(crate) fn plan(
     if needs_value(&known) && rule.statement.backfill_of(&name).is_none() {
         drafts.warn(hazard!(RollbackNeedsValues { column: shown, name: known.name }));
     }
-    Ok(removal::of_column(rule, &attached, &name, drafts))
+    let mut drafts = removal::of_column(rule, &attached, &name, drafts);
+    // Their names are taken until the column is gone.
+    drafts.columns.get_or_insert_default().extend(names_on_it);
+    Ok(drafts)
 }
 
 /// True when nothing goes with the column, and it can be made again without a look at the rows.
@@ -66,7 +71,7 @@ fn stands_alone(found: &TableInfo, known: &Column) -> bool {
         && shadow::carried(found, &known.name, &known.name, false)
             .is_ok_and(|carried| carried.indexes.is_empty() && carried.constraints.is_empty());
     let is_plain = known.generated.is_none() && !move_sequence::is_numbered(known);
-    is_free && is_plain && has_stable_value(known.default.as_deref())
+    is_free && is_plain && !needs_value(known) && has_stable_value(known.default.as_deref())
 }
 
 /// The statement that adds a column of the catalog.

@@ -88,7 +88,7 @@ fn split(statement: &Statement) -> Option<Vec<Statement>> {
 /// know the table. A table that a statement alters may have other keys by then, and keeps them.
 fn key_drops(statement: &Statement, all: &[Statement], catalog: &Catalog) -> Vec<Statement> {
     let Some(sql::Statement::DropObjects(drop)) = statement.parsed() else { return Vec::new() };
-    if drop.kind != ObjectKind::Table || statement.line.file.is_none() || !statement.directives.is_empty() {
+    if drop.kind != ObjectKind::Table || !statement.is_of_upgrade() || !statement.directives.is_empty() {
         return Vec::new();
     }
     let dropped = Vec::from_iter(drop.objects.iter().map(|table| Name::of(&table.name)));

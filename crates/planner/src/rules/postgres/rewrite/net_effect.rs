@@ -1,6 +1,7 @@
 //! Leaves out what a later statement takes back, unless a statement in between may depend on it.
 
 use super::{alter_table, dropped_index, single_action};
+use crate::rules::postgres::column::types;
 use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table_name::Name;
 use crate::script::{Directive, Statement};
@@ -19,6 +20,9 @@ enum Passing<'a> {
 /// The statements that are left.
 pub(super) fn of(statements: Vec<Statement>) -> Vec<Statement> {
     let mut is_kept = vec![true; statements.len()];
+    for at in 0..statements.len() {
+        passing_column(&statements[at..]).into_iter().flatten().for_each(|offset| is_kept[at + offset] = false);
+    }
     for (at, statement) in statements.iter().enumerate() {
         let Some((table, passing)) = Passing::of(statement).filter(|_| is_kept[at]) else { continue };
         let mut later = statements.iter().enumerate().skip(at + 1).filter(|(other, _)| is_kept[*other]);
@@ -33,6 +37,51 @@ pub(super) fn of(statements: Vec<Statement>) -> Vec<Statement> {
         }
     }
     statements.into_iter().zip(is_kept).filter_map(|(statement, is_kept)| is_kept.then_some(statement)).collect()
+}
+
+/// When the first statement adds a column that a later file drops: the positions of these two, and of those that alter the column.
+/// `None` if any other statement may use it.
+fn passing_column(statements: &[Statement]) -> Option<Vec<usize>> {
+    let (table, TableAction::AddColumn { column, if_not_exists: false, .. }) = single_action(&statements[0])?
+    else {
+        return None;
+    };
+    // Later statements may name its keys and its sequence.
+    let is_numbered = column.identity.is_some() || column.data_type.as_ref().is_some_and(types::is_serial);
+    if is_numbered || !column.constraints.is_empty() {
+        return None;
+    }
+    let mut positions = vec![0];
+    for (at, later) in statements.iter().enumerate().skip(1) {
+        match single_action(later).filter(|(other, _)| *other == table).map(|(_, action)| action) {
+            Some(TableAction::AlterColumn { column: name, .. }) if *name == column.name => positions.push(at),
+            Some(TableAction::DropColumn { column: name, .. }) if *name == column.name => {
+                positions.push(at);
+                return (later.line.file != statements[0].line.file).then_some(positions);
+            }
+            _ if !is_plain_definition(later) || may_use_column(later, &table, &column.name) => return None,
+            _ => {}
+        }
+    }
+    None
+}
+
+/// True for DDL that runs no code, and after which tables have the names that they had.
+fn is_plain_definition(statement: &Statement) -> bool {
+    let moves = |action: &TableAction| matches!(action, TableAction::Rename(_) | TableAction::SetSchema(_));
+    let is_plain = match statement.parsed() {
+        Some(sql::Statement::AlterTable(alter)) => !alter.actions.iter().any(moves),
+        Some(sql::Statement::DropObjects(drop)) => drop.kind == ObjectKind::Index,
+        Some(sql::Statement::CreateTable(_) | sql::Statement::CreateIndex(_)) => true,
+        _ => false,
+    };
+    is_plain && statement.directives.is_empty()
+}
+
+fn may_use_column(statement: &Statement, table: &Name, column: &str) -> bool {
+    let tokens = lex(&statement.sql);
+    let names = |name: &str| tokens.iter().any(|token| token.names(name));
+    names(&table.name) && (names(column) || matches!(statement.parsed(), Some(sql::Statement::CreateTable(_))))
 }
 
 impl<'a> Passing<'a> {

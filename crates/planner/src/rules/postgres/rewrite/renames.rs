@@ -49,11 +49,9 @@ fn names(statement: &Statement, name: &str) -> bool {
     opened(Engine::Postgres, &statement.sql).iter().any(|token| token.names(name))
 }
 
-/// True when it runs code or triggers, which may use any name.
+/// True when it may use a name that does not stand in it.
 fn may_use_any_name(statement: &Statement) -> bool {
-    let runs_code =
-        matches!(statement.parsed(), None | Some(sql::Statement::Do { .. } | sql::Statement::Query(_)));
-    runs_code || statement.says(&Directive::Opaque)
+    statement.parsed().is_none() || statement.says(&Directive::Opaque) || names(statement, "execute")
 }
 
 /// True for a statement about this table from which the server derives no name.
@@ -129,7 +127,9 @@ fn with_column(statement: &Statement, table: &Name, from: &str, to: &str) -> Opt
         sql::Statement::AlterTable(_) | sql::Statement::CreateIndex(_) | sql::Statement::CreateTable(_)
     ) && !names(statement, &table.name);
     let has_star = lex(&statement.sql).iter().any(|token| token.is_symbol("*") || token.is_word("like"));
-    if has_other_table || !(names(statement, from) || names(statement, to) || has_star) {
+    // A function or a trigger may write the column.
+    let runs_code = matches!(statement.parsed()?, sql::Statement::Do { .. } | sql::Statement::Query(_));
+    if has_other_table || !(runs_code || names(statement, from) || names(statement, to) || has_star) {
         return statement.directives.is_empty().then(|| statement.clone());
     }
 

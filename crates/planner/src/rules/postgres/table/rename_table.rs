@@ -75,7 +75,7 @@ fn both_names(
     let dropped = step(format!("drop the old name {from}"), Phase::Contract, drop_view, view)
         .holds(from, ACCESS_EXCLUSIVE)
         .drops_object("view", &from.key(), None)
-        .finishes(Finish::OldTableName)
+        .finishes(Finish::OldTableName { old: from.key(), new: to.key() })
         .why("No client is left that says the old name.");
     let steps = vec![renamed, switch(Phase::SwitchReads, format!("say {to}")), dropped];
     Ok(functions.note_in(removal::of_name(found, from, steps)).with_hazard(Hazard::OldNameIsView))

@@ -11,7 +11,7 @@ use crate::rules::sqlite::table::definition::{
 use crate::rules::strategy::shadow_column;
 use crate::tokens::Reader;
 use crate::wording::{Refused, refusal};
-use lockstep_core::schema::{Column, Constraint, Table};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::{ClientRequirement, Phase};
 
 /// What a table becomes.
@@ -90,7 +90,7 @@ impl Redefinition<'_> {
             column.nullable || column_of(self.becomes, &column.name).is_some_and(|now| !now.nullable)
         };
         let is_looser = old.columns.iter().all(is_filled)
-            && new_constraints(self.becomes, old).is_empty()
+            && new_constraints(self.becomes, old).next().is_none()
             && old.options.keys().all(|option| self.becomes.options.contains_key(option));
         let is_whole = old.columns.iter().all(|column| self.is_kept(column));
         let create = write_table(&copy.to, old).ok().filter(|_| is_looser && is_whole)?;
@@ -144,7 +144,19 @@ impl Redefinition<'_> {
 
     /// What old releases may write and the new definition does not take.
     fn tighter(&self) -> Vec<String> {
-        let mut tighter = new_constraints(&self.found.table, self.becomes);
+        // Old releases leave a new column NULL, which no key rejects.
+        let stays_null = |name: &String| {
+            let is_bare =
+                |column: &Column| column.nullable && column.default.is_none() && column.generated.is_none();
+            self.value_of(name).is_none_or(|value| value == "(NULL)")
+                && column_of(self.becomes, name).is_some_and(is_bare)
+        };
+        let binds_them = |constraint: &&Constraint| {
+            let is_key = matches!(constraint.kind, ConstraintKind::Unique | ConstraintKind::ForeignKey);
+            !is_key || !constraint.columns.iter().any(|name| self.found.column(name).is_err() && stays_null(name))
+        };
+        let constraints = new_constraints(&self.found.table, self.becomes).filter(binds_them);
+        let mut tighter = Vec::from_iter(constraints.map(Constraint::describe));
         tighter.extend(self.must_be_filled().map(|(column, _)| format!("{column} NOT NULL")));
         let is_strict = |table: &Table| table.options.contains_key("strict");
         tighter.extend((is_strict(self.becomes) && !is_strict(&self.found.table)).then(|| "strict".to_owned()));
@@ -171,11 +183,11 @@ fn replace(Copy { from, to, .. }: &Copy, table: &Table) -> Vec<String> {
     [copy::same_sequence(table, from, to), drop, copy::rename_silently(&[(to, from)])].concat()
 }
 
-/// Constraints of `after` that `before` has not, as people read them.
-fn new_constraints(before: &Table, after: &Table) -> Vec<String> {
+/// Constraints of `after` that `before` has not.
+fn new_constraints<'a>(before: &Table, after: &'a Table) -> impl Iterator<Item = &'a Constraint> {
     let form = |constraint: &Constraint| text::executable(&constraint.describe()).to_lowercase();
     let known: Vec<String> = before.constraints.values().map(form).collect();
-    after.constraints.values().filter(|one| !known.contains(&form(one))).map(Constraint::describe).collect()
+    after.constraints.values().filter(move |one| !known.contains(&form(one)))
 }
 
 /// True when the expression is the column as it is, or only replaces its NULL.

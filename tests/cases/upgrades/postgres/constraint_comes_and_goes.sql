@@ -1,0 +1,10 @@
+-- A constraint that a later file drops is never built.
+-- steps: 1
+CREATE TABLE person (id int NOT NULL PRIMARY KEY, a int NOT NULL, b int);
+INSERT INTO person VALUES (1, 10, 100), (2, 20, 200);
+-- file
+ALTER TABLE person ADD CONSTRAINT passing UNIQUE (a);
+-- file
+ALTER TABLE person ADD COLUMN c int;
+-- file
+ALTER TABLE person DROP CONSTRAINT passing;

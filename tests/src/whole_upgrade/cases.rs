@@ -1,0 +1,123 @@
+//! Upgrades that are written down, in `cases/upgrades`.
+//!
+//! A case is one sentence, the schema and rows before, and its files, each after a line `-- file`. Further parts:
+//!
+//! * `-- both releases`: what the application writes at the meeting point. No statement may fail.
+//! * `-- nowhere`: queries that return no row in the end, after these writes.
+//!
+//! Lines before the first part say what else is expected: `-- gap: CODE` for each reason why both releases cannot run, `-- refused: TEXT`,
+//! `-- hazard: CODE`, and `-- steps: NUMBER`. Lines `-- rows: TABLE NUMBER` are those of a golden.
+
+use super::{Upgrade, forward, meeting_point, outline};
+use crate::golden::{Ground, sizes};
+use crate::suite::{Outcome, all_hold, picked, run_at_once};
+use anyhow::{Context as _, Result, ensure};
+use lockstep_planner::{Plan, Target, plan};
+use std::path::{Path, PathBuf};
+
+struct Case {
+    upgrade: Upgrade,
+    both_releases: Option<String>,
+    nowhere: String,
+}
+
+impl Case {
+    fn read(file: &Path) -> Result<Self> {
+        let text = std::fs::read_to_string(file)?;
+        let (text, nowhere) = text.split_once("\n-- nowhere\n").unwrap_or((&text, ""));
+        let mut parts = text.split("\n-- both releases\n");
+        let mut files = parts.next().unwrap_or_default().split("\n-- file\n").map(str::to_owned);
+        let (name, before) = (file.file_stem().unwrap_or_default(), files.next().unwrap_or_default());
+        let upgrade = Upgrade {
+            name: name.to_string_lossy().into_owned(),
+            sizes: sizes(&before),
+            before,
+            files: files.collect(),
+        };
+        Ok(Self { upgrade, both_releases: parts.next().map(str::to_owned), nowhere: nowhere.to_owned() })
+    }
+
+    fn expected(&self, what: &str) -> Vec<&str> {
+        let prefix = format!("-- {what}: ");
+        self.upgrade.before.lines().filter_map(|line| line.strip_prefix(&prefix)).collect()
+    }
+
+    async fn run(&self, ground: &Ground) -> Result<()> {
+        let stand = self.upgrade.stand(ground, "planned").await?;
+        let planned = self.upgrade.plan(ground, &stand).await;
+        if !self.expected("refused").is_empty() {
+            return self.is_refused(&planned.err().context("it is planned")?);
+        }
+        let plan = planned?;
+        let checked = async {
+            self.is_as_expected(&plan)?;
+            self.upgrade.check(stand, &self.upgrade.twin(ground).await?, &plan).await?;
+            self.serves_both_releases(ground, &plan).await
+        };
+        checked.await.with_context(|| outline(&plan))
+    }
+
+    fn is_refused(&self, error: &anyhow::Error) -> Result<()> {
+        let Some(first @ plan::Error::Refused { others, .. }) = error.downcast_ref() else {
+            anyhow::bail!("no refusal: {error:#}");
+        };
+        let refusals = Vec::from_iter([first].into_iter().chain(others).map(ToString::to_string));
+        let expected = self.expected("refused");
+        let fit = refusals.iter().zip(&expected).all(|(refusal, text)| refusal.contains(text));
+        ensure!(fit && refusals.len() == expected.len(), "other refusals: {refusals:#?}");
+        Ok(())
+    }
+
+    fn is_as_expected(&self, plan: &Plan) -> Result<()> {
+        let gaps = Vec::from_iter(plan.gaps.iter().map(|gap| gap.code.as_str()));
+        ensure!(gaps == self.expected("gap"), "other gaps: {:#?}", plan.gaps);
+        ensure!(gaps.is_empty() == plan.change.step_between_releases().is_none(), "the steps contradict the gaps");
+
+        let messages = plan.statements.iter().flat_map(|statement| &statement.messages);
+        let codes = Vec::from_iter(messages.map(|message| message.code.as_str()));
+        ensure!(self.expected("hazard").iter().all(|code| codes.contains(code)), "other hazards: {codes:?}");
+        let steps = plan.change.steps.len().to_string();
+        ensure!(self.expected("steps").iter().all(|count| *count == steps), "{steps} steps");
+        Ok(())
+    }
+
+    async fn serves_both_releases(&self, ground: &Ground, plan: &Plan) -> Result<()> {
+        let Some(writes) = &self.both_releases else { return Ok(()) };
+        let mut stand = self.upgrade.stand(ground, "both").await?;
+        stand.claim().await?;
+        let (prepare, finish) = plan.change.steps.split_at(meeting_point(plan));
+        forward(&mut stand, prepare).await?;
+        stand.application().await?.batch(writes).await.context("both releases")?;
+        forward(&mut stand, finish).await?;
+        for query in self.nowhere.split(";\n").filter(|query| !query.trim().is_empty()) {
+            let rows = stand.connection.query(query, &[]).await.with_context(|| query.to_owned())?;
+            ensure!(rows.is_empty(), "{query}: {rows:?}");
+        }
+        Ok(())
+    }
+}
+
+/// Runs the cases of an engine, or those in the folder `LOCKSTEP_UPGRADES`; `LOCKSTEP_GOLDEN` picks those whose name contains it.
+/// MySQL has those of MariaDB.
+///
+/// # Panics
+///
+/// When one does not hold; all that do not are named.
+pub async fn run_all(target: Target) {
+    let ground = Ground::ready(target).await;
+    let engine = if lockstep_core::Engine::Mysql == target.engine { "mariadb" } else { target.engine.name() };
+    let own = || Path::new(env!("CARGO_MANIFEST_DIR")).join("cases/upgrades").join(engine);
+    let folder = std::env::var_os("LOCKSTEP_UPGRADES").map_or_else(own, PathBuf::from);
+    let files = std::fs::read_dir(&folder).unwrap_or_else(|error| panic!("{}: {error}", folder.display()));
+
+    let wanted = picked().unwrap_or_default();
+    let one = async |entry: std::io::Result<std::fs::DirEntry>| {
+        let case = Case::read(&entry?.path())?;
+        if !case.upgrade.name.contains(&wanted) {
+            return Ok(Outcome::Skipped);
+        }
+        let ended = ground.tidily(async |ground| case.run(ground).await).await;
+        ended.map(|()| Outcome::Checked).context(case.upgrade.name)
+    };
+    all_hold(run_at_once(files.map(one)).await);
+}

@@ -1,0 +1,124 @@
+//! Several files planned as one upgrade, and run on a real database beside a twin that runs them as they are.
+//!
+//! At the meeting point, the statements of the old and of the new schema all succeed, on the way forward and on the way back. A
+//! rollback restores schema and rows. In the end they are the twin's.
+
+pub mod cases;
+mod probes;
+pub mod random;
+
+use crate::golden::{Ground, Stand, check_before, run_script};
+use anyhow::{Context as _, Result, ensure};
+use lockstep_core::step::{ClientRequirement, Step};
+use lockstep_database::Limits;
+use lockstep_planner::catalog::Size;
+use lockstep_planner::source::{self, File};
+use lockstep_planner::{Catalog, Plan, plan_upgrade};
+use probes::Probes;
+use std::collections::BTreeMap;
+
+/// A schema with its rows, and the files of the next release.
+struct Upgrade {
+    name: String,
+    before: String,
+    files: Vec<String>,
+    /// What the plan believes of the size of tables.
+    sizes: BTreeMap<String, Size>,
+}
+
+impl Upgrade {
+    /// A database as it is before the upgrade.
+    async fn stand(&self, ground: &Ground, purpose: &str) -> Result<Stand> {
+        let stand = ground.stand(&format!("{}_{purpose}", self.name)).await?;
+        stand.prepare(&self.before).await.context("the part before the files")?;
+        Ok(stand)
+    }
+
+    async fn plan(&self, ground: &Ground, stand: &Stand) -> Result<Plan> {
+        let file = |(text, number): (&String, usize)| {
+            let path = format!("{number}_file.sql");
+            File { shown: path.clone(), path, text: text.clone() }
+        };
+        let changes = source::folder("migrations", self.files.iter().zip(1..).map(file).collect())?;
+        let (schema, facts) = stand.database.schema_with_facts().await?;
+        let mut catalog = Catalog::of(schema, self.sizes.clone()).with_facts(facts);
+        Ok(plan_upgrade(ground.target, &self.name, &changes, &mut catalog)?)
+    }
+
+    /// Runs the plan on `stand`, and compares it with `twin`, which has run the files.
+    async fn check(&self, mut stand: Stand, twin: &Stand, plan: &Plan) -> Result<()> {
+        let probes = match plan.gaps.is_empty() {
+            true => Probes::of([&stand, twin]).await?,
+            false => Probes::default(),
+        };
+        let (before, wanted) = (stand.look().await?, twin.look().await?);
+        stand.claim().await?;
+
+        let (prepare, finish) = plan.change.steps.split_at(meeting_point(plan));
+        let reversible = |steps: &[Step]| steps.iter().take_while(|step| step.revert.is_some()).count();
+        let (there_and_back, _) = finish.split_at(reversible(finish));
+        forward(&mut stand, prepare).await?;
+        probes.run(&stand).await.context("at the meeting point")?;
+        forward(&mut stand, there_and_back).await?;
+        back(&mut stand, there_and_back).await?;
+        probes.run(&stand).await.context("at the meeting point of a rollback")?;
+
+        if reversible(prepare) == prepare.len() {
+            back(&mut stand, prepare).await?;
+            let (schema, rows) = stand.look().await?;
+            ensure!(schema.diff(&before.0).is_empty(), "rolled back: {:#?}", schema.diff(&before.0));
+            ensure!(rows == before.1, "rows after a rollback: {rows:#?}\nbefore: {:#?}", before.1);
+            forward(&mut stand, prepare).await.context("forward again")?;
+        }
+        forward(&mut stand, finish).await.context("forward again")?;
+
+        let (schema, rows) = stand.look().await?;
+        let differences = schema.diff(&wanted.0);
+        ensure!(differences.is_empty(), "the schema differs from what the files give: {differences:#?}");
+        ensure!(rows == wanted.1, "rows in the end: {rows:#?}\nplain: {:#?}", wanted.1);
+        Ok(())
+    }
+
+    /// A database that has run the files as they are.
+    async fn twin(&self, ground: &Ground) -> Result<Stand> {
+        let twin = self.stand(ground, "plain").await?;
+        twin.as_agent().await?;
+        for file in &self.files {
+            run_script(&twin.connection, twin.engine, file).await.context("the plain files")?;
+        }
+        Ok(twin)
+    }
+}
+
+/// The number of steps before the first one that waits for the old release.
+fn meeting_point(plan: &Plan) -> usize {
+    plan.change.steps.iter().take_while(|step| step.requires == ClientRequirement::Nothing).count()
+}
+
+async fn forward(stand: &mut Stand, steps: &[Step]) -> Result<()> {
+    for step in steps {
+        let database = &stand.database;
+        let is_free = |step: Step| async move {
+            let obstacles = database.preflight(&step, &Limits::default()).await;
+            ensure!(obstacles.is_empty(), "before `{}`: {obstacles:?}", step.name);
+            Ok(())
+        };
+        check_before(step, is_free).await?;
+        stand.execute(&step.name, &step.forward).await.with_context(|| format!("`{}`", step.name))?;
+    }
+    Ok(())
+}
+
+async fn back(stand: &mut Stand, steps: &[Step]) -> Result<()> {
+    for step in steps.iter().rev() {
+        let revert = step.revert.as_ref().context("a step without a revert")?;
+        stand.execute(&step.name, revert).await.with_context(|| format!("the revert of `{}`", step.name))?;
+    }
+    Ok(())
+}
+
+/// The steps, a line each.
+fn outline(plan: &Plan) -> String {
+    let line = |step: &Step| format!("  {} {} ({:?})\n", step.phase, step.name, step.requires);
+    plan.change.steps.iter().map(line).collect()
+}

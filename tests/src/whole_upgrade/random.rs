@@ -1,0 +1,117 @@
+//! Upgrades of random statements. There are few names, so that statements meet on the same objects, and names are used again.
+
+use super::{Upgrade, outline};
+use crate::golden::{Ground, run_script};
+use crate::suite::{Outcome, all_hold, run_at_once};
+use anyhow::{Context as _, Result};
+use lockstep_core::{Engine, Schema};
+use lockstep_planner::{Target, plan};
+use rand::rngs::StdRng;
+use rand::seq::IndexedRandom as _;
+use rand::{RngExt as _, SeedableRng as _};
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+const BEFORE: &str = "
+CREATE TABLE users (id int NOT NULL PRIMARY KEY, a int NOT NULL, b int DEFAULT 7, c int NOT NULL DEFAULT 8);
+CREATE UNIQUE INDEX first_key ON users (a);
+CREATE TABLE orders (id int NOT NULL PRIMARY KEY, a int, b int NOT NULL, user_id int, FOREIGN KEY (user_id) REFERENCES users (id));
+CREATE INDEX second_key ON orders (b);
+INSERT INTO users VALUES (1, 11, 21, 31), (2, 12, NULL, 32), (3, 13, 23, 33);
+INSERT INTO orders VALUES (1, 41, 51, 1), (2, 42, 52, 1), (3, 43, 53, NULL);";
+
+const TABLES: [&str; 4] = ["users", "orders", "people", "notes"];
+const COLUMNS: [&str; 7] = ["a", "b", "c", "d", "e", "f", "g"];
+const INDEXES: [&str; 4] = ["first_key", "second_key", "third_key", "fourth_key"];
+
+/// A few statements that may work on the schema.
+fn statements(random: &mut StdRng, engine: Engine, schema: &Schema) -> Vec<String> {
+    let tables = Vec::from_iter(&schema.tables);
+    let Some((table, known)) = tables.choose(random) else { return Vec::new() };
+    let existing = Vec::from_iter(known.columns.iter().map(|one| &*one.name).filter(|one| COLUMNS.contains(one)));
+    let mut pick = |names: &[&'_ str]| names.choose(random).map_or_else(String::new, |name| (*name).to_owned());
+    let (old, other, new) = (pick(&existing), pick(&existing), pick(&COLUMNS));
+    let (index, new_table) = (pick(&INDEXES), pick(&TABLES));
+
+    let is_mysql = matches!(engine, Engine::Mariadb | Engine::Mysql);
+    let alter = |action: String| format!("ALTER TABLE {table} {action}");
+    let column = |name: &str, standard: &str, redefined: &str| {
+        alter(if is_mysql {
+            format!("MODIFY {name} {redefined}")
+        } else {
+            format!("ALTER COLUMN {name} {standard}")
+        })
+    };
+    let add = |rest: &str| alter(format!("ADD COLUMN {new} int{rest}"));
+    let fill = format!("UPDATE {table} SET {new} = {old} + 100");
+    let number = random.random_range(100..800);
+    match random.random_range(0..21) {
+        0 => vec![add("")],
+        1 => vec![add(" NOT NULL DEFAULT 5"), alter(format!("ALTER COLUMN {new} DROP DEFAULT"))],
+        2 => vec![add(""), fill],
+        3 => vec![add(""), fill, column(&new, "SET NOT NULL", "int NOT NULL")],
+        4 | 5 => vec![alter(format!("DROP COLUMN {old}"))],
+        6 | 7 => vec![alter(format!("RENAME COLUMN {old} TO {new}"))],
+        8 => vec![alter(format!("ALTER COLUMN {old} SET DEFAULT {number}"))],
+        9 => vec![alter(format!("ALTER COLUMN {old} DROP DEFAULT"))],
+        10 => vec![column(&old, "SET NOT NULL", "int NOT NULL")],
+        11 => vec![column(&old, "DROP NOT NULL", "int NULL")],
+        12 => vec![format!("CREATE INDEX {index} ON {table} ({old})")],
+        13 => vec![format!("CREATE UNIQUE INDEX {index} ON {table} ({old}, id)")],
+        14 => vec![format!("DROP INDEX {index}{}", if is_mysql { format!(" ON {table}") } else { String::new() })],
+        15 => vec![format!("CREATE TABLE {new_table} (id int NOT NULL PRIMARY KEY, a int NOT NULL, b int)")],
+        16 => vec![alter(format!("RENAME TO {new_table}"))],
+        17 => vec![format!("DROP TABLE {table}")],
+        18 => vec![column(&old, "TYPE bigint", "bigint")],
+        19 => vec![format!("UPDATE {table} SET {old} = {other} + {number} WHERE id = 1")],
+        _ => vec![format!("INSERT INTO {table} (id, {old}) VALUES ({number}, {number})")],
+    }
+}
+
+async fn run(ground: &Ground, seed: u64) -> Result<Outcome> {
+    let mut random = StdRng::seed_from_u64(seed);
+    let (name, before) = (format!("random_{seed}"), BEFORE.to_owned());
+    let mut upgrade = Upgrade { name, before, files: Vec::new(), sizes: BTreeMap::new() };
+    let twin = upgrade.twin(ground).await?;
+    for _ in 0..random.random_range(6..14) {
+        let mut file = String::new();
+        for statement in statements(&mut random, twin.engine, &twin.database.schema().await?) {
+            if run_script(&twin.connection, twin.engine, &statement).await.is_err() {
+                break;
+            }
+            file += &format!("{statement};\n");
+        }
+        upgrade.files.extend(Some(file).filter(|file| !file.is_empty()));
+    }
+    if twin.engine == Engine::Postgres {
+        // A statement that has failed leaves the role set.
+        twin.connection.batch("RESET ROLE").await?;
+    }
+
+    let stand = upgrade.stand(ground, "planned").await?;
+    let plan = match upgrade.plan(ground, &stand).await {
+        Err(error) if upgrade.files.is_empty() || error.is::<plan::Error>() => return Ok(Outcome::Skipped),
+        plan => plan?,
+    };
+    let story = || format!("LOCKSTEP_SEED={seed}\n{}{}", upgrade.files.concat(), outline(&plan));
+    upgrade.check(stand, &twin, &plan).await.with_context(story)?;
+    Ok(if plan.gaps.is_empty() { Outcome::Checked } else { Outcome::Skipped })
+}
+
+/// Runs an upgrade for each seed. `LOCKSTEP_SEED` is the first seed instead, and `LOCKSTEP_SEEDS` their number.
+///
+/// # Panics
+///
+/// When one does not hold, or when both releases could run in fewer than a third.
+pub async fn run_all(target: Target, seeds: Range<u64>) {
+    let number = |name| std::env::var(name).ok().map(|text| text.parse::<u64>().expect("a seed is a number"));
+    let count = number("LOCKSTEP_SEEDS").or(number("LOCKSTEP_SEED").map(|_| 1)).unwrap_or(seeds.end - seeds.start);
+    let first = number("LOCKSTEP_SEED").unwrap_or(seeds.start);
+
+    let ground = Ground::ready(target).await;
+    let one = async |seed| ground.tidily(async |ground| run(ground, seed).await).await;
+    let outcomes = run_at_once((first..first + count).map(one)).await;
+    let overlapping = outcomes.iter().filter(|outcome| matches!(outcome, Ok(Outcome::Checked))).count();
+    all_hold(outcomes);
+    assert!(overlapping as u64 * 3 >= count, "both releases could run in only {overlapping} of {count} upgrades");
+}
