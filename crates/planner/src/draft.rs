@@ -201,7 +201,7 @@ pub(crate) struct Draft {
     pub(crate) finish: Option<Finish>,
 }
 
-/// A step after older releases have left that takes no table or column away, so that few statements depend on it.
+/// A step after older releases have left that few statements depend on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Finish {
     /// It makes a column NOT NULL.
@@ -212,6 +212,10 @@ pub(crate) enum Finish {
     Fill { table: String, columns: Vec<String> },
     /// It drops the view that has the old name of a table.
     OldTableName { old: String, new: String },
+    /// It drops the domain that has the old name of a type.
+    OldTypeName { old: String, new: String },
+    /// It belongs to the rename of a column, whose two names both work for reading and writing rows.
+    OldColumnName,
     /// It drops an index or a unique constraint.
     DropIndex,
 }
@@ -279,6 +283,8 @@ pub(crate) struct Drafts {
     pub(crate) touches: Vec<String>,
     /// The columns of these tables that it changes, makes or drops, under all their names. `None`: any.
     pub(crate) columns: Option<Vec<String>>,
+    /// The indexes and keys that it drops, where all tables share one set of such names.
+    pub(crate) frees: Vec<String>,
     /// True: tables or columns are there afterwards that were not.
     pub(crate) makes_names: bool,
     /// Functions that may use a name that it takes away. If the file replaces one, that happens before the switch.
@@ -543,6 +549,19 @@ impl Drafts {
         self
     }
 
+    /// Adds the names of indexes and keys that it drops.
+    pub(crate) fn freeing(mut self, names: impl IntoIterator<Item = String>) -> Self {
+        self.frees.extend(names);
+        self
+    }
+
+    /// True when a later statement may take the name of an index or key that this one drops.
+    pub(crate) fn frees_name_for(&self, later: &Self) -> bool {
+        let built = later.steps.iter().filter_map(|draft| draft.index.as_ref()).filter(|index| !index.is_drop);
+        let is_dropped_with_column = |index: &IndexWork| self.columns.is_some() && self.mentions(&index.name);
+        self.frees.iter().any(|name| later.mentions(name)) || built.into_iter().any(is_dropped_with_column)
+    }
+
     /// Marks the steps that belong to scaffolding made before them.
     pub(crate) fn extend_scaffolding(&mut self) {
         let mut is_scaffolding = false;
@@ -576,7 +595,9 @@ impl Drafts {
     /// True when neither mentions a column that the other changes: they can run side by side, even on one table.
     pub(crate) fn is_apart_from(&self, other: &Self) -> bool {
         let (Some(own), Some(others)) = (&self.columns, &other.columns) else { return false };
-        !own.iter().any(|column| other.mentions(column)) && !others.iter().any(|column| self.mentions(column))
+        !self.frees_name_for(other)
+            && !own.iter().any(|column| other.mentions(column))
+            && !others.iter().any(|column| self.mentions(column))
     }
 
     /// True when a statement has the word, in whatever case.
@@ -609,6 +630,7 @@ impl Drafts {
             _ => None,
         };
         self.steps.extend(more.steps);
+        self.frees.extend(more.frees);
         self.outdates.extend(more.outdates);
         self.renames.extend(more.renames);
         add_missing(&mut self.hazards, more.hazards);

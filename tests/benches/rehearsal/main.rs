@@ -9,7 +9,8 @@ mod summary;
 use anyhow::{Result, anyhow, ensure};
 use lockstep_core::Engine;
 use lockstep_core::rehearsal::Change;
-use lockstep_planner::Target;
+use lockstep_planner::source::{self, File};
+use lockstep_planner::{Catalog, Target, plan_upgrade};
 use lockstep_rehearsal::Options;
 use lockstep_tests::golden::{Golden, Ground, REHEARSAL};
 use lockstep_tests::solo::Solo;
@@ -18,6 +19,8 @@ use std::time::Instant;
 use summary::Rounds;
 
 const ROUNDS: usize = 3;
+
+const UPGRADE_FILES: u64 = 50;
 
 /// Of which steps are predicted.
 const SAMPLE_ROWS: u64 = 100_000;
@@ -69,6 +72,41 @@ async fn measure(engine: Engine, tables: u64) -> Result<()> {
         let ratio = rehearsed.median() / by_hand.median();
         println!("{name}: {rehearsed} s; a server and this schema by hand: {by_hand} s; ratio {ratio:.1}");
     }
+    Ok(())
+}
+
+/// How long it takes to plan and to rehearse an upgrade of 50 files, each with three statements on a table of its own.
+async fn upgrade(engine: Engine, tables: u64) -> Result<()> {
+    let ground = tokio::task::spawn_blocking(move || Ground::start(Target { engine, version: 0 })).await?;
+    let ground = ground.of_own_version().await?;
+    let (stand, _) = Golden::of("change", &schema(tables), CHANGES[0].1).stand(&ground, "shop").await?;
+    let file = |number: u64| {
+        let table = format!("t{}", number * tables / UPGRADE_FILES);
+        let text = format!(
+            "ALTER TABLE {table} DROP COLUMN state; ALTER TABLE {table} ADD COLUMN mail varchar(99);
+             CREATE UNIQUE INDEX {table}_mail ON {table} (mail);"
+        );
+        File { path: format!("{number}_file.sql"), shown: format!("{number}_file.sql"), text }
+    };
+    let changes = source::folder("migrations", (0..UPGRADE_FILES).map(file).collect())?;
+    let (target, (schema, facts)) = (ground.newest().await?, stand.database().schema_with_facts().await?);
+
+    let (mut planned, mut rehearsed) = (Rounds::default(), Rounds::default());
+    for _ in 0..ROUNDS {
+        let mut catalog = Catalog::of(schema.clone(), Default::default()).with_facts(facts.clone());
+        let begun = Instant::now();
+        let plan = plan_upgrade(target, "upgrade", &changes, &mut catalog)?;
+        planned.push(begun.elapsed().as_secs_f64());
+        ensure!(plan.gaps.is_empty(), "{:?}", plan.gaps);
+
+        let change =
+            Change { name: "upgrade".to_owned(), statements: plan.plain_statements(), steps: plan.change.steps };
+        let begun = Instant::now();
+        let found = lockstep_rehearsal::rehearse(stand.database(), &[change], REHEARSAL).await?.findings;
+        rehearsed.push(begun.elapsed().as_secs_f64());
+        ensure!(found.is_empty(), "{found:?}");
+    }
+    println!("an upgrade of {UPGRADE_FILES} files: planned in {planned} s, rehearsed in {rehearsed} s");
     Ok(())
 }
 
@@ -142,6 +180,7 @@ fn main() -> Result<()> {
         for engine in engines {
             if tables > 0 {
                 measure(engine, tables).await?;
+                upgrade(engine, tables.max(UPGRADE_FILES)).await?;
             }
             for rows in rows.iter().filter(|rows| **rows > 0 && engine != Engine::Sqlite) {
                 predict(engine, *rows).await?;

@@ -13,7 +13,7 @@ use lockstep_core::step::{ClientRequirement, Step};
 use lockstep_database::Limits;
 use lockstep_planner::catalog::Size;
 use lockstep_planner::source::{self, File};
-use lockstep_planner::{Catalog, Plan, plan_upgrade};
+use lockstep_planner::{Catalog, Hazard, Plan, plan_upgrade};
 use probes::Probes;
 use std::collections::BTreeMap;
 
@@ -42,7 +42,9 @@ impl Upgrade {
         let changes = source::folder("migrations", self.files.iter().zip(1..).map(file).collect())?;
         let (schema, facts) = stand.database.schema_with_facts().await?;
         let mut catalog = Catalog::of(schema, self.sizes.clone()).with_facts(facts);
-        Ok(plan_upgrade(ground.target, &self.name, &changes, &mut catalog)?)
+        // Other upgrades of the same task have transactions open meanwhile.
+        let (target, name) = (ground.target, self.name.clone());
+        Ok(tokio::task::spawn_blocking(move || plan_upgrade(target, &name, &changes, &mut catalog)).await??)
     }
 
     /// Runs the plan on `stand`, and compares it with `twin`, which has run the files.
@@ -63,7 +65,9 @@ impl Upgrade {
         back(&mut stand, there_and_back).await?;
         probes.run(&stand).await.context("at the meeting point of a rollback")?;
 
-        if reversible(prepare) == prepare.len() {
+        let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
+        let needs_empty_table = hazards.any(|hazard| matches!(hazard, Hazard::RollbackNeedsEmptyTable { .. }));
+        if reversible(prepare) == prepare.len() && !needs_empty_table {
             back(&mut stand, prepare).await?;
             let (schema, rows) = stand.look().await?;
             ensure!(schema.diff(&before.0).is_empty(), "rolled back: {:#?}", schema.diff(&before.0));

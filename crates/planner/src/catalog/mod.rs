@@ -242,6 +242,9 @@ impl Catalog {
         if self.is_created_here(from) {
             self.created.insert(to.to_owned());
         }
+        if let Some(size) = self.sizes.remove(from) {
+            self.sizes.insert(to.to_owned(), size);
+        }
         if self.reordered.remove(from) {
             self.reordered.insert(to.to_owned());
         }

@@ -90,7 +90,7 @@ pub(super) fn meet(before: &Drafts, drafts: &Drafts) -> bool {
     let is_wide = [before, drafts].iter().any(|drafts| drafts.touches.iter().any(|table| table == EVERYTHING));
     let is_shared = drafts.touches.iter().any(|table| before.touches.contains(table))
         || (is_wide && !before.touches.is_empty() && !drafts.touches.is_empty());
-    is_shared && !before.is_apart_from(drafts)
+    (is_shared && !before.is_apart_from(drafts)) || before.frees_name_for(drafts)
 }
 
 pub(super) fn by_phase(mut segment: Vec<Placed>) -> impl Iterator<Item = Draft> {

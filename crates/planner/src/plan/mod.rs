@@ -2,6 +2,7 @@
 
 mod access;
 mod arrange;
+mod bystanders;
 mod candidate;
 mod drafting;
 mod explain;

@@ -6,7 +6,7 @@
 use super::access::{Access, ColumnEdit, Edit};
 use super::arrange::{self, Placed};
 use super::drafting::Drafted;
-use crate::draft::{Draft, Drafts, Finish};
+use crate::draft::{Draft, Drafts, Finish, Role};
 use lockstep_core::footprint::{Claim, Footprint, Object};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 
@@ -207,13 +207,21 @@ impl<'a> Operation<'a> {
             }
             Finish::OldTableName { old, new } => {
                 // The view depends on the type of each column, and its revert names them as they are when it runs.
-                let is_of_view = |edit: &&ColumnEdit| edit.table == *new;
+                let alters_table = self.drafts.steps.iter().any(|draft| draft.step.targets.contains(new));
+                let is_of_view = |edit: &&ColumnEdit| alters_table && edit.table == *new;
                 let breaks_view = |edit: &ColumnEdit| {
                     edit.kind == Edit::Redefined || (edit.kind == Edit::Renamed && self.late.is_empty())
                 };
                 !self.replaces(old)
                     && !self.replaces(new)
                     && !self.access.edits.iter().filter(is_of_view).any(breaks_view)
+            }
+            Finish::OldTypeName { old, new } => !self.replaces(old) && !self.replaces(new),
+            Finish::OldColumnName => {
+                let is_like_client =
+                    |draft: &Draft| draft.role == Some(Role::RowWrite) || arrange::is_switch(draft);
+                let takes_all_columns = |claim: &Claim| claim.object.kind == "table";
+                self.drafts.steps.iter().all(is_like_client) && !self.access.claims().iter().any(takes_all_columns)
             }
             Finish::DropIndex => {
                 edits_only(&is_used_by_earlier, ATTRIBUTES)

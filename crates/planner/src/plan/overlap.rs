@@ -4,6 +4,7 @@
 //! into others with the same effect, and planned again.
 
 use super::access::{Access, Edit};
+use super::bystanders::Bystanders;
 use super::candidate::Candidate;
 use super::drafting::{self, Drafted};
 use super::operation::Operation;
@@ -30,10 +31,13 @@ pub(super) fn search(
     mut statements: Vec<Statement>,
     catalog: &Catalog,
 ) -> Option<Candidate> {
+    let bystanders = Bystanders::of(target.engine, written, catalog);
     let mut best: Option<Candidate> = None;
     let mut tried = Vec::new();
     while tried.len() < ATTEMPTS_MAX && !tried.contains(&statements) {
-        let Some((candidate, rewritten)) = attempt(target, written, &statements, catalog) else { break };
+        let Some((candidate, rewritten)) = attempt(target, written, &statements, catalog, &bystanders) else {
+            break;
+        };
         if best.as_ref().is_none_or(|best| candidate.gaps.len() <= best.gaps.len()) {
             best = Some(candidate);
         }
@@ -48,19 +52,16 @@ fn attempt(
     written: &[Statement],
     statements: &[Statement],
     before: &Catalog,
+    bystanders: &Bystanders,
 ) -> Option<(Candidate, Vec<Statement>)> {
     let (mut after, mut created, mut accesses) = (before.clone(), Created::default(), Vec::new());
-    let without_hashes = |catalog: &Catalog| {
-        let mut catalog = catalog.clone();
-        catalog.observed = None;
-        catalog
-    };
-    let mut previous = without_hashes(before);
+    let mut previous = bystanders.without(before);
     let drafted = drafting::draft(target, statements, &mut after, |taken, drafts, now| {
         created.note(before, now, drafts);
-        let access = Access::of(target.engine, taken, drafts, [&previous, now]);
+        let now = bystanders.without(now);
+        let access = Access::of(target.engine, taken, drafts, [&previous, &now]);
         accesses.extend(std::iter::repeat_n(access, taken.len()));
-        previous = without_hashes(now);
+        previous = now;
     });
     let drafted = drafted.ok()?;
 

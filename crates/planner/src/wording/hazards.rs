@@ -137,6 +137,7 @@ messages! {
     RollbackKeepsComment: "a rollback leaves the comment: what it was before is not known";
     RollbackKeepsSequence { sequence }:
         "a rollback leaves {sequence} where it stands; numbers that were given meanwhile may be given again";
+    RollbackNeedsEmptyTable { table }: "a rollback adds this NOT NULL column again before it drops {table}: delete the table's rows first";
     RollbackNeedsValues { column, name }: "rows that clients write without {column} have no value in it, and going back \
          needs a value in each: `-- lockstep: backfill {name} = EXPRESSION` says which";
     RollbackRecreatesView { name }: "a rollback recreates view {name} and the views on it: anything else that depends on them is in the way";

@@ -1,4 +1,4 @@
-//! A foreign key or an index that a file drops and later creates again, as frameworks do around a rename or a wider type. It stays in
+//! A key or an index that a file drops and later creates again, as frameworks do around a rename or a wider type. It stays in
 //! force and only gets its new name: the steps that change the column carry it along.
 
 use crate::catalog::Catalog;
@@ -13,21 +13,23 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{nothing_at_all, on};
 use crate::script::{Directive, Statement};
 use crate::wording::notice;
-use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::Phase;
-use lockstep_sql::postgres::{self as sql, ColumnChange, CreateIndex, ObjectKind, TableAction};
+use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, CreateIndex, ObjectKind, TableAction};
 use std::borrow::Cow;
 
-/// The drafts for the drop or the addition of a foreign key that stays. `None` for any other operation.
-pub(crate) fn foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, action: &TableAction) -> Option<Drafts> {
+/// The drafts for the drop or the addition of a key that stays. `None` for any other operation.
+pub(crate) fn key(rule: &mut RuleContext<'_>, found: &TableInfo, action: &TableAction) -> Option<Drafts> {
     if let TableAction::DropConstraint { name: old, .. } = action {
-        let target = foreign_key::target_of(found.table.constraints.get(old)?)?;
-        return keep(rule, found, old, &target, |catalog, parsed| match parsed {
+        let creates_it = |catalog: &Catalog, parsed: &sql::Statement| match parsed {
             sql::Statement::AlterTable(alter) if Name::of(&alter.table) == found.name => {
                 alter.actions.iter().any(|added| same_key(catalog, &found.name, old, added).is_some())
             }
             _ => false,
-        });
+        };
+        return match foreign_key::target_of(found.table.constraints.get(old)?) {
+            Some(target) => keep(rule, found, old, &target, creates_it),
+            None => keep_key(rule, found, old, creates_it),
+        };
     }
     let (old, new) = take(rule, found, |catalog, old| same_key(catalog, &found.name, old, action))?;
     if old == new {
@@ -63,13 +65,18 @@ fn renaming(found: &TableInfo, step: Draft) -> Drafts {
     on(found, vec![step.can_follow_release().why("It was never dropped, and only gets its new name.")])
 }
 
-/// The name of the foreign key that the operation adds, if that equals `old`.
-fn same_key(catalog: &Catalog, table: &Name, old: &str, action: &TableAction) -> Option<String> {
+/// The name of the key that the operation adds, if that equals the one called `name`.
+fn same_key(catalog: &Catalog, table: &Name, name: &str, action: &TableAction) -> Option<String> {
     let TableAction::AddConstraint(added @ sql::Constraint { not_valid: false, .. }) = action else { return None };
     let mut without = catalog.schema.tables.get(&table.key())?.clone();
-    let old = without.constraints.remove(old)?;
+    let old = without.constraints.remove(name)?;
     let new = constraint::read(catalog, table, &without, added).ok()?;
-    let is_same = new.kind == ConstraintKind::ForeignKey && is_same_sql(&old.definition, &new.definition);
+    // A key that keeps its name is rebuilt, which may be the purpose of the file.
+    let can_stay = match &added.rule {
+        ConstraintRule::Key(key) => key.storage == Default::default() && new.name != name,
+        rule => matches!(rule, ConstraintRule::ForeignKey(_)),
+    };
+    let is_same = can_stay && is_same_sql(&old.definition, &new.definition);
     (is_same && !without.constraints.contains_key(&new.name)).then_some(new.name)
 }
 
@@ -118,6 +125,26 @@ fn keep(
         }
     }
     None
+}
+
+/// Skips the drop of a primary key or unique constraint if the next statement does nothing but add it again.
+fn keep_key(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    old: &str,
+    creates_it: impl Fn(&Catalog, &sql::Statement) -> bool,
+) -> Option<Drafts> {
+    let has_one_action = |statement: &Statement| {
+        let is_single =
+            matches!(statement.parsed(), Some(sql::Statement::AlterTable(alter)) if alter.actions.len() == 1);
+        is_single && statement.directives.is_empty()
+    };
+    let next = rule.later.first().filter(|next| has_one_action(rule.statement) && has_one_action(next))?;
+    if found.is_new || found.is_in_partition_tree() || !creates_it(rule.catalog, next.parsed()?) {
+        return None;
+    }
+    rule.catalog.kept.insert((found.name.key(), old.to_owned()));
+    Some(nothing_at_all(notice!(CreatedAgain { name: old, line: next.line })))
 }
 
 /// `None` if that is not known. Renames are applied to `catalog`.

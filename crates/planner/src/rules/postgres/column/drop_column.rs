@@ -33,7 +33,8 @@ pub(crate) fn plan(
         let drop = found.name.alter_part("DROP COLUMN", &name);
         let step =
             found.ddl(format!("drop {}", found.display_name(&name)), Phase::Expand, drop, add(found, &known));
-        return Ok(on(found, vec![step.why("The table is new: nobody uses the column.")]));
+        let hazard = needs_value(&known).then(|| hazard!(RollbackNeedsEmptyTable { table: found }));
+        return Ok(on(found, vec![step.why("The table is new: nobody uses the column.")]).with_hazards(hazard));
     }
     refuse_dependents(rule, found, &known, cascade)?;
     let functions = dependents::functions_that_say(rule, found, &name, None)?;
@@ -59,10 +60,7 @@ pub(crate) fn plan(
     if needs_value(&known) && rule.statement.backfill_of(&name).is_none() {
         drafts.warn(hazard!(RollbackNeedsValues { column: shown, name: known.name }));
     }
-    let mut drafts = removal::of_column(rule, &attached, &name, drafts);
-    // Their names are taken until the column is gone.
-    drafts.columns.get_or_insert_default().extend(names_on_it);
-    Ok(drafts)
+    Ok(removal::of_column(rule, &attached, &name, drafts).freeing(names_on_it))
 }
 
 /// True when nothing goes with the column, and it can be made again without a look at the rows.

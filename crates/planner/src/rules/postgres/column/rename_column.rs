@@ -4,7 +4,7 @@ use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
 use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::PARTITION_BY;
-use crate::draft::{Draft, Role};
+use crate::draft::{Draft, Finish, Role};
 use crate::name::quote;
 use crate::rules::postgres::column::shadow::{self, Carried, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, order, second_key};
@@ -84,6 +84,7 @@ fn in_place(rule: &RuleContext<'_>, found: &TableInfo, there: &Column, to: &str)
     let mut retired = shadow::build(rule, found, &found.display_name(from), hidden)?.retire();
     shadow::guard_unknown(rule, found, [from, &spare], &mut retired.drop);
     steps.extend(retired.of_hidden_copy().steps([]).map(Draft::housekeeping));
+    steps.iter_mut().for_each(|draft| draft.finish = Some(Finish::OldColumnName));
     let loses_null = !can_be_on_both(there.default.as_deref()) && there.nullable;
     Ok(functions
         .note_in(removal::of_name(found, found.display_name(from), steps))

@@ -45,6 +45,7 @@ pub(crate) fn plan(
     }
     let acts = ForeignKey::of(&known).is_some_and(|key| key.has_actions());
     Ok(on(found, steps)
+        .freeing([name.to_owned()])
         .with_hazards(acts.then(|| hazard!(KeyActionsStop { name })))
         .of_index(found.dropping(name, true).filter(|_| known.kind == ConstraintKind::Unique))
         .with_hazard(hazard!(ViolationsBlockRollback { name }))

@@ -175,5 +175,6 @@ fn drop_known(rule: &mut RuleContext<'_>, found: &TableInfo, index: &Name, known
         .instead_of((!found.is_new).then(|| ACCESS_EXCLUSIVE.on(found)))
         .with_hazards(known.unique.then(|| hazard!(OnConflictFails { name: index })))
         .of_index(found.dropping(&index.name, known.unique))
+        .freeing([index.name.clone()])
         .touching(partitions))
 }

@@ -1,7 +1,7 @@
 //! ALTER of what is no table: owners, new names and schemas, and the rules for each kind.
 
 use crate::catalog::Catalog;
-use crate::draft::{Drafts, step, switch};
+use crate::draft::{Drafts, Finish, step, switch};
 use crate::name::quote;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::index::alter_index;
@@ -86,6 +86,7 @@ fn with_both_names(old: &Object, new: &Object, [forward, back]: [String; 2]) -> 
     let both = object::expand(format!("rename {old}, and keep the old name"), forward, back, why);
     let both = both.awaits_approval(hazard!(ArrayNeedsCast { name: old.name, after: new.name }));
     let dropped = step(format!("drop the old name of {old}"), Phase::Contract, unmake, make)
+        .finishes(Finish::OldTypeName { old: old.key(), new: new.key() })
         .why("No client is left that says the old name.");
     anywhere(vec![both, switch(Phase::SwitchReads, format!("say {new}")), dropped.restored_at_once()])
         .with_hazards([

@@ -94,7 +94,7 @@ fn plan_action(rule: &mut RuleContext<'_>, alter: &AlterTable, name: &Name, acti
         only::refuse(rule, &found, action)?;
     }
     refuse_temporal_key(&found, action)?;
-    kept::foreign_key(rule, &found, action).map_or_else(|| dispatch(rule, alter, &found, action), Ok)
+    kept::key(rule, &found, action).map_or_else(|| dispatch(rule, alter, &found, action), Ok)
 }
 
 /// True when it can be planned for a table of which nothing is known, which is taken to be large and in use.

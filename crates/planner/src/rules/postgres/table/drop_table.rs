@@ -29,8 +29,11 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, old: &Object, together: &[Name], 
     let (hide, show) = (name.alter_part("RENAME TO", &hidden.name), hidden.alter_part("RENAME TO", &name.name));
     let (parents, precondition) =
         (foreign_key::targets(&found.table), Some(dependents::tables_are_free(together, name)));
+    let names_on_it = Vec::from_iter(found.table.indexes.keys().chain(found.table.constraints.keys()).cloned());
     let detach = drop_constraint::before_hiding(rule, &mut found, None);
-    Ok(removal::DropTable { hidden, hide, show, parents, precondition, detach, hazards }.plan(rule, &found))
+    Ok(removal::DropTable { hidden, hide, show, parents, precondition, detach, hazards }
+        .plan(rule, &found)
+        .freeing(names_on_it))
 }
 
 fn refuse_dependents(

@@ -33,8 +33,10 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, column: &str) -> Pla
     table.constraints.retain(|_, constraint| !is_own(constraint, &known.name));
     let drafts = on(&found, steps).instead_of((!found.is_new).then(|| LOCK.rewriting(&found, found.rows)));
     let drafts = removal::with_constraints_named(&found, Some(&known.name), drafts);
-    let drafts =
-        drafts.with_hazards((!found.is_new && is_mandatory(&known)).then(|| hazard!(Rebuilt { table: found })));
+    let drafts = drafts.with_hazards(is_mandatory(&known).then(|| match found.is_new {
+        true => hazard!(RollbackNeedsEmptyTable { table: found }),
+        false => hazard!(Rebuilt { table: found }),
+    }));
     Ok(if found.is_new || is_mandatory(&known) { drafts } else { drafts.of_columns(&[&known.name]) })
 }
 
