@@ -5,6 +5,7 @@ use super::{Explained, Gap, Note, Target, arrange, explain, new_keys};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Role};
 use crate::footprint::{self, Created};
+use crate::rules;
 use crate::script::{Line, Statement};
 use crate::wording::message;
 use lockstep_core::footprint::Footprint;
@@ -46,6 +47,7 @@ impl Candidate {
         after: Catalog,
         created: Created,
     ) -> Self {
+        rules::set_up_undo_log(&mut steps);
         let footprint = footprint::of(target.engine, &drafted, before, &after, created);
         new_keys::warn(target.engine, &mut drafted, before, &after);
         let lines = |draft: &Draft| {

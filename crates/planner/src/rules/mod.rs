@@ -14,7 +14,7 @@ pub(crate) mod strategy;
 mod triggers;
 pub(crate) mod usage;
 
-pub(crate) use postgres::before_row_security;
+pub(crate) use postgres::{before_row_security, set_up_undo_log};
 
 use crate::catalog::Catalog;
 use crate::draft::EVERYTHING;

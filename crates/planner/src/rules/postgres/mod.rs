@@ -23,6 +23,7 @@ mod users;
 mod volatility;
 
 pub(crate) use table::row_security::move_behind_policies as before_row_security;
+pub(crate) use undo_log::set_up_first as set_up_undo_log;
 
 use crate::catalog::Catalog;
 use crate::draft::add_missing;

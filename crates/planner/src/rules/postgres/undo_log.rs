@@ -2,11 +2,13 @@
 //! revert undoes that and no more: what was so before stays so, and what somebody did by hand in between stays, too.
 
 use crate::catalog::Catalog;
+use crate::draft::Draft;
 use crate::rules::postgres::dialect::{RuleContext, literal};
 use crate::rules::postgres::sync;
 use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table_name::Name;
 use crate::tokens::Reader;
+use lockstep_core::step::Action;
 
 /// What notes and undoes; made by the first statement of a change that needs it, in the agents' own schema. An empty line stands
 /// between its statements.
@@ -71,7 +73,27 @@ fn prepared(rule: &mut RuleContext<'_>) -> Vec<String> {
         return Vec::new();
     }
     rule.catalog.create_object("notes", "changed");
+    set_up()
+}
+
+fn set_up() -> Vec<String> {
     NOTES.split("\n\n").map(without_heading).collect()
+}
+
+/// Moves the statements of [`NOTES`] into the first step that needs them, which may be that of a later statement.
+pub(crate) fn set_up_first(steps: &mut [Draft]) {
+    let is_call = |sql: &String| sql.starts_with("SELECT lockstep.") || sql.starts_with("INSERT INTO lockstep.changed ");
+    let mut calling = steps.iter_mut().filter_map(|draft| match &mut draft.step.forward {
+        Action::Statements { statements, .. } if statements.iter().any(is_call) => Some(statements),
+        _ => None,
+    });
+    let Some(first) = calling.next() else { return };
+    let set_up = set_up();
+    for statements in std::iter::once(&mut *first).chain(calling.map(|statements| &mut *statements)) {
+        statements.retain(|statement| !set_up.contains(statement));
+    }
+    let at = first.iter().position(is_call).unwrap_or_default();
+    first.splice(at..at, set_up);
 }
 
 /// The statement below a comment.
