@@ -198,6 +198,7 @@ fn change(revision: u64, status: Status) -> view::Change {
         is_urgent: false,
         canary: None,
         heavy_steps_max: 1,
+        files: Vec::new(),
         submitted_by: "tester".into(),
         submitted_at: Timestamp(1),
         steps: Vec::new(),

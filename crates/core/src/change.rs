@@ -10,6 +10,7 @@ use crate::message::{Flaw, Reason};
 use crate::source::Source;
 use crate::step::{ClientRequirement, Phase, Step};
 use crate::text;
+use crate::upgrade::UpgradeFile;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -91,6 +92,9 @@ pub struct Change {
     /// As submitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<Source>,
+    /// The files of an upgrade, in their order. Empty for any other change.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<UpgradeFile>,
     /// As submitted.
     #[serde(default, skip_serializing_if = "Limits::is_empty")]
     pub limits: Limits,
@@ -506,6 +510,12 @@ pub const STEPS_MAX: usize = 500;
 /// How long the name of a change may be, in bytes.
 pub const NAME_BYTES_MAX: usize = 200;
 
+/// True when a change may have this name.
+pub(crate) fn is_name(name: &str) -> bool {
+    let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte);
+    (1..=NAME_BYTES_MAX).contains(&name.len()) && name.bytes().all(is_plain)
+}
+
 impl Spec {
     /// A change with the cluster's own limits and times. It has no footprint, so it conflicts with every other change.
     #[must_use]
@@ -539,8 +549,7 @@ impl Spec {
     /// What is wrong with it, naming the place; `None` if nothing is.
     #[must_use]
     pub fn problem(&self) -> Option<Flaw> {
-        let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-.".contains(&byte);
-        if self.name.is_empty() || self.name.len() > NAME_BYTES_MAX || !self.name.bytes().all(is_plain) {
+        if !is_name(&self.name) {
             return Some(Flaw::ChangeName);
         }
         if self.steps.is_empty() || self.steps.len() > STEPS_MAX {

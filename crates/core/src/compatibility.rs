@@ -6,6 +6,8 @@ use crate::in_flight::{InFlight, Stage};
 use crate::session::{Compatibility, Incompatibility, Session};
 use crate::state::State;
 use crate::step::{ClientRequirement, Phase, Step};
+use crate::upgrade::UpgradeFile;
+use std::collections::BTreeSet;
 
 impl State {
     /// Why a client cannot run on what it may meet on some node now; `None` if it can.
@@ -15,7 +17,21 @@ impl State {
         if let Some(change) = client.needs.iter().find(is_missing) {
             return Some(Incompatibility::Needs { change: change.clone() });
         }
+        if let Some((_, file)) = self.partly_known_upgrades(client).next() {
+            return Some(Incompatibility::DoesNotUnderstand { change: file.name.clone() });
+        }
         Some(Incompatibility::DoesNotUnderstand { change: self.breaking_changes(client).next()?.name.clone() })
+    }
+
+    /// The upgrades of which a client needs one file and does not know another, each with that other file. The schema between two
+    /// files of an upgrade never exists.
+    pub(crate) fn partly_known_upgrades(
+        &self,
+        client: &Compatibility,
+    ) -> impl Iterator<Item = (&Change, &UpgradeFile)> {
+        let needed: BTreeSet<_> = client.needs.iter().filter_map(|name| self.change_names.get(name)).collect();
+        let needed = needed.into_iter().map(|id| &self.changes[id]);
+        needed.filter_map(|change| Some((change, client.unknown_file(change)?)))
     }
 
     /// For each step that may be in effect and that a client cannot run with, its change.
@@ -23,7 +39,8 @@ impl State {
         let demanding = self.demanding.iter().filter(|version| !self.is_preparing(**version));
         let in_effect =
             demanding.filter_map(|version| self.entry(*version)).filter(|entry| entry.may_be_in_effect());
-        in_effect.map(|entry| &self.changes[&entry.change]).filter(|change| !client.knows(&change.name))
+        let changes = in_effect.map(|entry| &self.changes[&entry.change]);
+        changes.filter(|change| !client.knows_all(&change.name, &change.files))
     }
 
     /// True when a change is usable, and no step is confirmed that ends this.
@@ -81,10 +98,10 @@ impl Compatibility {
     /// Why a step has to wait while such a client runs; `None` if it need not.
     pub(crate) fn problem_with(&self, change: &Change, record: &StepRecord) -> Option<Incompatibility> {
         let name = &change.name;
-        if change.undoes_needed_step(record) && self.needs.contains(name) {
+        if change.undoes_needed_step(record) && self.needs_any(name, &change.files) {
             return Some(Incompatibility::Needs { change: name.clone() });
         }
-        (record.awaits_clients() && !self.knows(name))
+        (record.awaits_clients() && !self.knows_all(name, &change.files))
             .then(|| Incompatibility::DoesNotUnderstand { change: name.clone() })
     }
 }

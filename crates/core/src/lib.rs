@@ -42,6 +42,7 @@ pub mod step;
 pub mod text;
 pub mod token;
 pub mod turn;
+pub mod upgrade;
 pub mod version;
 mod waiting;
 

@@ -6,6 +6,7 @@ use crate::footprint::Footprint;
 use crate::ids::{LogIndex, Timestamp};
 use crate::session::Compatibility;
 use crate::state::State;
+use crate::upgrade::UpgradeFile;
 use derive_more::Display;
 use serde::{Deserialize, Serialize};
 use std::cmp::Reverse;
@@ -69,11 +70,12 @@ impl Declaration {
         Self { compatibility, logins: BTreeSet::new(), gone_after_ms: None, keeps: 1, uses: BTreeSet::new() }
     }
 
-    /// True when the change cannot break the release: the release knows it, or uses nothing that it alters.
+    /// True when the change cannot break the release: the release knows it, or uses nothing that it alters. `files` is empty unless
+    /// the change is an upgrade.
     #[must_use]
-    pub fn tolerates(&self, change: &str, footprint: Option<&Footprint>) -> bool {
+    pub fn tolerates(&self, change: &str, files: &[UpgradeFile], footprint: Option<&Footprint>) -> bool {
         let is_spared = !self.uses.is_empty() && footprint.is_some_and(|footprint| footprint.spares(&self.uses));
-        is_spared || self.compatibility.knows(change)
+        is_spared || self.compatibility.knows_all(change, files)
     }
 }
 

@@ -11,7 +11,7 @@ use crate::footprint::Scope;
 use crate::gate;
 use crate::ids::{AgentId, ChangeId, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
 use crate::in_flight::{InFlight, Stage};
-use crate::message::{Action, Objection, Reason, Refusal};
+use crate::message::{Action, Objection, Reason, Refusal, Situation, Verb};
 use crate::node::{Agent, Node};
 use crate::notice::{self, Channel, Noticed, Outbox};
 use crate::objects::{Adoption, Objects, Patch};
@@ -406,7 +406,7 @@ impl State {
         self.flights().any(|flight| flight.stage.awaits(session))
     }
 
-    /// The change with this name.
+    /// The change with this name, or the newest upgrade that has a file of this name.
     #[must_use]
     pub fn change_named(&self, name: &str) -> Option<&Change> {
         self.changes.get(self.change_names.get(name)?)
@@ -501,6 +501,15 @@ impl State {
         self.change_named(name)
             .map(|change| change.id)
             .ok_or_else(|| Refusal::UnknownChange { name: name.to_owned() })
+    }
+
+    /// As [`State::change_id`], but refuses the name of a file of an upgrade: the order would hit all its other files too.
+    pub(crate) fn whole_change_id(&self, name: &str, action: &Action, verb: Verb) -> Result<ChangeId, Refusal> {
+        let change = &self.changes[&self.change_id(name)?];
+        if change.name != name {
+            return Err(action.refused(Situation::PartOfUpgrade { upgrade: change.name.clone(), verb }));
+        }
+        Ok(change.id)
     }
 
     /// Appends steps to a change that may have been finished.

@@ -287,6 +287,7 @@ fn change(status: Status, stage: Stage) -> view::Change {
             is_urgent: true,
             canary: Some(lockstep_core::canary::Canary { node: Some("a".into()), soak_ms: 5, pauses: true }),
             heavy_steps_max: 2,
+            files: vec![lockstep_core::upgrade::UpgradeFile::new("0041", Source::of("0041.sql", b"SELECT 2"))],
             submitted_by: "deploy-bot".into(),
             submitted_at: Timestamp(1),
             steps: step_statuses().into_iter().map(record).collect(),

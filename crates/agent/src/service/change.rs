@@ -8,7 +8,7 @@ use crate::view;
 use futures_util::StreamExt as _;
 use lockstep_core::change::Spec;
 use lockstep_core::rehearsal;
-use lockstep_core::{Command, LogIndex, Refusal, Reply, State, Version};
+use lockstep_core::{ChangeId, Command, LogIndex, Refusal, Reply, State, Version};
 use lockstep_proto::v1::change_service_server::ChangeService;
 use lockstep_proto::view::Unchanged;
 use lockstep_proto::{convert, limits, status, v1};
@@ -44,6 +44,21 @@ impl Changes {
         Ok((committed.index.0, unchanged))
     }
 
+    /// Proposes a submission; returns the new change and the log index.
+    async fn submit(
+        &self,
+        request_id: String,
+        caller: Caller,
+        command: Command,
+    ) -> Result<(ChangeId, LogIndex), Status> {
+        let committed = self.context.propose(request_id, caller, command).await?;
+        match committed.result {
+            Ok(Reply::Submitted { change }) => Ok((change, committed.index)),
+            Ok(other) => Err(unexpected(&other)),
+            Err(refusal) => Err(status::from_refusal(&refusal)),
+        }
+    }
+
     /// Enforces `rehearsal.required`.
     async fn check_rehearsed(&self, spec: &Spec) -> Result<(), Status> {
         if !self.context.own.requires_rehearsal || self.context.rehearsed.covers(spec) {
@@ -52,7 +67,9 @@ impl Changes {
         // A repeated request must get the answer of the first one, which another agent may have accepted.
         self.context.read().await?;
         let is_repeated = self.context.consensus.with_state(|state| {
-            let submitted = state.change_named(&spec.name).map(|change| change.steps.iter().map(|run| &run.step));
+            // The name of a file may be free again, so it proves no repeat.
+            let namesake = state.change_named(&spec.name).filter(|change| change.name == spec.name);
+            let submitted = namesake.map(|change| change.steps.iter().map(|run| &run.step));
             submitted.is_some_and(|steps| ActionsHash::of(steps) == ActionsHash::of(&spec.steps))
         });
         if is_repeated {
@@ -81,14 +98,24 @@ impl ChangeService for Changes {
         let spec: Spec = convert::required("spec", spec).map_err(|error| status::invalid(&error))?;
         self.check_rehearsed(&spec).await?;
         let command = Command::SubmitChange { spec, defaults: self.context.own.defaults.clone() };
-        let committed = self.context.propose(request_id, caller, command).await?;
-        match committed.result {
-            Ok(Reply::Submitted { change }) => {
-                Ok(Response::new(v1::SubmitChangeResponse { change_id: change.0, revision: committed.index.0 }))
-            }
-            Ok(other) => Err(unexpected(&other)),
-            Err(refusal) => Err(status::from_refusal(&refusal)),
-        }
+        let (change, revision) = self.submit(request_id, caller, command).await?;
+        Ok(Response::new(v1::SubmitChangeResponse { change_id: change.0, revision: revision.0 }))
+    }
+
+    async fn submit_upgrade(
+        &self,
+        request: Request<v1::SubmitUpgradeRequest>,
+    ) -> Result<Response<v1::SubmitUpgradeResponse>, Status> {
+        let _permit = self.context.admit_call()?;
+        let caller = Caller::of(&request)?;
+        let v1::SubmitUpgradeRequest { request_id, spec, files, approves_preparation } = request.into_inner();
+        let spec: Spec = convert::required("spec", spec).map_err(|error| status::invalid(&error))?;
+        let files = convert::list("files", files).map_err(|error| status::invalid(&error))?;
+        self.check_rehearsed(&spec).await?;
+        let defaults = self.context.own.defaults.clone();
+        let command = Command::SubmitUpgrade { spec, files, approves_preparation, defaults };
+        let (change, revision) = self.submit(request_id, caller, command).await?;
+        Ok(Response::new(v1::SubmitUpgradeResponse { change_id: change.0, revision: revision.0 }))
     }
 
     async fn rehearse_changes(

@@ -27,6 +27,7 @@ const TABLE: &[(&str, Right)] = &[
     ("/lockstep.v1.AccessService/RequireSecondPerson", ADMIN),
     ("/lockstep.v1.ChangeService/RehearseChanges", OPERATOR),
     ("/lockstep.v1.ChangeService/SubmitChange", OPERATOR),
+    ("/lockstep.v1.ChangeService/SubmitUpgrade", OPERATOR),
     ("/lockstep.v1.ChangeService/GetChange", VIEWER),
     ("/lockstep.v1.ChangeService/ListChanges", VIEWER),
     ("/lockstep.v1.ChangeService/WatchChange", VIEWER),

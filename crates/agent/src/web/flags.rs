@@ -61,8 +61,8 @@ pub(super) async fn all(
         if headers.get(header::IF_NONE_MATCH).is_some_and(|known| *known == *tag) {
             return StatusCode::NOT_MODIFIED.into_response();
         }
-        let flags: Vec<Value> =
-            state.changes().values().flat_map(|change| flags_of(state, &change.name)).collect();
+        let names = state.changes().values().flat_map(|change| state.names_of(change));
+        let flags: Vec<Value> = names.flat_map(|name| flags_of(state, name)).collect();
         ([(header::ETAG, tag)], respond(StatusCode::OK, &json!({ "flags": flags }))).into_response()
     }))
 }

@@ -6,7 +6,9 @@ use super::{at_work, facts, gate, step, text, time};
 use lockstep_core::Timestamp;
 use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::Stage;
+use lockstep_core::objects::listed;
 use lockstep_core::progress::Activity;
+use lockstep_core::upgrade::UpgradeFile;
 use lockstep_proto::view::{Change, ChangeSummary};
 
 /// Characters of a statement that a table has room for; all of it is in `-o json`.
@@ -63,6 +65,9 @@ fn summary(view: &Change, look: Look, now: Timestamp) -> String {
     if let Some(source) = &change.source {
         lines.push(("made of", format!("{}, SHA-256 {}", source.file, source.sha256)));
     }
+    for (index, UpgradeFile { source, .. }) in change.files.iter().enumerate() {
+        lines.push((if index == 0 { "made of" } else { "" }, source.file.clone()));
+    }
     if change.retention_ms > 0 && change.steps.iter().any(StepRecord::is_contract) {
         let kept = format!("for {} after clients have left it", time::duration(change.retention_ms));
         lines.push(("retention", kept));
@@ -75,7 +80,7 @@ fn summary(view: &Change, look: Look, now: Timestamp) -> String {
     }
     if let Some(now) = what_now(view) {
         lines.push(("what now", now));
-        if change.source.is_some() && change.left_to_undo().next().is_none() {
+        if (change.source.is_some() || change.is_upgrade()) && change.left_to_undo().next().is_none() {
             lines.push(("or", replace_file(change)));
         }
     }
@@ -99,9 +104,13 @@ fn causes(view: &Change) -> Vec<(&'static str, String)> {
     causes
 }
 
-/// The way on from a change that failed because of its SQL: its name stays taken.
+/// The way on from a change that failed because of its SQL. Its name stays taken; those of an upgrade's files do not.
 pub(crate) fn replace_file(change: &lockstep_core::change::Change) -> String {
     let rollback = if change.is_in_effect() { "roll it back, " } else { "" };
+    let is_accepted = change.status(false) == Status::Accepted;
+    if change.is_upgrade() && !is_accepted {
+        return format!("if its SQL is at fault: {rollback}correct the file, and submit the folder again");
+    }
     format!("if its SQL is at fault: {rollback}delete its file, and add the corrected SQL under a new name")
 }
 
@@ -195,10 +204,27 @@ pub(crate) fn changes(changes: &[ChangeSummary], look: Look, now: Timestamp) -> 
             cell(Tone::Plain, format!("{}/{}", change.steps_settled, change.steps_total)),
             cell(Tone::Plain, format!("{} ago", time::age(change.submitted_at, now))),
             cell(Tone::Plain, &change.submitted_by),
-            cell(Tone::Plain, &change.description),
+            cell(Tone::Plain, contents(change)),
         ]);
     }
     finish(table)
+}
+
+/// The description of a change; of an upgrade, its first and last file.
+fn contents(change: &ChangeSummary) -> String {
+    match &change.files[..] {
+        [] => change.description.clone(),
+        files => file_range(files),
+    }
+}
+
+/// The files of an upgrade in a few words.
+pub(super) fn file_range(files: &[UpgradeFile]) -> String {
+    let count = text::count(files.len() as u64, "file");
+    match files {
+        [first, _, .., last] => format!("{count}: {} to {}", first.name, last.name),
+        few => format!("{count}: {}", listed(few.iter().map(|file| &file.name))),
+    }
 }
 
 /// How a change is, and since when: the answer to an order that changed nothing.

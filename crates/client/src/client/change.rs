@@ -6,6 +6,7 @@ use crate::watch::Watch;
 use crate::{Error, view};
 use lockstep_core::change::Spec;
 use lockstep_core::rehearsal;
+use lockstep_core::upgrade::UpgradeFile;
 use lockstep_core::{ChangeId, LogIndex, Version};
 use lockstep_proto::{limits, v1};
 
@@ -41,6 +42,28 @@ impl Client {
         let call = self.writing("submit change", &request_id);
         let message = v1::SubmitChangeRequest { request_id, spec: Some(spec.into()) };
         let answer = self.call(call, message, send!(changes, submit_change)).await?.message;
+        Ok(Submitted { change: ChangeId(answer.change_id), revision: LogIndex(answer.revision) })
+    }
+
+    /// Submits an upgrade: one change whose steps were planned for these files together. With `approves_preparation`, the caller
+    /// approves every step up to the last one that the new release needs, unless the cluster requires a second person.
+    ///
+    /// # Errors
+    ///
+    /// As [`Client::submit`], also for the names of the files. [`crate::Kind::Unsupported`] from an agent that knows no upgrades, and
+    /// [`crate::Kind::NotNow`] while the cluster still has such an agent.
+    pub async fn submit_upgrade(
+        &self,
+        spec: Spec,
+        files: Vec<UpgradeFile>,
+        approves_preparation: bool,
+    ) -> Result<Submitted, Error> {
+        let request_id = self.next_request_id();
+        let call = self.writing("submit upgrade", &request_id);
+        let files = files.into_iter().map(Into::into).collect();
+        let message =
+            v1::SubmitUpgradeRequest { request_id, spec: Some(spec.into()), files, approves_preparation };
+        let answer = self.call(call, message, send!(changes, submit_upgrade)).await?.message;
         Ok(Submitted { change: ChangeId(answer.change_id), revision: LogIndex(answer.revision) })
     }
 

@@ -60,6 +60,7 @@ impl ChangeService for Fake {
 
     unused! {
         rehearse_changes: RehearseChangesRequest => RehearseChangesResponse,
+        submit_upgrade: SubmitUpgradeRequest => SubmitUpgradeResponse,
         get_change: GetChangeRequest => GetChangeResponse,
         list_changes: ListChangesRequest => ListChangesResponse,
         hold_change: HoldChangeRequest => HoldChangeResponse,

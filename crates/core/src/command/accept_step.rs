@@ -8,7 +8,7 @@ use crate::change::{Change, StepStatus};
 use crate::event::Event;
 use crate::gate;
 use crate::in_flight::{RevertReason, Stage};
-use crate::message::{Action, Ending, Objection, Refusal, Situation};
+use crate::message::{Action, Ending, Objection, Refusal, Situation, Verb};
 use crate::state::{Context, State, require_reason};
 
 pub(super) fn accept(
@@ -20,7 +20,7 @@ pub(super) fn accept(
     let action = Action::Accept { change: name.to_owned() };
     context.require_operator(&action)?;
     require_reason(reason, &action)?;
-    let id = state.change_id(name)?;
+    let id = state.whole_change_id(name, &action, Verb::Accept)?;
     let change = &state.changes[&id];
     if let Some(how) = state.how_it_was_accepted(change) {
         return Ok(Reply::unchanged(how, state.ended_at(change)));

@@ -9,7 +9,9 @@ use crate::event::Event;
 use crate::gate;
 use crate::ids::{ChangeId, Timestamp};
 use crate::in_flight::{InFlight, RevertReason, Stage};
-use crate::message::{Action, Ending, Flaw, Named, Objection, Refusal, Situation};
+use crate::message::{Action, Ending, Flaw, Named, Objection, Refusal, Situation, Verb};
+use crate::session::Compatibility;
+use crate::source::Source;
 use crate::state::{Context, State, require_reason};
 
 pub(super) fn submit(
@@ -18,6 +20,17 @@ pub(super) fn submit(
     spec: &Spec,
     defaults: &Defaults,
 ) -> Result<Reply, Refusal> {
+    let change = checked(state, context, spec, defaults)?;
+    Ok(Reply::Submitted { change: insert(state, context, change)? })
+}
+
+/// The change that a valid spec with a free name becomes.
+pub(super) fn checked(
+    state: &State,
+    context: &Context<'_>,
+    spec: &Spec,
+    defaults: &Defaults,
+) -> Result<Change, Refusal> {
     context.require_operator(&Action::Submit { change: spec.name.clone() })?;
     let engine = state.require_cluster()?.engine;
     if spec.engine != engine {
@@ -26,17 +39,14 @@ pub(super) fn submit(
     if let Some(problem) = spec.problem() {
         return Err(Refusal::InvalidChange { name: spec.name.clone(), problem });
     }
-    if let Some(known) = state.change_named(&spec.name) {
-        return Err(name_taken(known, spec));
-    }
+    require_free_name(state, &spec.name, spec.source.as_ref())?;
     let canary = spec.canary.as_ref().and_then(|canary| canary.node.as_ref());
     if let Some(node) = canary.filter(|name| !state.node_named(name).is_some_and(|node| node.is_primary())) {
         let problem = Flaw::CanaryNotPrimary { node: node.clone() };
         return Err(Refusal::InvalidChange { name: spec.name.clone(), problem });
     }
-    let id = ChangeId(context.index.0);
     let mut change = Change {
-        id,
+        id: ChangeId(context.index.0),
         name: spec.name.clone(),
         description: spec.description.clone(),
         block_deadline_ms: spec.block_deadline_ms,
@@ -44,6 +54,7 @@ pub(super) fn submit(
         canary: spec.canary.clone().or_else(|| defaults.canary.clone()),
         heavy_steps_max: defaults.heavy_steps_max,
         source: spec.source.clone(),
+        files: Vec::new(),
         limits: spec.limits.clone(),
         footprint: spec.footprint.clone(),
         is_urgent: spec.is_urgent,
@@ -55,26 +66,44 @@ pub(super) fn submit(
     if state.requires_second_person {
         ask_second_person(&mut change);
     }
-    state.change_names.insert(spec.name.clone(), id);
+    Ok(change)
+}
+
+/// Adds a change whose names are free.
+pub(super) fn insert(state: &mut State, context: &mut Context<'_>, change: Change) -> Result<ChangeId, Refusal> {
+    let (id, action) = (change.id, Action::Submit { change: change.name.clone() });
+    let names = || std::iter::once(&change.name).chain(change.files.iter().map(|file| &file.name));
+
+    // An upgrade without a step that clients need is usable even after it was cancelled, so sessions may need its freed names.
+    for name in names().filter(|name| state.change_names.contains_key(*name)) {
+        let can_run = |client: &Compatibility| change.is_usable() && client.unknown_file(&change).is_none();
+        let mut needing = state.sessions.values().filter(|session| session.compatibility.needs.contains(name));
+        if let Some(session) = needing.find(|session| !can_run(&session.compatibility)) {
+            return Err(action.refused(Situation::FileInUse { file: name.clone(), client: session.title() }));
+        }
+    }
+
+    state.change_names.extend(names().map(|name| (name.clone(), id)));
     state.changes.insert(id, change);
     state.open_changes.insert(id);
-    context.record(state, Action::Submit { change: spec.name.clone() }, "", Vec::new());
+    context.record(state, action, "", Vec::new());
     context.events.push(Event::ChangeSubmitted { change: id });
-    Ok(Reply::Submitted { change: id })
+    Ok(id)
 }
 
 /// A file that was edited after it was submitted is told from one that comes twice.
-fn name_taken(known: &Change, spec: &Spec) -> Refusal {
-    match (&known.source, &spec.source) {
-        (Some(there), Some(new)) if there.sha256 != new.sha256 => Refusal::SourceDiffers {
-            name: spec.name.clone(),
+pub(super) fn require_free_name(state: &State, name: &str, source: Option<&Source>) -> Result<(), Refusal> {
+    let Some(known) = state.change_named(name).filter(|known| !known.has_freed(name)) else { return Ok(()) };
+    Err(match (known.source_of(name), source) {
+        (Some(existing), Some(new)) if existing.sha256 != new.sha256 => Refusal::SourceDiffers {
+            name: name.to_owned(),
             file: new.file.clone(),
             sha256: new.sha256.clone(),
-            known_file: there.file.clone(),
-            known_sha256: there.sha256.clone(),
+            known_file: existing.file.clone(),
+            known_sha256: existing.sha256.clone(),
         },
-        _ => Refusal::NameTaken { what: Named::Change, name: spec.name.clone() },
-    }
+        _ => Refusal::NameTaken { what: Named::Change, name: name.to_owned() },
+    })
 }
 
 /// Whether a step needs an approval is not for its author to decide: a change is SQL that runs as the tables' owner.
@@ -138,13 +167,25 @@ pub(super) fn approve(
     let Some(index) = found.filter(is_new) else {
         return nothing_to_approve(state, id, &action, found.filter(|_| step.is_some()));
     };
-    let record = state.record_mut(id, index);
-    record.approval = Some(Approval { by: context.actor.name.clone(), at: context.at, now: now.is_some() });
-    let (action, retention_ms) = (of_step(&record.step.name), state.changes[&id].retention_ms);
-    let overridden = now.map(|_| Objection::Retention { retention_ms }).into_iter().collect();
-    context.record(state, action, now.unwrap_or_default(), overridden);
+    record_approval(state, context, id, index, now);
     context.events.push(Event::ChangeUpdated { change: id });
     Ok(Reply::Done)
+}
+
+/// Stores the actor's approval of a step, and writes it into the audit log.
+pub(super) fn record_approval(
+    state: &mut State,
+    context: &Context<'_>,
+    id: ChangeId,
+    index: usize,
+    now: Option<&str>,
+) {
+    let (change, early) = (state.change_mut(id), now.is_some());
+    let record = &mut change.steps[index];
+    record.approval = Some(Approval { by: context.actor.name.clone(), at: context.at, now: early });
+    let action = Action::ApproveStep { change: change.name.clone(), step: record.step.name.clone(), early };
+    let overridden = now.map(|_| Objection::Retention { retention_ms: change.retention_ms }).into_iter().collect();
+    context.record(state, action, now.unwrap_or_default(), overridden);
 }
 
 fn nothing_to_approve(
@@ -186,7 +227,7 @@ pub(super) fn cancel(
     let action = Action::Cancel { change: name.to_owned() };
     context.require_operator(&action)?;
     require_reason(reason, &action)?;
-    let id = state.change_id(name)?;
+    let id = state.whole_change_id(name, &action, Verb::Cancel)?;
     let change = &state.changes[&id];
     let is_over = change.is_being_undone() && !change.was_complete();
     if is_over || !stop(state, context, id, reason)? {

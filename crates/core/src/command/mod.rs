@@ -19,6 +19,7 @@ mod retry;
 mod rollback;
 mod session;
 mod token;
+mod upgrade;
 
 pub(crate) use breach::judge_canary;
 pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired};
@@ -42,6 +43,7 @@ pub use crate::role::Role;
 use crate::session::Compatibility;
 use crate::state::{Context, State};
 use crate::text;
+use crate::upgrade::UpgradeFile;
 pub use clock::CLOCKS_DISAGREE_MS;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -286,6 +288,19 @@ pub enum Command {
         #[serde(default)]
         defaults: Defaults,
     },
+    /// A person submits one change whose steps were planned for several files together.
+    SubmitUpgrade {
+        /// The upgrade's own name, and its steps.
+        spec: Spec,
+        /// In their order. At least one.
+        files: Vec<UpgradeFile>,
+        /// True: the submitter approves every step up to the last one that the new release needs. Void while a second person is required.
+        #[serde(default, skip_serializing_if = "crate::change::is_false")]
+        approves_preparation: bool,
+        /// For what the spec does not set.
+        #[serde(default)]
+        defaults: Defaults,
+    },
     /// An operator consents to a step of a change.
     ApproveStep {
         /// Name of the change.
@@ -515,6 +530,9 @@ impl Command {
     pub fn content_hash(&self, actor: &Actor) -> String {
         let asked = match self {
             Self::SubmitChange { spec, .. } => serde_json::to_vec(spec),
+            Self::SubmitUpgrade { spec, files, approves_preparation, .. } => {
+                serde_json::to_vec(&(spec, files, approves_preparation))
+            }
             _ => serde_json::to_vec(self),
         };
         let bytes = asked.expect("a command always serialises");
@@ -613,6 +631,9 @@ impl Command {
                 breach::report(state, context, *node, *version, breach)
             }
             Self::SubmitChange { spec, defaults } => change::submit(state, context, spec, defaults),
+            Self::SubmitUpgrade { spec, files, approves_preparation, defaults } => {
+                upgrade::submit(state, context, spec, files, *approves_preparation, defaults)
+            }
             Self::ApproveStep { change, step, now } => {
                 change::approve(state, context, change, step.as_deref(), now.as_deref())
             }

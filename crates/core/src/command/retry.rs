@@ -103,6 +103,10 @@ pub(super) fn steps_instead_of_rollback(
 
 fn steps_forward(state: &State, id: ChangeId, name: &str) -> Result<Vec<StepRecord>, Refusal> {
     let change = &state.changes[&id];
+    if let Some((file, successor)) = state.successor_of(change) {
+        let superseded = Situation::Superseded { file: file.name.clone(), by: successor.name.clone() };
+        return Err(Action::Retry { change: name.to_owned() }.refused(superseded));
+    }
     let is_settled = |index: &usize| change.settled_version(*index).is_some();
     let left = || change.planned().filter(|index| !is_settled(index));
     // What a change takes away at its end, it had replaced: nobody has built on that.

@@ -8,7 +8,7 @@ use super::{Reply, Role};
 use crate::change::{Change, Status, StepRecord, StepStatus};
 use crate::event::Event;
 use crate::ids::{ChangeId, Version};
-use crate::message::{Action, Ending, Objection, Refusal, Situation};
+use crate::message::{Action, Ending, Objection, Refusal, Situation, Verb};
 use crate::state::{Context, State, require_reason};
 use crate::step::{self, ClientRequirement, Phase, Step};
 
@@ -22,7 +22,7 @@ pub(super) fn rollback(
     let action = Action::RollBack { change: name.to_owned(), force };
     context.require(if force { Role::Admin } else { Role::Operator }, &action)?;
     require_reason(reason, &action)?;
-    let id = state.change_id(name)?;
+    let id = state.whole_change_id(name, &action, Verb::Rollback)?;
     refuse_accepted(state, id, name)?;
     if let Some(done) = undone_already(state, id) {
         return Ok(done);

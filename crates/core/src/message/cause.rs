@@ -91,6 +91,8 @@ pub enum Cause {
     NotInEffect,
     #[display("would break the release, which does not know it")]
     Breaks,
+    #[display("the release needs some of its files but does not know {file}, and they were planned together")]
+    KnowsPartOfUpgrade { file: String },
     #[display("{doubt}")]
     Unproved { doubt: Doubt },
 }

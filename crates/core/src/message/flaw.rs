@@ -13,6 +13,7 @@ use crate::session::{
 use crate::source::FILE_BYTES_MAX;
 use crate::step::Phase;
 use crate::token::TOKENS_MAX;
+use crate::upgrade::FILES_MAX;
 use derive_more::Display;
 use serde::{Deserialize, Serialize};
 
@@ -36,6 +37,10 @@ pub enum Flaw {
     Text { field: String, flaw: TextFlaw },
     #[display("step {number} (`{step}`): {flaw}")]
     Step { number: usize, step: String, flaw: Box<Flaw> },
+    #[display("an upgrade has 1 to {FILES_MAX} files, this one has {files}")]
+    FileCount { files: usize },
+    #[display("file {number}: {flaw}")]
+    File { number: usize, flaw: Box<Flaw> },
 
     #[display("it has no name")]
     NoName,

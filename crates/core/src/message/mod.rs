@@ -22,7 +22,7 @@ pub use reason::Reason;
 pub use refusal::{Class, Named, Refusal};
 pub(crate) use remedy::quoted;
 pub use remedy::{BeforeAdopting, Remedy};
-pub use situation::{Doubt, Ending, Situation, Staleness};
+pub use situation::{Doubt, Ending, Situation, Staleness, Verb};
 
 /// In the largest unit that needs no fraction.
 fn duration(ms: &u64) -> String {

@@ -121,6 +121,25 @@ pub enum Situation {
     NoReverts,
     #[display("change {by} has been built on top of its settled steps; submit the rest as a new change")]
     BuiltUpon { by: String },
+
+    #[display(
+        "it is a file of {upgrade}, whose files were planned together; for all of them: lockstep change {verb} {upgrade} --reason ..."
+    )]
+    PartOfUpgrade { upgrade: String, verb: Verb },
+    #[display("its file {file} was submitted again; lockstep change show {by} shows that change")]
+    Superseded { file: String, by: String },
+    #[display("client {client} runs with the earlier {file}; stop that client, or give the file a new name")]
+    FileInUse { file: String, client: String },
+}
+
+/// An order that ends a change, as the command line spells it.
+#[derive(Clone, Copy, Debug, Display, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+#[display(rename_all = "snake_case")]
+pub enum Verb {
+    Rollback,
+    Cancel,
+    Accept,
 }
 
 fn by_whom(change: &str, holds: &BTreeMap<String, Hold>) -> String {

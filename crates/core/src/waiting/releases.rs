@@ -24,7 +24,7 @@ impl Release {
     /// True when the change cannot break the release.
     #[must_use]
     pub fn tolerates(&self, change: &Change) -> bool {
-        self.declaration.tolerates(&change.name, change.footprint.as_ref())
+        self.declaration.tolerates(&change.name, &change.files, change.footprint.as_ref())
     }
 }
 
@@ -45,7 +45,7 @@ impl State {
                 cause: Cause::Release { liveness, problem: release.blocks(liveness, change, record)? },
                 remedy: match record.is_rollback() {
                     true => Remedy::ReplaceOrResume { release: &release.name, change: name },
-                    false if self.is_of_another_app(name, release) => {
+                    false if self.is_of_another_app(change, release) => {
                         Remedy::DeclareTables { release: &release.name }
                     }
                     false => Remedy::EndRelease { release: &release.name, liveness },
@@ -65,9 +65,9 @@ impl State {
     }
 
     /// True when only other applications know the change, so that the next release of this one will not know it either.
-    fn is_of_another_app(&self, change: &str, release: &Release) -> bool {
-        let mut knowing =
-            self.releases.iter().filter(|other| other.declaration.compatibility.needs.contains(change)).peekable();
+    fn is_of_another_app(&self, change: &Change, release: &Release) -> bool {
+        let needs_it = |other: &&Release| other.declaration.compatibility.needs_any(&change.name, &change.files);
+        let mut knowing = self.releases.iter().filter(needs_it).peekable();
         knowing.peek().is_some() && knowing.all(|other| other.name.app != release.name.app)
     }
 
@@ -77,7 +77,7 @@ impl State {
         let mut sessions = self.unready_sessions.get(&flight.version).into_iter().flatten();
         matches!(flight.stage, Stage::Preparing { .. })
             && change.steps[flight.step].is_rollback()
-            && (sessions.any(|id| self.sessions[id].compatibility.needs.contains(&change.name))
+            && (sessions.any(|id| self.sessions[id].compatibility.needs_any(&change.name, &change.files))
                 || !self.unready_releases(flight).is_empty())
     }
 
@@ -132,11 +132,21 @@ impl State {
                 since: change.map_or(release.since, Change::moved_at),
             }
         };
+        // All files of an upgrade make one blocker.
+        let mut reported = BTreeSet::new();
         let missing = compatibility.needs.iter().filter_map(move |name| match self.change_named(name) {
             None => Some(of_change(name, Cause::NotSubmitted { change: name.clone() }, Remedy::Apply)),
             Some(change) if change.is_usable() && !change.is_being_undone() => None,
-            Some(_) => Some(of_change(name, Cause::NotInEffect, Remedy::ShowChange { change: name })),
+            Some(Change { id, name, .. }) => reported
+                .insert(*id)
+                .then(|| of_change(name, Cause::NotInEffect, Remedy::ShowChange { change: name })),
         });
+        let partly_known = self.partly_known_upgrades(compatibility);
+        let partly_known =
+            partly_known.filter(|(upgrade, _)| !release.tolerates(upgrade)).map(move |(upgrade, file)| {
+                let cause = Cause::KnowsPartOfUpgrade { file: file.name.clone() };
+                of_change(&upgrade.name, cause, Remedy::RollBack { change: &upgrade.name })
+            });
         let breaking = self.breaking_changes(compatibility).filter(|change| !release.tolerates(change));
         let mut breaking: Vec<&String> = breaking.map(|change| &change.name).collect();
         breaking.sort();
@@ -150,6 +160,6 @@ impl State {
             remedy: Remedy::Why,
             since: self.clock,
         });
-        missing.chain(breaking).chain(self.nodes.values().filter_map(inactive)).chain(doubt)
+        missing.chain(partly_known).chain(breaking).chain(self.nodes.values().filter_map(inactive)).chain(doubt)
     }
 }

@@ -87,6 +87,9 @@ struct Numbers<'a> {
 
 const CHANGES: [&str; 7] = ["c0", "c1", "c2", "c3", "c4", "c5", "c6"];
 
+/// Of upgrades.
+const FILES: [&str; 5] = ["f0", "f1", "f2", "f3", "f4"];
+
 /// What a change has to do with; nothing: nobody knows.
 const OBJECTS: [&[&str]; 7] = [
     &[],
@@ -254,7 +257,8 @@ impl Numbers<'_> {
     }
 
     fn change(&self) -> String {
-        let names: Vec<_> = self.state.changes().values().map(|change| change.name.as_str()).collect();
+        let names = self.state.changes().values().flat_map(|change| self.state.names_of(change));
+        let names: Vec<_> = names.map(String::as_str).collect();
         // Mostly one of the newest: older ones are over.
         let name =
             names.iter().rev().nth(self.first % 4).or(CHANGES.get(self.first % 7).filter(|_| names.is_empty()));
@@ -272,7 +276,17 @@ impl Numbers<'_> {
         spec.is_urgent = self.second.is_multiple_of(11);
         let objects = OBJECTS[self.first / 9 % OBJECTS.len()];
         spec.footprint = (!objects.is_empty()).then(|| make::footprint(objects));
-        (Role::Operator, Command::SubmitChange { spec, defaults: Default::default() })
+        if self.second % 5 != 4 {
+            return (Role::Operator, Command::SubmitChange { spec, defaults: Default::default() });
+        }
+        // Few names, so that files meet names that are taken and names that are free again.
+        let files =
+            [self.first, self.first + 1].map(|number| make::upgrade_file(FILES[number % FILES.len()])).into();
+        let approves_preparation = self.first.is_multiple_of(2);
+        (
+            Role::Operator,
+            Command::SubmitUpgrade { spec, files, approves_preparation, defaults: Default::default() },
+        )
     }
 
     fn order(&self, which: usize) -> Asked {
@@ -292,14 +306,14 @@ impl Numbers<'_> {
     }
 
     fn open(&self) -> Asked {
-        let names = self.state.changes().values().map(|change| change.name.clone());
+        let names = self.state.changes().values().flat_map(|change| self.state.names_of(change).last()).cloned();
         let compatibility = Compatibility {
             needs: self.second.is_multiple_of(5).then(|| self.change()).into_iter().collect(),
             knows_up_to: self.first.is_multiple_of(4).then(|| "c1".to_owned()),
             understands: if self.second % 4 == 3 {
                 Default::default()
             } else {
-                names.chain(["c5".to_owned()]).collect()
+                names.chain(["c5", "f0", "f1", "f2"].map(str::to_owned)).collect()
             },
         };
         let ttl_ms = if self.first % 31 == 30 { 1 } else { 5_000 };

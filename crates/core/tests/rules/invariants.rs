@@ -272,10 +272,10 @@ fn clients_can_run_at_every_version_in_use(state: &State) -> Result<(), Broken> 
 }
 
 fn is_unready(state: &State, flight: &InFlight, session: &Session) -> bool {
-    let change @ Change { name, steps, .. } = &state.changes()[&flight.change];
+    let change @ Change { name, steps, files, .. } = &state.changes()[&flight.change];
     let (record, client) = (&steps[flight.step], &session.compatibility);
-    let cannot = record.awaits_clients() && !client.knows(name)
-        || change.undoes_needed_step(record) && client.needs.contains(name);
+    let cannot = record.awaits_clients() && !client.knows_all(name, files)
+        || change.undoes_needed_step(record) && client.needs_any(name, files);
     cannot || state.silent_since(session.id).is_some()
 }
 

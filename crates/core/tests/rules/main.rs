@@ -41,3 +41,4 @@ mod stored_types;
 mod table;
 mod texts;
 mod tokens;
+mod upgrades;

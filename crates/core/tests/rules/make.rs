@@ -8,7 +8,8 @@ use lockstep_core::limits::{Breach, Kind};
 use lockstep_core::node::{Addresses, Candidate, Fingerprint};
 use lockstep_core::objects::Delta;
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, RowWrite, Step};
-use lockstep_core::{Drift, Engine, Objects, Position, State, Timestamp, Version};
+use lockstep_core::upgrade::UpgradeFile;
+use lockstep_core::{Drift, Engine, Objects, Position, Source, State, Timestamp, Version};
 
 pub(crate) const TOKEN: &str = "token";
 
@@ -60,6 +61,12 @@ pub(crate) fn spec(name: &str, steps: Vec<Step>) -> Spec {
         is_urgent: false,
         canary: None,
     }
+}
+
+/// `NAME`, or `NAME=TEXT` for a file with that text.
+pub(crate) fn upgrade_file(file: &str) -> UpgradeFile {
+    let (name, text) = file.split_once('=').unwrap_or((file, ""));
+    UpgradeFile::new(name, Source::of(&format!("{name}.sql"), text.as_bytes()))
 }
 
 /// Of objects as `TABLE` or `TABLE.COLUMN`; with a `~` before them they are only read.

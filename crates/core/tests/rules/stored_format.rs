@@ -204,6 +204,19 @@ fn a_raise_is_read_as_it_was_written() {
     assert_eq!(read, written);
 }
 
+#[test]
+fn an_upgrade_is_read_as_it_was_written() {
+    let written = Command::SubmitUpgrade {
+        spec: make::spec("upgrade-b", vec![make::step("expand?")]),
+        files: ["a=one", "b=two"].map(make::upgrade_file).into(),
+        approves_preparation: true,
+        defaults: Default::default(),
+    };
+    let read: Command =
+        serde_json::from_str(&read("commands-12.json", &written)).expect("the golden file is readable");
+    assert_eq!(read, written);
+}
+
 /// A history that leaves something in every field of the state, in front of each stage.
 const HISTORIES: [(&str, &str); 6] = [
     ("state-idle-1.json", "pass v2"),
@@ -338,6 +351,11 @@ fn raised_history() -> World {
         rollback users
         evict shop/a
         lost shard-3
+        id r3: upgrade first expand? contract? on d approved of a,b
+        id r4: cancel a
+        cancel first
+        upgrade second expand? on d of a=corrected
+        id r5: retry first
         secondperson on
         "
     ));
@@ -361,9 +379,12 @@ fn recorded_commands_replay_to_the_same_digest() {
 /// Byte for byte: an agent that starts from a snapshot must have the digest of one that replayed the log.
 #[test]
 fn a_raised_state_is_written_back_as_it_was_read() {
-    let text = read("state-raised-11.json", &raised_history().state);
-    let read: State = serde_json::from_str(&text).expect("the golden file is readable");
-    assert_eq!(serde_json::to_string_pretty(&read).expect("a state serialises"), text.trim_end());
+    read(&format!("state-raised-{FORMAT}.json"), &raised_history().state);
+    for format in OLDEST_FORMAT + 1..=FORMAT {
+        let text = text(&format!("state-raised-{format}.json"));
+        let read: State = serde_json::from_str(&text).expect("the golden file is readable");
+        assert_eq!(serde_json::to_string_pretty(&read).expect("a state serialises"), text.trim_end());
+    }
 }
 
 #[test]

@@ -136,11 +136,11 @@ impl<'a> Words<'a> {
         Drift { objects, adoptable, ..Drift::default() }
     }
 
-    /// `[needs CHANGE] [knows CHANGE,...] [up-to CHANGE]`
+    /// `[needs CHANGE,...] [knows CHANGE,...] [up-to CHANGE]`
     pub(crate) fn compatibility(&self) -> Compatibility {
         let understands = self.after("knows").into_iter().flat_map(|names| names.split(','));
         Compatibility {
-            needs: self.after("needs").map(str::to_owned).into_iter().collect(),
+            needs: self.after("needs").into_iter().flat_map(|names| names.split(',')).map(str::to_owned).collect(),
             knows_up_to: self.after("up-to").map(str::to_owned),
             understands: understands.map(str::to_owned).collect(),
         }
@@ -468,6 +468,7 @@ impl World {
                     Command::SubmitChange { spec: spec(words), defaults: Default::default() },
                 );
             }
+            "upgrade" => return (Role::Operator, upgrade(words)),
             "approve" => {
                 let now = words.flag("now").then_some(reason);
                 let step = words.after("step").map(str::to_owned);
@@ -647,6 +648,18 @@ impl World {
         });
         let sessions = sessions.collect::<Vec<_>>().join(", ");
         format!("announced v{}; spread {}; {sessions}", self.state.announced(), self.state.spread())
+    }
+}
+
+/// `upgrade NAME STEP... [approved] of FILE,...`; a file is `NAME`, or `NAME=TEXT`.
+fn upgrade(words: &Words<'_>) -> Command {
+    let of_spec = words.words.iter().copied().take_while(|word| !["approved", "of"].contains(word)).collect();
+    let files = words.after("of").into_iter().flat_map(|files| files.split(','));
+    Command::SubmitUpgrade {
+        spec: spec(&Words { words: of_spec, ..*words }),
+        files: files.map(make::upgrade_file).collect(),
+        approves_preparation: words.flag("approved"),
+        defaults: Default::default(),
     }
 }
 

@@ -6,6 +6,7 @@ use lockstep_core::canary::Canary;
 use lockstep_core::change::{Approval, Change, Hold, Spec, Status, StepRecord, StepStatus};
 use lockstep_core::footprint::{Claim, Footprint, Object, Seen};
 use lockstep_core::in_flight::RevertReason;
+use lockstep_core::upgrade::UpgradeFile;
 use lockstep_core::{ChangeId, LogIndex, NodeId, SessionId, Source, Timestamp, Version};
 
 same_variants!(
@@ -117,6 +118,20 @@ impl From<v1::ChangeSource> for Source {
     }
 }
 
+impl From<UpgradeFile> for v1::UpgradeFile {
+    fn from(file: UpgradeFile) -> Self {
+        Self { name: file.name, source: Some(file.source.into()) }
+    }
+}
+
+impl TryFrom<v1::UpgradeFile> for UpgradeFile {
+    type Error = Error;
+
+    fn try_from(file: v1::UpgradeFile) -> Result<Self, Error> {
+        Ok(Self { name: file.name, source: present("source", file.source)?.into() })
+    }
+}
+
 impl From<view::Change> for v1::Change {
     fn from(view: view::Change) -> Self {
         let change = view.change;
@@ -127,6 +142,7 @@ impl From<view::Change> for v1::Change {
             block_deadline_ms: change.block_deadline_ms,
             retention_ms: change.retention_ms,
             source: change.source.map(Into::into),
+            files: change.files.into_iter().map(Into::into).collect(),
             limits: (!change.limits.is_empty()).then(|| change.limits.into()),
             footprint: change.footprint.map(Into::into),
             is_urgent: change.is_urgent,
@@ -162,6 +178,7 @@ impl TryFrom<v1::Change> for view::Change {
             block_deadline_ms: message.block_deadline_ms,
             retention_ms: message.retention_ms,
             source: message.source.map(Into::into),
+            files: list("files", message.files)?,
             limits: optional("limits", message.limits)?.unwrap_or_default(),
             footprint: message.footprint.map(Into::into),
             is_urgent: message.is_urgent,
@@ -325,6 +342,7 @@ impl From<view::ChangeSummary> for v1::ChangeSummary {
             steps_settled: position(summary.steps_settled),
             submitted_by: summary.submitted_by,
             submitted_at_ms: summary.submitted_at.0,
+            files: summary.files.into_iter().map(Into::into).collect(),
             footprint: summary.footprint.map(Into::into),
         }
     }
@@ -345,6 +363,7 @@ impl TryFrom<v1::ChangeSummary> for view::ChangeSummary {
             steps_settled: summary.steps_settled as usize,
             submitted_by: summary.submitted_by,
             submitted_at: Timestamp(summary.submitted_at_ms),
+            files: list("files", summary.files)?,
             footprint: summary.footprint.map(Into::into),
         })
     }

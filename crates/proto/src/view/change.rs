@@ -5,6 +5,7 @@ use lockstep_core::blocker::{Blocker, Subject};
 use lockstep_core::change::{self, Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::InFlight;
 use lockstep_core::step::Phase;
+use lockstep_core::upgrade::UpgradeFile;
 use lockstep_core::{ChangeId, Footprint, LogIndex, NodeId, SessionId, Timestamp, blocker, version};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -123,6 +124,9 @@ pub struct ChangeSummary {
     pub submitted_at: Timestamp,
     /// What it writes and reads, until it has ended and left nothing half-made. `None`: not known, or ended.
     pub footprint: Option<Footprint>,
+    /// The files of an upgrade, in their order. Empty for any other change.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<UpgradeFile>,
 }
 
 impl ChangeSummary {
@@ -140,6 +144,7 @@ impl ChangeSummary {
             steps_settled: change.planned().filter(|index| change.settled_version(*index).is_some()).count(),
             submitted_by: change.submitted_by.clone(),
             submitted_at: change.submitted_at,
+            files: change.files.clone(),
             footprint: change.footprint.clone().filter(|_| match change.status(reverting) {
                 Status::Cancelled | Status::Reverted => change.is_in_effect(),
                 status => !status.is_final(),

@@ -27,7 +27,7 @@ impl Clients {
         let older = self
             .releases
             .iter()
-            .filter(|release| !release.declaration.tolerates(&change.name, change.footprint.as_ref()));
+            .filter(|release| !release.declaration.tolerates(&change.name, &[], change.footprint.as_ref()));
         let name = |release: &view::Release, liveness: Liveness| format!("release {} ({liveness})", release.name);
         let unknown = self.connections.iter().filter(|connections| connections.are_unknown());
         older

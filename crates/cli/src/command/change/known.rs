@@ -15,6 +15,8 @@ use lockstep_proto::view;
 pub(super) struct Known {
     /// Its name.
     pub(super) name: String,
+    /// The name of its upgrade, if it is part of one; otherwise `name`.
+    pub(super) change: String,
     /// Its file, as it was named.
     pub(super) file: String,
     /// How far it is.
@@ -33,7 +35,7 @@ pub(super) struct Sorted {
 impl Known {
     /// What to say of it.
     pub(super) fn text(&self) -> String {
-        let Self { name, file, status } = self;
+        let Self { name, file, status, .. } = self;
         match status {
             Status::Settled => format!("skipped {name}: it is applied, and {file} has not changed since"),
             _ => {
@@ -47,10 +49,9 @@ impl Known {
 pub(super) async fn sort(client: &Client, changes: Vec<Change>) -> Result<Sorted, Failure> {
     let mut sorted = Sorted::default();
     for change in changes {
-        match client.change(&change.name).await {
-            Ok(found) => sorted.known.push(known(&change, &found)?),
-            Err(error) if error.kind() == Kind::NotFound => sorted.pending.push(change),
-            Err(error) => return Err(error.into()),
+        match holder_of(client, &change.name).await? {
+            Some(found) => sorted.known.push(known(&change, &found)?),
+            None => sorted.pending.push(change),
         }
     }
     if !sorted.pending.is_empty() {
@@ -59,21 +60,34 @@ pub(super) async fn sort(client: &Client, changes: Vec<Change>) -> Result<Sorted
     Ok(sorted)
 }
 
+/// The change or upgrade that has this name; `None` if the name is free.
+pub(super) async fn holder_of(client: &Client, name: &str) -> Result<Option<view::Change>, Failure> {
+    match client.change(name).await {
+        Ok(found) => Ok(Some(found).filter(|found| !found.change.has_freed(name))),
+        Err(error) if error.kind() == Kind::NotFound => Ok(None),
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// The names under which a folder has a change: those of an upgrade's files, or the change's own.
+pub(super) fn file_names(change: &view::ChangeSummary) -> impl Iterator<Item = &String> {
+    let own = change.files.is_empty().then_some(&change.name);
+    own.into_iter().chain(change.files.iter().map(|file| &file.name))
+}
+
 /// A file that got another number after a merge would run a second time.
 async fn refuse_renumbered(client: &Client, sorted: &Sorted) -> Result<(), Failure> {
     let title = |name: &str| name.split_once('_').map(|(_, title)| title.to_owned());
     let applied = collect(CHANGES_LOOKED_AT_MAX, |page| async move { client.list_changes(&page).await }).await?;
-    let is_gone = |other: &&view::ChangeSummary| sorted.known.iter().all(|known| known.name != other.name);
-    for other in applied.iter().filter(|other| other.steps_settled > 0).filter(is_gone) {
-        for change in sorted
-            .pending
-            .iter()
-            .filter(|change| title(&change.name).is_some_and(|own| Some(own) == title(&other.name)))
+    let is_gone = |other: &&String| sorted.known.iter().all(|known| known.name != **other);
+    for other in applied.iter().filter(|other| other.steps_settled > 0).flat_map(file_names).filter(is_gone) {
+        for change in
+            sorted.pending.iter().filter(|change| title(&change.name).is_some_and(|own| Some(own) == title(other)))
         {
-            let source = client.change(&other.name).await?.change.source;
-            if source.is_some_and(|source| source.sha256 == change.source.sha256) {
+            let found = client.change(other).await?.change;
+            if found.source_of(other).is_some_and(|source| source.sha256 == change.source.sha256) {
                 let problem =
-                    format!("{} has the same text as change {}, which is applied", change.file.shown, other.name);
+                    format!("{} has the same text as change {other}, which is applied", change.file.shown);
                 return Err(Failure::new(Exit::Conflict, problem)
                     .hint("give the file its old name back; or add a comment to it, to run it a second time"));
             }
@@ -84,11 +98,8 @@ async fn refuse_renumbered(client: &Client, sorted: &Sorted) -> Result<(), Failu
 
 /// Fails if the cluster has a change of this name from another text: a release would take that one for its own.
 pub(crate) async fn refuse_namesake(client: &Client, change: &Change) -> Result<(), Failure> {
-    let found = match client.change(&change.name).await {
-        Err(error) if error.kind() == Kind::NotFound => return Ok(()),
-        found => found?,
-    };
-    if found.change.source.as_ref().is_none_or(|source| source.sha256 == change.source.sha256) {
+    let Some(found) = holder_of(client, &change.name).await? else { return Ok(()) };
+    if found.change.source_of(&change.name).is_none_or(|source| source.sha256 == change.source.sha256) {
         return Ok(());
     }
     if has_failed(found.status) {
@@ -106,11 +117,14 @@ fn has_failed(status: Status) -> bool {
 /// Why a file cannot be submitted whose change has ended without settling, and the ways on.
 fn failed(change: &Change, found: &view::Change) -> Failure {
     let (name, file) = (&change.name, &change.file.shown);
+    if found.change.is_upgrade() && found.status != Status::Accepted {
+        return stopped_upgrade(file, found);
+    }
     let ending = if found.has_failed_rollback { "with a failed rollback" } else { found.status.name() };
     let problem = format!("{file}: change {name} was submitted before and ended {ending}");
     let (replace, show) =
         (render::replace_file(&found.change), format!("lockstep change show {name} has the details"));
-    if found.change.source.as_ref().is_some_and(|source| source.sha256 != change.source.sha256) {
+    if found.change.source_of(name).is_some_and(|source| source.sha256 != change.source.sha256) {
         return Failure::new(Exit::Conflict, format!("{problem}; its name cannot be used for other SQL"))
             .hint(replace)
             .hint(show);
@@ -122,12 +136,21 @@ fn failed(change: &Change, found: &view::Change) -> Failure {
         .hint(show)
 }
 
+/// Why a file cannot be submitted whose upgrade has stopped half-way. Once that is rolled back, the file is pending again.
+fn stopped_upgrade(file: &str, found: &view::Change) -> Failure {
+    let upgrade = &found.change.name;
+    Failure::new(Exit::Conflict, format!("{file} is part of {upgrade}, which has stopped half-way"))
+        .hint(format!("if you have fixed the cause: lockstep change retry {upgrade}"))
+        .hint(format!("to correct a file, first: lockstep change rollback {upgrade} --reason ..."))
+        .hint(format!("lockstep change show {upgrade} has the details"))
+}
+
 /// A file whose change the cluster has, if it is that very file and the change came to something.
 fn known(change: &Change, found: &view::Change) -> Result<Known, Failure> {
     let (name, file, status) = (&change.name, &change.file.shown, found.status);
     let conflict = |message: String| Err(Failure::new(Exit::Conflict, message));
     let show = format!("lockstep change show {name} shows the change that has the name");
-    match &found.change.source {
+    match found.change.source_of(name) {
         None => conflict(format!(
             "{file}: the name {name} is taken by a change that was not made of a file; choose another name"
         ))
@@ -141,7 +164,7 @@ fn known(change: &Change, found: &view::Change) -> Result<Known, Failure> {
         .map_err(|failure| {
             failure.hint("restore its old text, and put the remaining statements into a new file").hint(show)
         }),
-        Some(_) => Ok(Known { name: name.clone(), file: file.clone(), status }),
+        Some(_) => Ok(Known { name: name.clone(), change: found.change.name.clone(), file: file.clone(), status }),
     }
 }
 
@@ -152,6 +175,7 @@ mod tests {
     use crate::view::sample;
     use lockstep_core::Source;
     use lockstep_core::change::Status;
+    use lockstep_core::upgrade::UpgradeFile;
     use lockstep_planner::source::{self, File};
 
     /// What is made of a file with the text `new`, when the cluster has a change of its name, made of a file with the text `old`.
@@ -170,6 +194,26 @@ mod tests {
             }
         };
         assert!(text.contains(expected), "     got: {text}\nexpected: {expected}");
+    }
+
+    #[test]
+    fn each_file_of_an_upgrade_is_compared_with_its_own_hash() {
+        let file = |name: &str, text: &str| {
+            let path = format!("{name}.sql");
+            source::file(File { shown: path.clone(), path, text: text.to_owned() }, None).unwrap()
+        };
+        let mut found = sample::change_view();
+        found.change.name = "upgrade-0002_b".to_owned();
+        found.change.files =
+            [file("0001_a", "a"), file("0002_b", "b")].map(|file| UpgradeFile::new(file.name, file.source)).into();
+
+        assert_eq!(known(&file("0002_b", "b"), &found).unwrap().change, "upgrade-0002_b");
+        let edited = known(&file("0002_b", "a"), &found).unwrap_err();
+        assert!(edited.message.contains("it was edited after it was submitted"), "{edited}");
+
+        found.status = Status::Reverted;
+        let stopped = known(&file("0001_a", "a"), &found).unwrap_err().text();
+        assert!(stopped.contains("lockstep change rollback upgrade-0002_b --reason"), "{stopped}");
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Unfinished changes that a folder has no file for, as after `git revert`: deleting a file does not stop its change.
 
 use super::ground::CHANGES_LOOKED_AT_MAX;
+use super::known::file_names;
 use crate::context::{Context, collect};
 use crate::failure::Failure;
 use lockstep_client::Client;
@@ -18,11 +19,13 @@ pub(super) async fn find(client: &Client, paths: &[PathBuf], files: &[Change]) -
         return Ok(Vec::new());
     }
     let changes = collect(CHANGES_LOOKED_AT_MAX, |page| async move { client.list_changes(&page).await }).await?;
-    let has_no_file = |change: &&ChangeSummary| files.iter().all(|file| file.name != change.name);
+    let has_no_file =
+        |change: &&ChangeSummary| file_names(change).any(|name| files.iter().all(|file| file.name != *name));
     let mut names = Vec::new();
     for summary in changes.iter().filter(|change| is_unfinished(change)).filter(has_no_file).take(MISSING_MAX) {
         let change = client.change(&summary.name).await?.change;
-        if change.source.is_some() && !change.steps.last().is_some_and(StepRecord::is_rollback) {
+        let is_of_files = change.source.is_some() || change.is_upgrade();
+        if is_of_files && !change.steps.last().is_some_and(StepRecord::is_rollback) {
             names.push(change.name);
         }
     }

@@ -1,10 +1,12 @@
 //! What others submit while `change apply` runs: a colleague, or another pipeline with the same folder. Plans are made before that.
 
+use super::known::file_names;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use lockstep_client::{Client, PageRequest};
 use lockstep_core::change::Spec;
 use lockstep_core::{ChangeId, Footprint};
+use lockstep_proto::view::ChangeSummary;
 
 /// Tells the changes of one run from those of others.
 pub(super) struct Others {
@@ -33,7 +35,7 @@ impl Others {
             let schema = client.catalog().await?.common_schema();
             footprint.note_seen(&schema, &schema);
         }
-        for name in self.names(client).await? {
+        for ChangeSummary { name, .. } in self.changes(client).await? {
             if !Footprint::are_apart(client.change(&name).await?.change.footprint.as_ref(), Some(footprint)) {
                 self.has_conflict = true;
                 return Err(Failure::new(
@@ -47,22 +49,23 @@ impl Others {
 
     /// True when a run that failed should start again: its plans were outdated, or somebody else has submitted one of its files.
     pub(super) async fn have_interfered(&self, client: &Client, is_of_run: impl Fn(&String) -> bool) -> bool {
-        self.has_conflict || self.names(client).await.is_ok_and(|names| names.iter().any(is_of_run))
+        let has_file = |changes: Vec<ChangeSummary>| changes.iter().flat_map(file_names).any(is_of_run);
+        self.has_conflict || self.changes(client).await.is_ok_and(has_file)
     }
 
-    async fn names(&self, client: &Client) -> Result<Vec<String>, Failure> {
-        let (mut names, mut next) = (Vec::new(), Some(page(None)));
+    async fn changes(&self, client: &Client) -> Result<Vec<ChangeSummary>, Failure> {
+        let (mut changes, mut next) = (Vec::new(), Some(page(None)));
         while let Some(request) = next {
             let listed = client.list_changes(&request).await?;
             for change in listed.items {
                 if Some(change.id) <= self.since {
-                    return Ok(names);
+                    return Ok(changes);
                 }
-                names.extend(self.own.iter().all(|(own, _)| *own != change.id).then_some(change.name));
+                changes.extend(self.own.iter().all(|(own, _)| *own != change.id).then_some(change));
             }
             next = listed.next_page_token.map(|token| page(Some(token)));
         }
-        Ok(names)
+        Ok(changes)
     }
 }
 

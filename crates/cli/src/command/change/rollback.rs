@@ -29,7 +29,10 @@ pub(crate) struct Arguments {
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     let Arguments { name, reason, force, cascade, yes } = arguments;
     let client = context.client().await?;
-    let dependents = if *cascade { client.change(name).await?.dependents } else { Vec::new() };
+    // The cluster refuses the name of an upgrade's file: nothing else may be rolled back for its sake.
+    let found = if *cascade { Some(client.change(name).await?) } else { None };
+    let dependents =
+        found.filter(|found| found.change.name == *name).map(|found| found.dependents).unwrap_or_default();
     if !dependents.is_empty() {
         if context.has_request_id() {
             return Err(Failure::usage("--request-id is for one change, and --cascade means several"));

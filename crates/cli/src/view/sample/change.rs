@@ -42,6 +42,7 @@ pub(crate) fn change_view() -> Change {
             is_urgent: spec.is_urgent,
             canary: None,
             heavy_steps_max: 1,
+            files: Vec::new(),
             submitted_by: "dana".to_owned(),
             submitted_at: ago(300),
             steps: spec.steps.into_iter().enumerate().map(record).collect(),

@@ -34,6 +34,12 @@ pub(crate) fn page(scene: &Scene<'_>, name: &str) -> Option<Page> {
         }
         div #way .card.lane { (lane::phases(change)) (lane::progress(scene, change, NODES_MAX)) }
         @if let Some(view) = &waiting { section #blocked { h2 { "Waits for" } (gate::panel(scene, view, BLOCKERS_MAX)) } }
+        @if change.is_upgrade() {
+            section #files {
+                h2 { "Files" }
+                div.card { ol { @for file in &change.files { li { code { (file.source.file) } } } } }
+            }
+        }
         section #steps { h2 { "Steps" } div.card { (step_table(&steps)) } (pager) }
         @if !predictions.is_empty() {
             section #predictions { h2 { "Predicted and observed" } div.card { @for prediction in predictions { (prediction) } } }

@@ -1,0 +1,34 @@
+//! Submitting an upgrade. From then on it is a change like any other, which also answers to the names of its files.
+
+use super::{Reply, change};
+use crate::change::{Change, Defaults, Spec};
+use crate::message::Refusal;
+use crate::state::{Context, State};
+use crate::upgrade::{self, UpgradeFile};
+
+pub(super) fn submit(
+    state: &mut State,
+    context: &mut Context<'_>,
+    spec: &Spec,
+    files: &[UpgradeFile],
+    approves_preparation: bool,
+    defaults: &Defaults,
+) -> Result<Reply, Refusal> {
+    let change = Change { files: files.to_vec(), ..change::checked(state, context, spec, defaults)? };
+    if let Some(problem) = upgrade::problem(&spec.name, files) {
+        return Err(Refusal::InvalidChange { name: spec.name.clone(), problem });
+    }
+    for file in files {
+        change::require_free_name(state, &file.name, Some(&file.source))?;
+    }
+    let id = change::insert(state, context, change)?;
+
+    if approves_preparation && !state.requires_second_person {
+        for index in 0..upgrade::steps_before_deployment(&spec.steps) {
+            if spec.steps[index].needs_approval {
+                change::record_approval(state, context, id, index, None);
+            }
+        }
+    }
+    Ok(Reply::Submitted { change: id })
+}
