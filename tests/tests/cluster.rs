@@ -127,6 +127,9 @@ stories! {
 }
 
 stories_of_agents! {
+    an_upgrade_outlives_its_command_and_is_finished in upgrades,
+    a_release_is_rolled_back_through_the_meeting_point in upgrades,
+    a_folder_is_planned_as_a_whole_where_its_files_leave_no_overlap in upgrades,
     two_pipelines_apply_one_folder in migrations,
     a_sampled_change_shows_predicted_beside_observed in migrations,
     a_folder_is_planned_again_when_a_colleague_comes_between in migrations,

@@ -63,7 +63,7 @@ pub(crate) struct Global {
         default_value_t
     )]
     pub(crate) output: Format,
-    /// Time limit, e.g. 30s. Asking up to three agents can take longer [default: 30s; none for `wait`, `watch` and `apply`]
+    /// Time limit, e.g. 30s. Asking up to three agents can take longer [default: 30s; none for `wait`, `watch`, `apply` and other commands that follow changes]
     #[arg(long, value_name = "TIME", env = "LOCKSTEP_TIMEOUT", global = true, value_parser = humantime::parse_duration)]
     pub(crate) timeout: Option<Duration>,
     /// Repeat an earlier request whose outcome is unknown. It takes effect at most once

@@ -45,6 +45,11 @@ impl Context {
         }
     }
 
+    /// True when the command line asks for more details.
+    pub(crate) fn is_verbose(&self) -> bool {
+        self.global.verbose > 0
+    }
+
     /// True when the command line names the request id of the one mutating call.
     pub(crate) fn has_request_id(&self) -> bool {
         self.global.request_id.is_some()

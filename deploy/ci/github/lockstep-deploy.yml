@@ -1,4 +1,4 @@
-# After a merge: applies the migrations, and deploys once the release may start. See docs/guide/pipelines.md.
+# After a merge: prepares the release, and deploys once the release may start. See docs/guide/pipelines.md.
 name: Deploy
 
 on:
@@ -19,19 +19,18 @@ jobs:
     environment: production
     env:
       APP: shop
+      # Codes of the hazards that need no further decision, separated by commas. These come with any new column.
+      ALLOW: prepared_select_all,more_columns
       LOCKSTEP_ENDPOINTS: ${{ vars.LOCKSTEP_ENDPOINTS }}
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      # A step that needs approval before the deployment waits here; its log names the command.
-      - name: Apply the migrations
+      # Any other hazard or approval before the deployment fails the job with exit code 8; its log names the codes.
+      - name: Prepare the release
         env:
           LOCKSTEP_TOKEN: ${{ secrets.LOCKSTEP_OPERATOR_TOKEN }}
-        run: |
-          lockstep release add "$APP" "$GITHUB_SHA" --migrations migrations/
-          lockstep change apply migrations/ --until-usable --yes --timeout 5h
-          lockstep release check "$APP" "$GITHUB_SHA" --wait --hold 30m --timeout 10m
+        run: lockstep release prepare "$APP" "$GITHUB_SHA" migrations/ --allow "$ALLOW" --hold 30m --timeout 5h
       # Your own deployment. It must return only when the rollout is complete.
       - name: Deploy
         run: ./deploy.sh

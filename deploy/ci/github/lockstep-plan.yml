@@ -28,7 +28,7 @@ jobs:
           LOCKSTEP_TOKEN: ${{ secrets.LOCKSTEP_VIEWER_TOKEN }}
         # Keep only the `lockstep` command, and a plan that needs a decision (8) fails the check too.
         run: |
-          lockstep change plan migrations/ --until-usable --format markdown --detailed-exit-code --timeout 30s > "$RUNNER_TEMP/plan.md" || {
+          lockstep change plan migrations/ --as-upgrade --until-usable --format markdown --detailed-exit-code --timeout 30s > "$RUNNER_TEMP/plan.md" || {
             code=$?
             [ "$code" = 8 ] || exit "$code"
             echo "::warning::The schema plan needs a decision: read its comment."
@@ -41,7 +41,7 @@ jobs:
         # Only a migration that fails there (1) fails the check. If staging is down or busy, the comment says so.
         run: |
           [ -n "$LOCKSTEP_ENDPOINTS" ] || exit 0
-          lockstep change plan migrations/ --rehearse --format markdown --timeout 3m > "$RUNNER_TEMP/staging.md" || [ "$?" != 1 ]
+          lockstep change plan migrations/ --as-upgrade --rehearse --format markdown --timeout 3m > "$RUNNER_TEMP/staging.md" || [ "$?" != 1 ]
       - name: Comment
         if: ${{ !cancelled() }}
         env:

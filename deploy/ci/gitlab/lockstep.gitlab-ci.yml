@@ -15,14 +15,14 @@ lockstep-plan:
     LOCKSTEP_TOKEN: $LOCKSTEP_VIEWER_TOKEN
   script:
     - code=0
-    - lockstep change plan migrations/ --until-usable --format markdown --detailed-exit-code --timeout 30s > plan.md || code=$?
+    - lockstep change plan migrations/ --as-upgrade --until-usable --format markdown --detailed-exit-code --timeout 30s > plan.md || code=$?
     - sh ci/lockstep-comment.sh gitlab "$CI_MERGE_REQUEST_IID" plan.md
     # A rehearsal runs SQL, so it needs an operator's token: only ever that of a staging cluster. Skipped without one.
     # Only a migration that fails there (1) fails the job. If staging is down or busy, the comment says so.
     - |
       if [ -n "$LOCKSTEP_STAGING_ENDPOINTS" ]; then
         LOCKSTEP_ENDPOINTS=$LOCKSTEP_STAGING_ENDPOINTS LOCKSTEP_TOKEN=$LOCKSTEP_STAGING_TOKEN \
-          lockstep change plan migrations/ --rehearse --format markdown --timeout 3m > staging.md || [ "$?" != 1 ] || code=1
+          lockstep change plan migrations/ --as-upgrade --rehearse --format markdown --timeout 3m > staging.md || [ "$?" != 1 ] || code=1
         [ ! -s staging.md ] || sh ci/lockstep-comment.sh gitlab "$CI_MERGE_REQUEST_IID" staging.md staging
       fi
     - exit "$code"
@@ -42,16 +42,35 @@ lockstep-deploy:
   timeout: 6h
   variables:
     APP: shop
+    # Codes of the hazards that need no further decision, separated by commas. These come with any new column.
+    ALLOW: prepared_select_all,more_columns
     LOCKSTEP_TOKEN: $LOCKSTEP_OPERATOR_TOKEN
   script:
-    - lockstep release add "$APP" "$CI_COMMIT_SHA" --migrations migrations/
-    # A step that needs approval before the deployment waits here; its log names the command.
-    - lockstep change apply migrations/ --until-usable --yes --timeout 5h
-    - lockstep release check "$APP" "$CI_COMMIT_SHA" --wait --hold 30m --timeout 10m
+    # Any other hazard or approval before the deployment fails the job with exit code 8; its log names the codes.
+    - lockstep release prepare "$APP" "$CI_COMMIT_SHA" migrations/ --allow "$ALLOW" --hold 30m --timeout 5h
     # Your own deployment. It must return only when the rollout is complete.
     - env -u LOCKSTEP_TOKEN -u LOCKSTEP_OPERATOR_TOKEN ./deploy.sh
     # Unless each release has a database user of its own, a rename then waits for `lockstep release retire`: see the guide.
     - lockstep release deployed "$APP" "$CI_COMMIT_SHA"
+
+# By hand, once you will not roll back: lets the old columns and tables go.
+lockstep-finish:
+  extends: .lockstep
+  stage: deploy
+  needs: [lockstep-deploy]
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "push" && $CI_COMMIT_BRANCH == $CI_DEFAULT_BRANCH
+      when: manual
+      allow_failure: true
+  environment:
+    name: production
+    action: access
+  timeout: 6h
+  variables:
+    APP: shop
+    LOCKSTEP_TOKEN: $LOCKSTEP_OPERATOR_TOKEN
+  script:
+    - lockstep release finish "$APP" "$CI_COMMIT_SHA" --timeout 5h
 
 # Optional: red until every migration has settled. A rename takes days, so no job waits for it: retry this one, or add a schedule.
 lockstep-settled:

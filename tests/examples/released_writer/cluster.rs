@@ -100,7 +100,7 @@ impl Story<'_> {
         self.run("admin", "change baseline --yes --to 0001_users migrations").await;
         self.run("pipeline", &self.apply("migrations/0002_orders.sql")).await;
         self.on_all_databases("INSERT INTO orders VALUES (1, 100), (2, 200), (3, 300)").await;
-        self.run("pipeline", &self.apply("migrations --skip 0006_email")).await;
+        self.run("pipeline", &self.apply("migrations --skip 0006_email --skip 0007_notes")).await;
     }
 
     /// One change is rolled back, one cancelled, and one fails.
@@ -129,7 +129,8 @@ impl Story<'_> {
         self.wait("node list", "no node has drift", |nodes| !items(nodes).iter().any(has_drift)).await;
     }
 
-    /// Leaves both columns in place, with their triggers: the old release and its session still use the old one.
+    /// Leaves both columns in place, with their triggers: the old release and its session still use the old one. The rename is
+    /// one of the two files of an upgrade.
     async fn begin_rename(&self) -> Result<()> {
         for line in [
             "release add shop 0.9",
@@ -153,7 +154,7 @@ impl Story<'_> {
         // Dropped without being closed, it never expires.
         let _session = Session::open(&client, options).await?;
         self.run("pipeline", "release add shop 2.0 --migrations migrations").await;
-        self.run("pipeline", &self.apply("migrations --until-usable --retention 72h")).await;
+        self.run("pipeline", &self.apply("migrations --as-upgrade --until-usable --retention 72h")).await;
         let is_at_rest = |change: &Value| {
             let blockers = change["gate"]["blockers"].as_array();
             blockers.is_some_and(|blockers| blockers.iter().all(|blocker| blocker["is_at_work"] == false))

@@ -115,6 +115,8 @@ async fn story(platform: Platform) {
     let rename = "ALTER TABLE users RENAME COLUMN mail TO email;";
     review(&runner, rename, Outcome::Warning, &format!("The end of release shop {old}")).await;
 
+    assert_eq!(runner.run("deploy").await, Outcome::Failed(8));
+    runner.allow = Some("stale_returning,insert_of_both_names,conflict_clauses_differ,two_forms_break_insert");
     assert_eq!(runner.run("deploy").await, Outcome::Passed);
     let deployments = fs::read_to_string(runner.path("deployments")).unwrap();
     assert_eq!(deployments, "deployed\ndeployed\n", "not after a refusal, and without Lockstep's token");
@@ -126,18 +128,14 @@ async fn story(platform: Platform) {
         fs::remove_file(runner.path(file)).unwrap();
     }
     assert_eq!(runner.run("plan").await, Outcome::Warning, "as after `git revert`");
-    assert!(runner.forge.comments()[0].contains("lockstep change rollback 0002_email"));
+    assert!(runner.forge.comments()[0].contains("lockstep change rollback upgrade-0002_email"));
     runner.write(MIGRATION, rename);
 
     runner.timeout = Some("500ms");
     assert_eq!(runner.run("settled").await, Outcome::Failed(3));
-    for order in [
-        &["release", "retire", "shop", &old, "--reason", "the new one is stable"][..],
-        &["change", "approve", "0002_email", "--all", "--now", "--reason", "nobody will roll back"],
-    ] {
-        let (code, said) = cluster.program(order).await;
-        assert_eq!(code, Some(0), "{said}");
-    }
+    assert_eq!(runner.run("finish").await, Outcome::Passed);
+    let (code, said) = cluster.program(&["release", "finish", "shop", &runner.commit, "--now", "--reason", "stable"]).await;
+    assert_eq!(code, Some(0), "{said}");
     runner.timeout = None;
     assert_eq!(runner.run("settled").await, Outcome::Passed);
     cluster.finish().await;

@@ -32,6 +32,8 @@ pub(super) struct Runner {
     pub(super) commit: String,
     /// Replaces the `LOCKSTEP_TIMEOUT` of a job.
     pub(super) timeout: Option<&'static str>,
+    /// Replaces the `ALLOW` of a job.
+    pub(super) allow: Option<&'static str>,
     checkout: tempfile::TempDir,
 }
 
@@ -39,7 +41,7 @@ impl Runner {
     pub(super) fn new(platform: Platform, settings: BTreeMap<&'static str, String>) -> Self {
         let checkout = tempfile::tempdir().unwrap();
         let runner =
-            Self { platform, forge: Forge::start(), settings, commit: String::new(), timeout: None, checkout };
+            Self { platform, forge: Forge::start(), settings, commit: String::new(), timeout: None, allow: None, checkout };
         runner.write("ci/lockstep-comment.sh", &crate::read("ci/lockstep-comment.sh"));
         runner.write(
             "deploy.sh",
@@ -58,7 +60,7 @@ impl Runner {
         fs::write(self.path(file), text).unwrap();
     }
 
-    /// Runs `plan`, `deploy` or `settled`.
+    /// Runs `plan`, `deploy`, `finish` or `settled`.
     pub(super) async fn run(&self, job: &str) -> Outcome {
         let read = |file: &str| serde_yaml_ng::from_str::<Value>(&crate::read(file)).unwrap();
         match self.platform {
@@ -118,6 +120,7 @@ impl Runner {
             let value = value.as_str().unwrap();
             let value = match value.trim_matches(['$', '{', '}', ' ']) {
                 _ if name == "LOCKSTEP_TIMEOUT" => self.timeout.unwrap_or(value),
+                _ if name == "ALLOW" => self.allow.unwrap_or(value),
                 _ if !value.starts_with('$') => value,
                 "github.token" => TOKEN,
                 "github.event.pull_request.number" => "7",

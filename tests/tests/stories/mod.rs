@@ -21,3 +21,4 @@ pub(crate) mod replica;
 pub(crate) mod restored;
 pub(crate) mod secrets;
 pub(crate) mod tenants;
+pub(crate) mod upgrades;

@@ -181,7 +181,9 @@ pub(crate) fn ending(view: &Change, target: Target) -> String {
     });
     match view.status {
         Status::Settled => format!("{name} settled: {total} of {total} steps, on every node and every client"),
-        Status::Reverted | Status::Cancelled if is_reached(Target::RolledBack) => {
+        Status::Reverted | Status::Cancelled
+            if is_reached(Target::RolledBack) || is_reached(Target::RollbackParked) =>
+        {
             format!("{name} has ended, and none of its steps is in effect")
         }
         Status::Reverted if view.has_failed_rollback => {
@@ -209,6 +211,9 @@ pub(crate) fn ending(view: &Change, target: Target) -> String {
         }
         _ if is_reached(Target::Usable) => {
             format!("{name} is usable: a release that needs it can start, and its remaining steps follow later")
+        }
+        _ if is_reached(Target::Parked) || is_reached(Target::RollbackParked) => {
+            format!("{name} waits at {}", headline(view))
         }
         _ => format!("{name}: {}", view.status.name().replace('_', " ")),
     }

@@ -2,6 +2,7 @@
 
 use lockstep_core::blocker::{Blocker, Subject};
 use lockstep_core::change::Status;
+use lockstep_core::in_flight::Stage;
 use lockstep_proto::view::Change;
 use std::fmt;
 
@@ -27,6 +28,12 @@ pub(crate) enum Target {
     /// Settled, or nothing is left but to wait for a person, a time or an older release
     #[value(skip)]
     Waiting,
+    /// Settled, or blocked by anything but nodes that are at work
+    #[value(skip)]
+    Parked,
+    /// Rolled back, or its rollback waits for a client that needs it, or for another change
+    #[value(skip)]
+    RollbackParked,
     /// Finished, with whatever result
     Ended,
 }
@@ -58,6 +65,12 @@ impl Target {
             Self::RolledBack => status.is_final() && !view.change.is_in_effect(),
             Self::Done => matches!(status, Status::Settled | Status::RolledBack),
             Self::Waiting => status == Status::Settled || only_waits(view),
+            Self::Parked => status == Status::Settled || next_blockers(view).any(|blocker| !blocker.is_at_work),
+            Self::RollbackParked => {
+                let stays =
+                    |blocker: &Blocker| is_client(blocker) || matches!(blocker.subject, Subject::Change(_));
+                Self::RolledBack.verdict(view) == Verdict::Reached || next_blockers(view).any(stays)
+            }
             Self::Ended => status.is_final(),
         };
         match (is_reached, status.is_final()) {
@@ -77,23 +90,30 @@ fn only_waits(view: &Change) -> bool {
 
 /// True when the next step cannot be confirmed until a release, a connection or a session is gone.
 pub(crate) fn awaits_clients(view: &Change) -> bool {
-    let is_client = |blocker: &Blocker| {
-        matches!(blocker.subject, Subject::Release | Subject::Connection | Subject::Session(_))
-    };
     view.in_flight.as_ref().is_some_and(|flight| !flight.stage.is_confirmed())
         && view.status != Status::Reverting
         && view.gate.iter().flat_map(|gate| &gate.gate.blockers).any(is_client)
 }
 
+fn is_client(blocker: &Blocker) -> bool {
+    matches!(blocker.subject, Subject::Release | Subject::Connection | Subject::Session(_))
+}
+
+/// The blockers of a step that no node executes or reverts yet.
+fn next_blockers(view: &Change) -> impl Iterator<Item = &Blocker> {
+    let is_waiting = view.in_flight.as_ref().is_none_or(|flight| matches!(flight.stage, Stage::Preparing { .. }));
+    view.gate.iter().filter(move |_| is_waiting).flat_map(|gate| &gate.gate.blockers)
+}
+
 impl fmt::Display for Target {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
-            Self::Settled => "settled",
+            Self::Settled | Self::Parked => "settled",
             Self::Usable => "usable",
             Self::Applied => "applied",
             Self::AwaitingApproval => "awaiting approval",
             Self::Reverted => "reverted",
-            Self::RolledBack => "rolled back",
+            Self::RolledBack | Self::RollbackParked => "rolled back",
             Self::Waiting => "waiting",
             Self::Done | Self::Ended => "ended",
         })

@@ -19,6 +19,7 @@ mod text;
 pub(crate) mod time;
 mod token;
 pub(crate) mod top;
+mod upgrade;
 mod version;
 mod why;
 
@@ -34,6 +35,7 @@ pub(crate) use repair::repair;
 pub(crate) use session::{session, sessions};
 pub(crate) use status::{members, status};
 pub(crate) use token::tokens;
+pub(crate) use upgrade::{finished, gaps, rolled_back, upgrade};
 pub(crate) use version::{version, versions};
 pub(crate) use why::why;
 

@@ -6,6 +6,7 @@ mod observation;
 mod overview;
 mod plan;
 mod review;
+mod upgrade;
 mod why;
 
 pub(crate) use findings::schema_groups;
@@ -13,6 +14,7 @@ pub(crate) use observation::{Answer, Freshness, Observation, Status, bare, voter
 pub(crate) use overview::Overview;
 pub(crate) use plan::{Basis, ClusterCheck, Conflict, Plan, Refusal, Rehearsal, RevertByHand};
 pub(crate) use review::{Concern, concerns};
+pub(crate) use upgrade::{Finished, Prepared, Risk, RolledBack, StepName, Upgrade};
 pub(crate) use why::Why;
 
 #[cfg(test)]

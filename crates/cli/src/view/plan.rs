@@ -1,6 +1,7 @@
 //! A change as `change plan` shows it.
 
 use lockstep_core::rehearsal::Problem;
+use lockstep_core::upgrade::UpgradeFile;
 use lockstep_core::{Engine, Step, Version};
 use lockstep_planner::draft::{Lock, Stall};
 use lockstep_planner::plan::Note;
@@ -13,6 +14,9 @@ use serde::Serialize;
 pub(crate) struct Plan {
     /// The file's name.
     pub(crate) file: String,
+    /// The files of an upgrade, in their order. Empty for any other change.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) files: Vec<UpgradeFile>,
     /// What would be submitted, and why.
     #[serde(flatten)]
     pub(crate) planned: lockstep_planner::Plan,
@@ -169,6 +173,11 @@ impl Plan {
         self.cluster.as_ref()?.conflict.as_ref().filter(|conflict| !conflict.gives_way)
     }
 
+    /// True when the old and the new release cannot both run. The planner names no causes for steps that were written by hand.
+    pub(crate) fn has_gap(&self) -> bool {
+        !self.planned.gaps.is_empty() || self.planned.change.step_between_releases().is_some()
+    }
+
     /// True when the change would stop half-way.
     pub(crate) fn fails(&self) -> bool {
         matches!(&self.rehearsal, Some(Rehearsal::Done { problems }) if problems.iter().any(Problem::is_failure))
@@ -196,6 +205,7 @@ impl Plan {
         Self {
             approvals: named(|step| step.needs_approval),
             irreversible: named(|step| step.revert.is_none()),
+            files: Vec::new(),
             reverts_by_hand: Vec::new(),
             basis: Basis::ByHand,
             engine_version: None,

@@ -49,7 +49,7 @@ pub(crate) fn concerns(plans: &[Plan], missing: &[String]) -> Vec<Concern> {
         found(Concern::DropsHiddenCopy, |plan| {
             plan.cluster.iter().flat_map(|check| &check.conflict).any(|conflict| conflict.gives_way)
         }),
-        found(Concern::GapBetweenReleases, |plan| plan.planned.change.step_between_releases().is_some()),
+        found(Concern::GapBetweenReleases, Plan::has_gap),
         found(Concern::NotJoined, |plan| !plan.not_joined().is_empty()),
         (!missing.is_empty()).then_some(Concern::MissingFiles(missing.len())),
     ];

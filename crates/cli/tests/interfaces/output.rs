@@ -61,9 +61,12 @@ const PRINTED: &[(&str, &[&str])] = &[
     ("release add", EFFECT),
     ("release check", &["lockstep_client::view::Start"]),
     ("release deployed", EFFECT),
+    ("release finish", &["view::Finished"]),
     ("release list", &["Vec<lockstep_client::view::Release>"]),
+    ("release prepare", &["view::Prepared", "view::Refusal"]),
     ("release released", EFFECT),
     ("release retire", EFFECT),
+    ("release rollback", &["view::RolledBack"]),
     ("session evict", EFFECT),
     ("session list", &["Vec<lockstep_client::view::Session>"]),
     ("session show", &["lockstep_client::view::Session"]),
@@ -77,6 +80,13 @@ const PRINTED: &[(&str, &[&str])] = &[
 
 /// Run in this order, with one table `users` and one session that blocks its renaming.
 const EXAMPLES: &str = "\
+release add desk 1
+release deployed desk 1
+release prepare desk 2 tickets.sql --no-rehearsal
+release deployed desk 2
+release finish desk 2
+release deployed desk 1
+release rollback desk 2 --reason slow
 change plan rename.sql
 change apply rename.sql --yes --detach
 change pause rename --reason lunch
@@ -148,6 +158,8 @@ fn real_output_has_the_shape_of_its_type() {
     let mut cluster = Cluster::start("");
     cluster.create_table("users");
     std::fs::write(cluster.folder().join("rename.sql"), "ALTER TABLE users RENAME COLUMN mail TO email;").unwrap();
+    std::fs::write(cluster.folder().join("tickets.sql"), "CREATE TABLE tickets (id integer PRIMARY KEY);")
+        .unwrap();
     let session = cluster.runtime.block_on(async {
         let options = Options::new([cluster.endpoint.clone()]).with_token(&cluster.admin_token()).unwrap();
         let client = Client::connect(options).await.unwrap();

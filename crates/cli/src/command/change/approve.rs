@@ -75,7 +75,7 @@ async fn approve_all(
 }
 
 /// Steps that wait for a consent of their own: for an approval, and with `now` also for the time for which the old form is kept.
-fn waiting(change: &Change, now: bool) -> Vec<&str> {
+pub(crate) fn waiting(change: &Change, now: bool) -> Vec<&str> {
     let is_kept = |record: &StepRecord| {
         let is_early = record.approval.as_ref().is_some_and(|approval| approval.now);
         now && change.retention_ms > 0 && record.is_contract() && record.is_unfinished() && !is_early

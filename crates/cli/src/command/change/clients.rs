@@ -6,9 +6,10 @@ use lockstep_client::{Client, view};
 use lockstep_core::change::Spec;
 use lockstep_core::release::Liveness;
 use lockstep_core::step::ClientRequirement;
+use lockstep_core::upgrade::UpgradeFile;
 
 /// The releases and connections of a cluster.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Clients {
     releases: Vec<view::Release>,
     connections: Vec<view::Connections>,
@@ -20,14 +21,14 @@ impl Clients {
         Ok(Self { releases, connections: client.connections().await?.connections })
     }
 
-    pub(super) fn awaited_by(&self, change: &Spec) -> Vec<String> {
+    pub(super) fn awaited_by(&self, change: &Spec, files: &[UpgradeFile]) -> Vec<String> {
         if change.steps.iter().all(|step| step.requires == ClientRequirement::Nothing) {
             return Vec::new();
         }
         let older = self
             .releases
             .iter()
-            .filter(|release| !release.declaration.tolerates(&change.name, &[], change.footprint.as_ref()));
+            .filter(|release| !release.declaration.tolerates(&change.name, files, change.footprint.as_ref()));
         let name = |release: &view::Release, liveness: Liveness| format!("release {} ({liveness})", release.name);
         let unknown = self.connections.iter().filter(|connections| connections.are_unknown());
         older

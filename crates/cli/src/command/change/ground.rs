@@ -2,6 +2,7 @@
 
 use super::clients::Clients;
 use super::files;
+use super::obstacles::can_overlap;
 use super::underway::Underway;
 use crate::context::collect;
 use crate::engine_version;
@@ -10,19 +11,43 @@ use crate::failure::Failure;
 use crate::view::{Basis, ClusterCheck, Conflict, Plan, RevertByHand};
 use lockstep_client::{Client, Kind};
 use lockstep_core::Engine;
-use lockstep_core::change::Status;
+use lockstep_core::change::{NAME_BYTES_MAX, Spec, Status};
 use lockstep_core::footprint::{Footprint, Object};
+use lockstep_core::upgrade::UpgradeFile;
 use lockstep_planner::source::{Change, Language};
 use lockstep_planner::{Catalog, Target};
 use lockstep_proto::view::{self, ChangeSummary};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
 /// Changes that are looked at for those that are not at their end.
-pub(super) const CHANGES_LOOKED_AT_MAX: usize = 1_000;
+pub(crate) const CHANGES_LOOKED_AT_MAX: usize = 1_000;
+
+/// How pending files become changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Grouping {
+    /// One change for each file.
+    ByFile,
+    /// The same, unless a file is then refused or the releases cannot overlap: pipelines depend on one change for each file.
+    UpgradeIfNeeded,
+    /// One upgrade for all files.
+    Upgrade,
+}
+
+impl Grouping {
+    /// What the flags `--as-upgrade` and `--until-usable` ask for.
+    pub(super) fn of(as_upgrade: bool, until_usable: bool) -> Self {
+        match (as_upgrade, until_usable) {
+            (true, _) => Self::Upgrade,
+            (false, true) => Self::UpgradeIfNeeded,
+            (false, false) => Self::ByFile,
+        }
+    }
+}
 
 /// What changes are planned against.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct Ground {
     /// `None`: only plan files with their own engine can be planned.
     target: Option<Target>,
@@ -33,6 +58,8 @@ pub(super) struct Ground {
     before: Vec<Before>,
     underway: Underway,
     clients: Clients,
+    /// Of the cluster's newest changes.
+    names: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -108,6 +135,7 @@ impl Ground {
             before: Vec::new(),
             underway: Underway::default(),
             clients: Clients::default(),
+            names: BTreeSet::new(),
         })
     }
 
@@ -138,6 +166,7 @@ impl Ground {
         Ok(Self {
             underway: Underway::of(&changes),
             clients: Clients::of(client).await?,
+            names: changes.iter().map(|change| change.name.clone()).collect(),
             ..Self::of(found, before, cluster)
         })
     }
@@ -152,6 +181,7 @@ impl Ground {
                 before,
                 underway: Underway::default(),
                 clients: Clients::default(),
+                names: BTreeSet::new(),
             };
         };
         let is_known = before.iter().all(|before| before.footprint.is_some());
@@ -177,30 +207,99 @@ impl Ground {
             before,
             underway: Underway::default(),
             clients: Clients::default(),
+            names: BTreeSet::new(),
+        }
+    }
+
+    /// Plans files as one change each, or as one upgrade.
+    pub(super) fn plan_as(self, changes: &[Change], grouping: Grouping) -> Result<Vec<Plan>, Failure> {
+        let can_be_grouped = changes.len() > 1 && changes.iter().all(|change| change.language == Language::Sql);
+        match grouping {
+            Grouping::Upgrade => self.plan_upgrade(changes),
+            Grouping::UpgradeIfNeeded if can_be_grouped => match self.clone().plan(changes) {
+                Ok(plans) if !can_overlap(&plans) => self.plan_upgrade(changes),
+                Err(failure) if failure.refusal.is_some() => self.plan_upgrade(changes),
+                by_file => by_file,
+            },
+            Grouping::UpgradeIfNeeded | Grouping::ByFile => self.plan(changes),
         }
     }
 
     /// Plans changes, one after the other.
-    pub(super) fn plan(mut self, changes: &[Change]) -> Result<Vec<Plan>, Failure> {
+    fn plan(mut self, changes: &[Change]) -> Result<Vec<Plan>, Failure> {
         changes.iter().map(|change| self.plan_one(change)).collect()
     }
 
-    fn plan_one(&mut self, change: &Change) -> Result<Plan, Failure> {
-        let target = match (self.target, change.language) {
-            (Some(target), _) => target,
-            // A plan file says its engine itself.
-            (None, Language::Toml) => Target { engine: Engine::Sqlite, version: oldest(Engine::Sqlite) },
-            (None, Language::Sql) => {
-                let problem = format!(
-                    "{}: for which engine? Say --engine postgres, mariadb, mysql or sqlite",
-                    change.file.shown
-                );
-                return Err(Failure::usage(problem));
-            }
+    /// Plans files together: one plan, or none if there is no file.
+    fn plan_upgrade(self, changes: &[Change]) -> Result<Vec<Plan>, Failure> {
+        let (Some(first), Some(last)) = (changes.first(), changes.last()) else { return Ok(Vec::new()) };
+        let target = self.target_of(first)?;
+        let name = upgrade_name(&last.name, &self.names);
+        let plan = |catalog: &mut Catalog| lockstep_planner::plan_upgrade(target, &name, changes, catalog);
+        let planned = plan(&mut self.catalog.clone()).map_err(|error| {
+            self.underway
+                .explain(&error, changes, self.catalog.clone(), plan)
+                .unwrap_or_else(|| self.refused(&error))
+        })?;
+
+        let files: Vec<_> =
+            changes.iter().map(|change| UpgradeFile::new(&change.name, change.source.clone())).collect();
+        let reverts_of = |change: &Change| {
+            let mut reverts = RevertByHand::all(target.engine, &change.file.text);
+            reverts.iter_mut().for_each(|revert| revert.line.file = Some(change.file.shown.as_str().into()));
+            reverts
         };
-        let before = self.catalog.clone();
-        let planned = lockstep_planner::plan_change(target, change, &mut self.catalog).map_err(|error| {
-            self.underway.explain(&error, target, change, before).unwrap_or_else(|| self.refused(&error))
+        let shown = match changes {
+            [only] => only.file.shown.clone(),
+            _ => format!("{} to {}", first.file.shown, last.file.shown),
+        };
+        Ok(vec![Plan {
+            basis: self.basis.clone(),
+            engine_version: Some(target.version),
+            cluster: self.check(&planned.change, &files, false),
+            reverts_by_hand: changes.iter().flat_map(reverts_of).collect(),
+            files,
+            ..Plan::of(shown, planned)
+        }])
+    }
+
+    fn target_of(&self, change: &Change) -> Result<Target, Failure> {
+        match (self.target, change.language) {
+            (Some(target), _) => Ok(target),
+            // A plan file says its engine itself.
+            (None, Language::Toml) => Ok(Target { engine: Engine::Sqlite, version: oldest(Engine::Sqlite) }),
+            (None, Language::Sql) => Err(Failure::usage(format!(
+                "{}: for which engine? Say --engine postgres, mariadb, mysql or sqlite",
+                change.file.shown
+            ))),
+        }
+    }
+
+    /// How a change fits the cluster; `None` without one. `files` is empty unless the change is an upgrade.
+    fn check(&self, change: &Spec, files: &[UpgradeFile], by_hand: bool) -> Option<ClusterCheck> {
+        let cluster = self.cluster.as_ref()?;
+        let is_engine_right = cluster.engine == change.engine;
+        let is_name_free = !self.before.iter().any(|before| before.name == change.name);
+        let footprint = change.footprint.as_ref();
+        let unfinished = self.before.iter().filter(|before| !before.has_stopped);
+        let queued_behind =
+            unfinished.filter(|before| !Footprint::are_apart(before.footprint.as_ref(), footprint));
+        let queued_behind = queued_behind.map(|before| before.name.clone()).collect();
+        // Steps that were written by hand are not planned on anything.
+        let conflict = footprint.filter(|_| !by_hand).and_then(|footprint| {
+            let conflicts = self.before.iter().filter_map(|before| before.conflict(footprint));
+            conflicts.min_by_key(|conflict| (conflict.gives_way, !conflict.has_begun))
+        });
+        let waits_for = self.clients.awaited_by(change, files);
+        Some(ClusterCheck { is_engine_right, is_name_free, queued_behind, conflict, waits_for, ..cluster.clone() })
+    }
+
+    fn plan_one(&mut self, change: &Change) -> Result<Plan, Failure> {
+        let (target, before) = (self.target_of(change)?, self.catalog.clone());
+        let plan = |catalog: &mut Catalog| lockstep_planner::plan_change(target, change, catalog);
+        let planned = plan(&mut self.catalog).map_err(|error| {
+            let changes = std::slice::from_ref(change);
+            self.underway.explain(&error, changes, before, plan).unwrap_or_else(|| self.refused(&error))
         })?;
         if let Some(expected) = self.target.filter(|target| target.engine != planned.change.engine) {
             let (found, expected) = (planned.change.engine, expected.engine);
@@ -209,23 +308,7 @@ impl Ground {
         let by_hand = change.language == Language::Toml;
         let basis = if by_hand { Basis::ByHand } else { self.basis.clone() };
         let engine_version = (!by_hand).then_some(target.version);
-        let cluster = self.cluster.as_ref().map(|cluster| {
-            let name = &planned.change.name;
-            let is_engine_right = cluster.engine == planned.change.engine;
-            let is_name_free = !self.before.iter().any(|before| before.name == *name);
-            let footprint = planned.change.footprint.as_ref();
-            let unfinished = self.before.iter().filter(|before| !before.has_stopped);
-            let queued_behind =
-                unfinished.filter(|before| !Footprint::are_apart(before.footprint.as_ref(), footprint));
-            let queued_behind = queued_behind.map(|before| before.name.clone()).collect();
-            // Steps that were written by hand are not planned on anything.
-            let conflict = footprint.filter(|_| !by_hand).and_then(|footprint| {
-                let conflicts = self.before.iter().filter_map(|before| before.conflict(footprint));
-                conflicts.min_by_key(|conflict| (conflict.gives_way, !conflict.has_begun))
-            });
-            let waits_for = self.clients.awaited_by(&planned.change);
-            ClusterCheck { is_engine_right, is_name_free, queued_behind, conflict, waits_for, ..cluster.clone() }
-        });
+        let cluster = self.check(&planned.change, &[], by_hand);
         self.before.push(Before {
             name: planned.change.name.clone(),
             footprint: planned.change.footprint.clone(),
@@ -263,6 +346,19 @@ impl Ground {
     }
 }
 
+/// `upgrade-` and the name of its last file, with a number if that is taken.
+fn upgrade_name(last_file: &str, taken: &BTreeSet<String>) -> String {
+    /// Leaves room for the number.
+    const STEM_CHARS_MAX: usize = NAME_BYTES_MAX - 10;
+    let stem: String = format!("upgrade-{last_file}").chars().take(STEM_CHARS_MAX).collect();
+    let (mut name, mut number) = (stem.clone(), 1);
+    while taken.contains(&name) {
+        number += 1;
+        name = format!("{stem}-{number}");
+    }
+    name
+}
+
 async fn schema(client: &Client) -> Result<view::Catalog, Failure> {
     client.catalog().await.map_err(|error| {
         let is_of_older_release = error.kind() == Kind::Unsupported;
@@ -276,7 +372,7 @@ async fn schema(client: &Client) -> Result<view::Catalog, Failure> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Before, Ground, Underway};
+    use super::{Before, Ground, Underway, upgrade_name};
     use crate::exit::Exit;
     use crate::view::{Basis, ClusterCheck, sample};
     use lockstep_core::change::Status;
@@ -446,6 +542,13 @@ mod tests {
         assert_eq!(concerns(create), []);
         let reverted = format!("-- lockstep: revert DROP TABLE users CASCADE\n{create}");
         assert_eq!(concerns(&reverted), [crate::view::Concern::RevertsByHand(1)]);
+    }
+
+    #[test]
+    fn an_upgrade_is_named_after_its_last_file() {
+        let taken = ["upgrade-b", "upgrade-b-2"].map(str::to_owned).into();
+        assert_eq!([upgrade_name("a", &taken), upgrade_name("b", &taken)], ["upgrade-a", "upgrade-b-3"]);
+        assert!(upgrade_name(&"a".repeat(200), &taken).len() <= 200);
     }
 
     #[test]

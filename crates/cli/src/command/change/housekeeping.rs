@@ -1,7 +1,7 @@
 //! A hidden copy of a column holds up nobody: when another change needs the column, the copy is dropped early.
 
-use super::apply::follow;
 use super::confirm;
+use super::submission::follow;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;

@@ -12,7 +12,7 @@ use lockstep_proto::view;
 
 /// A change that the cluster has.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Known {
+pub(crate) struct Known {
     /// Its name.
     pub(super) name: String,
     /// The name of its upgrade, if it is part of one; otherwise `name`.
@@ -25,11 +25,11 @@ pub(super) struct Known {
 
 /// Changes, by whether the cluster has them. Both in order.
 #[derive(Debug, Default)]
-pub(super) struct Sorted {
+pub(crate) struct Sorted {
     /// Those that it has.
-    pub(super) known: Vec<Known>,
+    pub(crate) known: Vec<Known>,
     /// Those that it has not.
-    pub(super) pending: Vec<Change>,
+    pub(crate) pending: Vec<Change>,
 }
 
 impl Known {
@@ -46,7 +46,7 @@ impl Known {
 }
 
 /// Asks the cluster for each change.
-pub(super) async fn sort(client: &Client, changes: Vec<Change>) -> Result<Sorted, Failure> {
+pub(crate) async fn sort(client: &Client, changes: Vec<Change>) -> Result<Sorted, Failure> {
     let mut sorted = Sorted::default();
     for change in changes {
         match holder_of(client, &change.name).await? {
@@ -61,7 +61,7 @@ pub(super) async fn sort(client: &Client, changes: Vec<Change>) -> Result<Sorted
 }
 
 /// The change or upgrade that has this name; `None` if the name is free.
-pub(super) async fn holder_of(client: &Client, name: &str) -> Result<Option<view::Change>, Failure> {
+async fn holder_of(client: &Client, name: &str) -> Result<Option<view::Change>, Failure> {
     match client.change(name).await {
         Ok(found) => Ok(Some(found).filter(|found| !found.change.has_freed(name))),
         Err(error) if error.kind() == Kind::NotFound => Ok(None),

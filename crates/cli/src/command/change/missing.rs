@@ -14,7 +14,7 @@ use std::path::PathBuf;
 const MISSING_MAX: usize = 20;
 
 /// Their names, newest first. None if `paths` are only single files, which say nothing about the others.
-pub(super) async fn find(client: &Client, paths: &[PathBuf], files: &[Change]) -> Result<Vec<String>, Failure> {
+pub(crate) async fn find(client: &Client, paths: &[PathBuf], files: &[Change]) -> Result<Vec<String>, Failure> {
     if !paths.iter().any(|path| path.is_dir()) {
         return Ok(Vec::new());
     }
@@ -33,7 +33,7 @@ pub(super) async fn find(client: &Client, paths: &[PathBuf], files: &[Change]) -
 }
 
 /// True when it goes on, or has stopped half-way.
-fn is_unfinished(change: &ChangeSummary) -> bool {
+pub(crate) fn is_unfinished(change: &ChangeSummary) -> bool {
     match change.status {
         Status::Reverted | Status::Cancelled => change.steps_settled > 0,
         status => !status.is_final(),
@@ -41,7 +41,7 @@ fn is_unfinished(change: &ChangeSummary) -> bool {
 }
 
 /// Only a warning: the change may belong to another folder.
-pub(super) fn warn(context: &Context, name: &str) {
+pub(crate) fn warn(context: &Context, name: &str) {
     context.output.say(&format!(
         "warning: the cluster has an unfinished change {name} that is not in the folder\n\
          hint: deleting a file does not undo its change; this does: lockstep change rollback {name} --reason ..."

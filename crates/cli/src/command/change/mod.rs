@@ -2,17 +2,17 @@
 
 mod accept;
 mod apply;
-mod approve;
+pub(super) mod approve;
 mod baseline;
 mod cancel;
 mod clients;
 pub(super) mod files;
-mod ground;
+pub(super) mod ground;
 mod housekeeping;
 pub(super) mod known;
 mod list;
-mod missing;
-mod obstacles;
+pub(super) mod missing;
+pub(super) mod obstacles;
 mod others;
 mod pause;
 mod plan;
@@ -21,6 +21,7 @@ mod resume;
 mod retry;
 mod rollback;
 mod show;
+pub(super) mod submission;
 mod underway;
 mod wait;
 mod watch;
@@ -83,9 +84,14 @@ pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Fai
     }
 }
 
+/// True when a person can answer a question.
+pub(super) fn is_interactive() -> bool {
+    std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
+}
+
 /// Asks people, and no programs, before something is submitted. `what` is an order, e.g. `submit 0001_mail`.
-fn confirm(is_confirmed: bool, what: &str) -> Result<(), Failure> {
-    if is_confirmed || !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
+pub(super) fn confirm(is_confirmed: bool, what: &str) -> Result<(), Failure> {
+    if is_confirmed || !is_interactive() {
         return Ok(());
     }
     eprint!("{what}? [y/N] ");

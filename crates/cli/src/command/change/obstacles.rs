@@ -1,7 +1,9 @@
 //! What keeps a valid plan from being submitted now. `change plan` and `change apply` refuse alike.
 
+use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::render;
 use crate::view::Plan;
 
 /// What another change is about to alter would not be what the plan is based on when its turn comes.
@@ -20,7 +22,7 @@ pub(super) fn refuse_conflicts(plans: &[Plan], is_urgent: bool) -> Result<(), Fa
                 .hint(format!("lockstep change rollback {other} --reason ..., or: lockstep change retry {other}")),
             false => finish_first(failure, other),
         };
-        return Err(postpone(failure, name));
+        return Err(postpone(failure, plan));
     }
     Ok(())
 }
@@ -32,29 +34,61 @@ pub(super) fn finish_first(failure: Failure, other: &str) -> Failure {
         .hint(format!("or skip its approvals and its retention time: lockstep change approve {other} --all --now --reason ..."))
 }
 
-/// Adds the way to go on without a change.
-pub(super) fn postpone(failure: Failure, name: &str) -> Failure {
+/// Adds the way to go on without a plan.
+pub(super) fn postpone(failure: Failure, plan: &Plan) -> Failure {
+    if plan.files.is_empty() {
+        return postpone_file(failure, &plan.planned.change.name);
+    }
+    failure
+        .hint("if an earlier release has left it unfinished: lockstep release finish APP VERSION")
+        .hint("or take the files that touch the same objects out of the folder for now")
+}
+
+/// Adds the way to go on without the change of a file.
+pub(super) fn postpone_file(failure: Failure, name: &str) -> Failure {
     failure.hint(format!(
         "to go on without {name}, take its file out of the folder for now; or pass --skip {name} to `change apply`, and \
          --understands {name} to `release add`"
     ))
 }
 
-/// The new release would wait for a step that waits until the new release has replaced the old one.
-pub(super) fn refuse_gap(plan: &Plan) -> Result<(), Failure> {
-    let (change, older) = (&plan.planned.change, plan.cluster.as_ref().and_then(|check| check.waits_for.first()));
-    let Some((step, older)) = change.step_between_releases().zip(older) else { return Ok(()) };
-    let problem = format!(
-        "{} cannot become usable beside {older}: the new release needs step `{}`, which runs only after that is gone",
-        change.name, step.name
-    );
-    Err(Failure::new(Exit::Blocked, problem)
-        .hint("reorder or split the file; fill a new column with `-- lockstep: backfill`; give a new type a new name with `-- lockstep: as`")
+/// The new release would wait for a step that waits until the new release has replaced the old one. Without a cluster, an old release is
+/// assumed to run.
+pub(crate) fn refuse_gap(plan: &Plan) -> Result<(), Failure> {
+    let older = match &plan.cluster {
+        Some(check) => check.waits_for.first().map(String::as_str),
+        None => Some("the old release"),
+    };
+    let Some(older) = older.filter(|_| plan.has_gap()) else { return Ok(()) };
+    let name = &plan.planned.change.name;
+    let mut failure =
+        Failure::new(Exit::Blocked, format!("{name} cannot become usable beside {older}: {}", render::gaps(plan)));
+    if plan.planned.gaps.is_empty() {
+        failure = failure.hint("reorder or split the file");
+    }
+    if !plan.files.is_empty() {
+        return Err(failure.hint(
+            "or stop the old release before you start the new one, and run: lockstep change apply FOLDER --as-upgrade",
+        ));
+    }
+    Err(failure
         .hint(format!(
-            "or, if the new release also works without that step: declare it with --understands {}, and apply with --detach",
-            change.name
+            "or, if the new release also works without those steps: declare it with --understands {name}, and apply with --detach"
         ))
         .hint("or stop the old release before you start the new one, and leave out --until-usable"))
+}
+
+/// True when all plans become usable while the old release runs.
+pub(super) fn can_overlap(plans: &[Plan]) -> bool {
+    plans.iter().try_for_each(refuse_gap).and_then(|()| refuse_queue(plans)).is_ok()
+}
+
+/// Names the gaps of plans that may be submitted all the same.
+pub(super) fn warn_of_gaps(context: &Context, plans: &[Plan]) {
+    for plan in plans.iter().filter(|plan| !plan.planned.gaps.is_empty()) {
+        let (name, gaps) = (&plan.planned.change.name, render::gaps(plan));
+        context.output.say(&format!("warning: with {name}, the old and the new release cannot both run: {gaps}"));
+    }
 }
 
 /// A change would wait for an earlier one of the same release, which waits until that release has replaced the old one.
@@ -66,7 +100,7 @@ pub(super) fn refuse_queue(plans: &[Plan]) -> Result<(), Failure> {
             let problem = format!(
                 "{name} cannot become usable: it waits until {other} has settled, and that waits for {older}"
             );
-            return Err(postpone(Failure::new(Exit::Blocked, problem), name));
+            return Err(postpone_file(Failure::new(Exit::Blocked, problem), name));
         }
     }
     Ok(())

@@ -1,6 +1,6 @@
 //! `lockstep change plan`: what changes would do, and what their statements would have done as they stand.
 
-use super::ground::Ground;
+use super::ground::{Ground, Grouping};
 use super::rehearse::rehearse;
 use super::{files, known, missing, obstacles};
 use crate::context::Context;
@@ -44,12 +44,22 @@ pub(crate) struct Arguments {
     /// Also show what each step runs, its revert, and why
     #[arg(long)]
     statements: bool,
-    /// Also refuse what `change apply --until-usable` would: changes that cannot become usable while the old release runs
+    /// Also refuse what `change apply --until-usable` would: changes that cannot become usable while the old release runs. Like that
+    /// command, plan SQL files as one upgrade if they allow no such moment one by one
     #[arg(long, conflicts_with_all = ["offline", "engine"])]
     until_usable: bool,
+    /// Plan all pending files together, as one upgrade. Without a cluster, exit with 4 if the old and the new release cannot both run
+    #[arg(long)]
+    as_upgrade: bool,
     /// Exit with 8 instead of 0 if the plan needs a decision: it has hazards, waits for an approval, or cannot be reverted
     #[arg(long, alias = "detailed-exitcode")]
     detailed_exit_code: bool,
+}
+
+impl Arguments {
+    fn grouping(&self) -> Grouping {
+        Grouping::of(self.as_upgrade, self.until_usable)
+    }
 }
 
 /// The plans, and the unfinished changes that their folder has no file for.
@@ -69,7 +79,13 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         }
         Ok(plans) => plans,
     };
-    let refusal = refuse(&plans, arguments.until_usable).err();
+    let gap = plans.iter().find_map(|plan| refuse_gap(arguments, plan).err());
+    let refusal = gap.clone().or_else(|| refuse(&plans, arguments.until_usable).err());
+    // Why the releases cannot overlap comes before the plan.
+    match &gap {
+        Some(failure) => output::talk(&failure.text()),
+        None => obstacles::warn_of_gaps(context, &plans),
+    }
     if context.output.is_markdown() {
         output::write(&render::review(&plans, &missing, refusal.as_ref()))?;
     } else if plans.is_empty() && context.output.is_table() {
@@ -82,7 +98,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     missing.iter().for_each(|name| missing::warn(context, name));
     if let Some(refusal) = refusal {
-        return Err(refusal);
+        return if gap.is_some() { Ok(refusal.exit) } else { Err(refusal) };
     }
     let concerns = concerns(&plans, &missing);
     if !arguments.detailed_exit_code || concerns.is_empty() {
@@ -92,13 +108,18 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     Ok(Exit::NeedsDecision)
 }
 
-/// Fails if `change apply` would.
+/// Fails if the flags ask for releases that overlap, and the plan allows none.
+fn refuse_gap(arguments: &Arguments, plan: &Plan) -> Result<(), Failure> {
+    let must_overlap = if plan.cluster.is_some() { arguments.until_usable } else { arguments.as_upgrade };
+    if must_overlap { obstacles::refuse_gap(plan) } else { Ok(()) }
+}
+
+/// Fails if `change apply` would, for another reason than a gap.
 fn refuse(plans: &[Plan], until_usable: bool) -> Result<(), Failure> {
     verdict(plans)?;
     refuse_differences(plans)?;
     obstacles::refuse_conflicts(plans, false)?;
     if until_usable {
-        plans.iter().try_for_each(obstacles::refuse_gap)?;
         obstacles::refuse_queue(plans)?;
     }
     Ok(())
@@ -116,7 +137,7 @@ async fn plans(arguments: &Arguments, context: &Context) -> Result<Planned, Fail
 fn offline(arguments: &Arguments, changes: &[Change]) -> Result<Planned, Failure> {
     let ground =
         Ground::offline(arguments.engine, arguments.engine_version.as_deref(), arguments.schema.as_deref())?;
-    Ok((ground.plan(changes)?, Vec::new()))
+    Ok((ground.plan_as(changes, arguments.grouping())?, Vec::new()))
 }
 
 /// Plans what the cluster does not have yet. Steps that were written by hand are shown without a cluster too.
@@ -152,7 +173,8 @@ async fn look(
     sorted.known.iter().for_each(|known| context.output.say(&known.text()));
     // There is a cluster: from here on it gets as much time as for any other command.
     let client = &context.client().await?;
-    let mut plans = Ground::of_cluster(client, needs_schema(&sorted.pending)).await?.plan(&sorted.pending)?;
+    let ground = Ground::of_cluster(client, needs_schema(&sorted.pending)).await?;
+    let mut plans = ground.plan_as(&sorted.pending, arguments.grouping())?;
     if (arguments.rehearse || arguments.sample > 0) && !plans.is_empty() {
         rehearse(context, client, &mut plans, arguments.sample).await?;
     }

@@ -43,12 +43,21 @@ pub(super) async fn rehearse(
 }
 
 /// Submits a plan. An agent that requires a rehearsal knows only its own, since its last start: the plan is rehearsed there once more.
-pub(super) async fn submit(context: &Context, client: &Client, mut plan: Plan) -> Result<Submitted, Failure> {
-    let spec = plan.planned.change.clone();
-    let mut answer = client.submit(spec.clone()).await;
+pub(super) async fn submit(
+    context: &Context,
+    client: &Client,
+    mut plan: Plan,
+    approves_preparation: bool,
+) -> Result<Submitted, Failure> {
+    let (spec, files) = (plan.planned.change.clone(), plan.files.clone());
+    let send = async || match files.is_empty() {
+        true => client.submit(spec.clone()).await,
+        false => client.submit_upgrade(spec.clone(), files.clone(), approves_preparation).await,
+    };
+    let mut answer = send().await;
     if answer.as_ref().is_err_and(is_not_rehearsed) && matches!(plan.rehearsal, Some(Rehearsal::Done { .. })) {
         rehearse(context, client, std::slice::from_mut(&mut plan), 0).await?;
-        answer = client.submit(spec).await;
+        answer = send().await;
     }
     answer.map_err(|error| {
         if !is_not_rehearsed(&error) {

@@ -1,17 +1,17 @@
 //! Changes that are half way while another one is planned. What they have made so far must not be mistaken for the application's own: its
 //! triggers would be dropped, and with them the change.
 
-use super::obstacles::{finish_first, postpone};
+use super::obstacles::{finish_first, postpone_file};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use lockstep_core::change::Status;
 use lockstep_planner::plan::Error;
 use lockstep_planner::source::Change;
-use lockstep_planner::{Catalog, Target};
+use lockstep_planner::{Catalog, Plan};
 use lockstep_proto::view::ChangeSummary;
 
 /// Names of changes that are half way, oldest first.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Underway {
     /// They go on.
     unfinished: Vec<String>,
@@ -33,19 +33,18 @@ impl Underway {
         }
     }
 
-    /// What a refusal means when a change that is half way is the reason for it. `before`: what the change was planned against.
+    /// What a refusal means when a change that is half way is the reason for it. `plan` planned `changes` against `before`.
     pub(super) fn explain(
         &self,
         error: &Error,
-        target: Target,
-        change: &Change,
+        changes: &[Change],
         before: Catalog,
+        plan: impl Fn(&mut Catalog) -> Result<Plan, Error>,
     ) -> Option<Failure> {
         let Error::Refused { file, line, refusal, .. } = error else { return None };
         let mut settled = before.without_helpers();
         settled.is_complete |= !self.unfinished.is_empty();
-        let is_their_doing =
-            lockstep_planner::plan_change(target, change, &mut settled).err().as_ref() != Some(error);
+        let is_their_doing = plan(&mut settled).err().as_ref() != Some(error);
         let failure = |problem: String| Failure::new(Exit::Blocked, format!("{file}: line {line}: {problem}"));
         let wait = |failure| {
             let hint = |name: &String| format!("lockstep change wait {name} --for settled");
@@ -56,7 +55,8 @@ impl Underway {
                 let names = self.unfinished.join(", ");
                 let failure =
                     failure(format!("this cannot be planned yet: wait until change {names} has settled"));
-                Some(postpone(
+                let change = changes.iter().find(|change| change.file.shown == *file)?;
+                Some(postpone_file(
                     self.unfinished.iter().map(String::as_str).fold(failure, finish_first),
                     &change.name,
                 ))

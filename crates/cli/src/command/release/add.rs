@@ -9,6 +9,7 @@ use crate::failure::Failure;
 use lockstep_core::connection::Login;
 use lockstep_core::release::Declaration;
 use lockstep_core::session::Compatibility;
+use lockstep_planner::source::Change;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -23,6 +24,13 @@ pub(crate) struct Arguments {
     /// The release's folder of migrations: it needs every change in there
     #[arg(long, value_name = "FOLDER")]
     migrations: Vec<PathBuf>,
+    #[command(flatten)]
+    flags: DeclarationFlags,
+}
+
+/// What a release declares beside its migrations.
+#[derive(clap::Args, Debug)]
+pub(super) struct DeclarationFlags {
     /// A change that it cannot run without
     #[arg(long, value_name = "CHANGE")]
     needs: Vec<String>,
@@ -43,28 +51,31 @@ pub(crate) struct Arguments {
     keep: u32,
 }
 
+impl DeclarationFlags {
+    /// The declaration of a release that has these files.
+    pub(super) fn declaration(&self, files: &[Change]) -> Declaration {
+        let names = files.iter().map(|change| change.name.clone());
+        let mut compatibility = of_files(names.filter(|name| !self.understands.contains(name)).collect());
+        compatibility.needs.extend(self.needs.iter().cloned());
+        compatibility.understands.extend(self.understands.iter().cloned());
+        let login = |user: &String| Login { user: user.clone(), application: Login::ANY.to_owned() };
+        Declaration {
+            compatibility,
+            logins: self.user.iter().map(login).collect(),
+            gone_after_ms: self.gone_after.map(|time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX)),
+            keeps: self.keep,
+            uses: self.uses.iter().cloned().collect(),
+        }
+    }
+}
+
 pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit, Failure> {
     let (files, client) = (files::read(&arguments.migrations, None)?, context.client().await?);
     for change in files.iter().rev().take(NEEDS_MAX) {
         known::refuse_namesake(&client, change).await?;
     }
-    let files = files.into_iter().map(|change| change.name);
-    let mut compatibility = of_files(files.filter(|name| !arguments.understands.contains(name)).collect());
-    compatibility.needs.extend(arguments.needs);
-    compatibility.understands.extend(arguments.understands);
-    let declaration = Declaration {
-        compatibility,
-        logins: arguments
-            .user
-            .into_iter()
-            .map(|user| Login { user, application: Login::ANY.to_owned() })
-            .collect(),
-        gone_after_ms: arguments.gone_after.map(|time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX)),
-        keeps: arguments.keep,
-        uses: arguments.uses.into_iter().collect(),
-    };
     let release = arguments.name.release();
-    let revision = client.add_release(&release, declaration).await?;
+    let revision = client.add_release(&release, arguments.flags.declaration(&files)).await?;
     let next = format!("may it start? lockstep release check {release}");
     took_effect(context, "added", format!("release {release}"), revision, &next)
 }

@@ -54,7 +54,12 @@ pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit,
     }
 }
 
-async fn check(client: &Client, release: &ReleaseName, hold: Option<Duration>) -> Result<view::Start, Failure> {
+/// Whether the release may start. If so, `hold` reserves its start for that long.
+pub(super) async fn check(
+    client: &Client,
+    release: &ReleaseName,
+    hold: Option<Duration>,
+) -> Result<view::Start, Failure> {
     let start = client.start_blockers(release).await?;
     let Some(time) = hold.filter(|_| start.blockers.is_empty()) else { return Ok(start) };
     match client.reserve_release(&start.release, time).await {

@@ -2,17 +2,29 @@
 
 mod add;
 mod check;
+mod finish;
 mod list;
 mod mark;
+mod prepare;
+mod rollback;
 
-use crate::context::Context;
+use super::change::ground::CHANGES_LOOKED_AT_MAX;
+use crate::context::{Context, collect};
 use crate::exit::Exit;
 use crate::failure::Failure;
-use lockstep_core::release::{Mark, ReleaseName};
+use lockstep_client::{Client, view};
+use lockstep_core::Refusal;
+use lockstep_core::release::{Liveness, Mark, ReleaseName};
 
 /// What can be done with releases.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum Command {
+    /// Declare a release, and run its pending migrations as one upgrade until it can start beside the old one. Exit code 0 means: deploy it
+    Prepare(Box<prepare::Arguments>),
+    /// Give up the way back to older releases, and approve the remaining steps of this release's changes
+    Finish(finish::Arguments),
+    /// Roll back the changes that a release has brought. Exits with 4 when it is time to deploy the previous release
+    Rollback(rollback::Arguments),
     /// Declare which changes a release knows
     Add(add::Arguments),
     /// Ask whether a release may start now. Exits with 0 if so, and with 4 and the blockers if not
@@ -47,6 +59,9 @@ impl Name {
 /// Runs one of them.
 pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Failure> {
     match command {
+        Command::Prepare(arguments) => prepare::run(&arguments, context).await,
+        Command::Finish(arguments) => finish::run(&arguments, context).await,
+        Command::Rollback(arguments) => rollback::run(&arguments, context).await,
         Command::Add(arguments) => add::run(arguments, context).await,
         Command::Check(arguments) => check::run(arguments, context).await,
         Command::Deployed(name) => mark::run(&name, Mark::Deployed, "", context).await,
@@ -54,4 +69,36 @@ pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Fai
         Command::Retire(arguments) => mark::run(&arguments.name, Mark::Retired, &arguments.reason, context).await,
         Command::List(arguments) => list::run(&arguments, context).await,
     }
+}
+
+/// The verbs send several requests. They need no request id, because they can be repeated.
+fn refuse_request_id(context: &Context) -> Result<(), Failure> {
+    if context.has_request_id() {
+        return Err(Failure::usage("--request-id is for one request, and this command sends several")
+            .hint("repeat the command without it: that is safe"));
+    }
+    Ok(())
+}
+
+/// All releases of an application, newest first, and the position of this one among them.
+async fn lineage(client: &Client, name: &ReleaseName) -> Result<(Vec<view::Release>, usize), Failure> {
+    let mut releases = collect(usize::MAX, |page| async move { client.list_releases(&page).await }).await?;
+    releases.retain(|release| release.name.app == name.app);
+    match releases.iter().position(|release| release.name == *name) {
+        Some(position) => Ok((releases, position)),
+        None => Err(Failure::new(Exit::Failed, Refusal::UnknownRelease { release: name.clone() }.to_string())),
+    }
+}
+
+/// The changes that a release needs, newest first.
+async fn needed_changes(client: &Client, release: &view::Release) -> Result<Vec<view::ChangeSummary>, Failure> {
+    let mut changes =
+        collect(CHANGES_LOOKED_AT_MAX, |page| async move { client.list_changes(&page).await }).await?;
+    changes.retain(|change| release.declaration.compatibility.needs_any(&change.name, &change.files));
+    Ok(changes)
+}
+
+/// True when a release is deployed or released, or has been connected lately.
+fn is_live(release: &view::Release) -> bool {
+    matches!(release.liveness, Some(Liveness::Running | Liveness::Deployed | Liveness::Released))
 }

@@ -4,6 +4,7 @@ use super::PLAN;
 use crate::view::{Basis, ClusterCheck, Conflict, Plan};
 use lockstep_core::change::Spec;
 use lockstep_core::step::{Action, Backfill, Phase, RowWrite, Step};
+use lockstep_core::upgrade::UpgradeFile;
 use lockstep_core::{Engine, Source, Version};
 use lockstep_planner::Hazard;
 use lockstep_planner::draft::{Impact, Lock, Stall};
@@ -36,6 +37,24 @@ pub(crate) fn plan_of(path: &str, sql: &str) -> Plan {
     let planned = plan_change(target, &change, &mut Catalog::unknown()).unwrap();
     let cluster = Some(ClusterCheck { queued_behind: Vec::new(), ..check(Engine::Postgres) });
     Plan { basis: Basis::Nothing, engine_version: Some(15), cluster, ..Plan::of(shown, planned) }
+}
+
+/// An upgrade for PostgreSQL of files with these names and texts, planned by the real rules.
+pub(crate) fn upgrade_plan(files: &[(&str, &str)]) -> Plan {
+    const SCHEMA: &str =
+        "CREATE TABLE users (id bigint PRIMARY KEY, mail text); CREATE TABLE teams (id bigint PRIMARY KEY);
+        CREATE TABLE fax (id bigint PRIMARY KEY);";
+    let target = Target { engine: Engine::Postgres, version: 15 };
+    let mut catalog = Catalog::of(Default::default(), Default::default());
+    lockstep_planner::replay(target, "schema", SCHEMA, &mut catalog).unwrap();
+    let change = |(name, text): &(&str, &str)| {
+        let (path, shown) = (format!("{name}.sql"), format!("migrations/{name}.sql"));
+        source::file(File { path, shown, text: (*text).to_owned() }, None).unwrap()
+    };
+    let changes: Vec<_> = files.iter().map(change).collect();
+    let planned = lockstep_planner::plan_upgrade(target, "upgrade", &changes, &mut catalog).unwrap();
+    let files = changes.into_iter().map(|change| UpgradeFile::new(change.name, change.source)).collect();
+    Plan { files, cluster: Some(check(Engine::Postgres)), ..Plan::of("migrations".to_owned(), planned) }
 }
 
 /// With a rename that is half-way.

@@ -1,0 +1,78 @@
+//! `lockstep release finish`: the one approval for everything that follows a deployment.
+
+use super::{Name, is_live, lineage, needed_changes, refuse_request_id};
+use crate::command::change::{approve, missing};
+use crate::context::{Context, now};
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::follow::{Follow, Shows, Target};
+use crate::render;
+use crate::view::{Finished, StepName};
+use lockstep_core::change::Status;
+use lockstep_core::release::Declaration;
+use lockstep_proto::view::ChangeSummary;
+
+/// Retention and running clients still hold steps back: the command follows the steps up to there, and names what they wait for.
+#[derive(clap::Args, Debug)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    name: Name,
+    /// Skip the retention time: old columns and tables are dropped as soon as no client uses them
+    #[arg(long, requires = "reason")]
+    now: bool,
+    /// Reason for `--now`, for the audit log
+    #[arg(long, value_name = "TEXT", requires = "now")]
+    reason: Option<String>,
+}
+
+pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
+    refuse_request_id(context)?;
+    let (name, client) = (arguments.name.release(), context.client().await?);
+    let (releases, position) = lineage(&client, &name).await?;
+    let release = &releases[position];
+    if !is_live(release) {
+        return Err(Failure::new(Exit::Failed, format!("release {name} is neither deployed nor running"))
+            .hint(format!("once it runs, record that: lockstep release deployed {name}")));
+    }
+    let mut changes = needed_changes(&client, release).await?;
+    changes.retain(missing::is_unfinished);
+    changes.reverse();
+    changes.iter().try_for_each(refuse_stopped)?;
+
+    // Approvals come first: if they take a second person, the way back stays open.
+    let mut approved = Vec::new();
+    for ChangeSummary { name: change, .. } in &changes {
+        for step in approve::waiting(&client.change(change).await?.change, arguments.now) {
+            let ordered = client.approve_step(change, Some(step.to_owned()), arguments.reason.clone()).await?;
+            if ordered.unchanged.is_none() {
+                approved.push(StepName { change: change.clone(), step: step.to_owned() });
+            }
+        }
+    }
+    if release.declaration.keeps > 0 {
+        client.add_release(&name, Declaration { keeps: 0, ..release.declaration.clone() }).await?;
+    }
+
+    let mut waiting = Vec::new();
+    for ChangeSummary { name, .. } in &changes {
+        let exit =
+            Follow { name, target: Target::Parked, is_new: false, shows: Shows::Progress }.run(context).await?;
+        if exit != Exit::Ok {
+            return Ok(exit);
+        }
+        waiting.extend(client.change(name).await?.gate);
+    }
+    let finished = Finished { release: name, approved, waiting };
+    context.output.print(&finished, |look| render::finished(&finished, look, now()))?;
+    Ok(Exit::Ok)
+}
+
+/// No approval moves a change that has failed, or that is being rolled back.
+fn refuse_stopped(change: &ChangeSummary) -> Result<(), Failure> {
+    if !change.status.is_final() && change.status != Status::Reverting {
+        return Ok(());
+    }
+    let (name, status) = (&change.name, render::status_words(change.status, change.has_failed_rollback));
+    Err(Failure::new(Exit::Failed, format!("the release needs {name}, which does not go on ({status})"))
+        .hint(format!("lockstep change show {name} says what to do")))
+}

@@ -1,0 +1,178 @@
+//! `lockstep release prepare`: declares a release, and runs its pending files as one upgrade until the release can start.
+//!
+//! The submission carries all approvals that the deployment waits for, so the upgrade goes on if this command is killed.
+
+use super::add::DeclarationFlags;
+use super::{Name, check, refuse_request_id};
+use crate::command::change::ground::Grouping;
+use crate::command::change::submission::{Flags, Submission, follow};
+use crate::command::change::{confirm, files, is_interactive, known, missing, obstacles};
+use crate::context::Context;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::follow::Target;
+use crate::output::{self, stderr_look, stdout_look};
+use crate::render::{self, Detail};
+use crate::view::{Plan, Prepared, Rehearsal, Upgrade};
+use lockstep_client::Client;
+use lockstep_planner::source::Change;
+use std::path::PathBuf;
+use std::time::Duration;
+
+/// Repeating the command is safe: it follows the same upgrade again.
+#[derive(clap::Args, Debug)]
+pub(crate) struct Arguments {
+    #[command(flatten)]
+    name: Name,
+    /// The release's folder of migrations: it needs every change in there
+    #[arg(value_name = "FOLDER")]
+    folder: PathBuf,
+    /// Accept the hazards with this code, or with `approval` the steps that need one. Without a terminal or with --yes, any other
+    /// decision before the deployment exits with 8
+    #[arg(long, value_name = "CODE", value_delimiter = ',')]
+    allow: Vec<String>,
+    /// Do not ask. This accepts no hazard and no approval: --allow does
+    #[arg(short, long)]
+    yes: bool,
+    /// Also show the whole plan: what each step runs, its revert, and why. So does --verbose
+    #[arg(long)]
+    statements: bool,
+    /// Once it may start, let no step break it for this long, e.g. 30m, or until `release deployed`
+    #[arg(long, value_name = "DURATION", value_parser = humantime::parse_duration)]
+    hold: Option<Duration>,
+    #[command(flatten)]
+    declared: DeclarationFlags,
+    #[command(flatten)]
+    flags: Flags,
+}
+
+/// One run of the command.
+struct Preparation<'a> {
+    arguments: &'a Arguments,
+    context: &'a Context,
+    client: &'a Client,
+    files: &'a [Change],
+    report: Prepared,
+}
+
+pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
+    refuse_request_id(context)?;
+    let folder = std::slice::from_ref(&arguments.folder);
+    let (files, client) = (&files::read(folder, None)?, &context.client().await?);
+    for name in missing::find(client, folder, files).await? {
+        missing::warn(context, &name);
+    }
+    loop {
+        let report =
+            Prepared { release: arguments.name.release(), can_start: false, blockers: Vec::new(), upgrade: None };
+        let mut preparation = Preparation { arguments, context, client, files, report };
+        let mut submission = Submission::begin(context, client, &arguments.flags, true).await?;
+        let outcome = preparation.run(&mut submission).await;
+        if submission.was_overtaken(&outcome, files).await {
+            continue;
+        }
+        if !context.output.is_table() {
+            match outcome.as_ref().err().and_then(|failure| failure.refusal.as_ref()) {
+                Some(refusal) => context.output.print(refusal, |_| String::new())?,
+                None => context.output.print(&preparation.report, |_| String::new())?,
+            }
+        }
+        return outcome;
+    }
+}
+
+impl Preparation<'_> {
+    async fn run(&mut self, submission: &mut Submission<'_>) -> Result<Exit, Failure> {
+        let sorted = known::sort(self.client, self.files.to_vec()).await?;
+        let target = if sorted.pending.is_empty() { Target::Usable } else { Target::Waiting };
+        for known in &sorted.known {
+            let exit = submission.await_known(known, target).await?;
+            if exit != Exit::Ok {
+                return Ok(exit);
+            }
+        }
+        if sorted.pending.is_empty() {
+            self.declare().await?;
+            return self.check_start().await;
+        }
+
+        let plan = self.decide(submission, &sorted.pending).await?;
+        let exit = submission.await_turn(&plan).await?;
+        if exit != Exit::Ok {
+            return Ok(exit);
+        }
+        let name = plan.planned.change.name.clone();
+        self.declare().await?;
+        submission.submit(plan, true).await?;
+        let mut exit = follow(&name, Target::Usable, self.context).await?;
+        if exit == Exit::Ok {
+            exit = submission.await_unfinished(Target::Usable).await?;
+        }
+        if exit == Exit::Ok { self.check_start().await } else { Ok(exit) }
+    }
+
+    /// Plans, rehearses and shows the upgrade. Returns its plan once a person or the flags have accepted it.
+    async fn decide(&mut self, submission: &Submission<'_>, pending: &[Change]) -> Result<Plan, Failure> {
+        let Arguments { yes, flags, .. } = self.arguments;
+        let mut plans = self.plan(submission, pending).await?;
+        if submission.make_room(&plans, *yes).await? {
+            plans = self.plan(submission, pending).await?;
+        }
+        submission.refuse_obstacles(&plans)?;
+        submission.rehearse(&mut plans).await?;
+
+        let plan = plans.remove(0);
+        let upgrade = Upgrade::of(plan.clone());
+        self.show(&upgrade);
+        self.report.upgrade = Some(upgrade);
+        flags.refuse_findings(std::slice::from_ref(&plan))?;
+        if let Some(Rehearsal::Impossible { reason }) = &plan.rehearsal {
+            let problem = format!("the upgrade cannot be rehearsed: {reason}; nothing was submitted");
+            return Err(Failure::new(Exit::Failed, problem).hint("--no-rehearsal submits it without a rehearsal"));
+        }
+        confirm(*yes, &format!("prepare {}", self.report.release))?;
+        Ok(plan)
+    }
+
+    /// Plans the upgrade, which is the only item. Fails if the releases cannot overlap, or if it needs a decision that nobody can make.
+    async fn plan(&mut self, submission: &Submission<'_>, pending: &[Change]) -> Result<Vec<Plan>, Failure> {
+        let plans = submission.plan(pending, Grouping::Upgrade).await?;
+        let upgrade = Upgrade::of(plans[0].clone());
+        self.report.upgrade = Some(upgrade.clone());
+        obstacles::refuse_gap(&upgrade.plan)?;
+
+        let undecided = upgrade.undecided(&self.arguments.allow);
+        if undecided.is_empty() || (is_interactive() && !self.arguments.yes) {
+            return Ok(plans);
+        }
+        self.show(&upgrade);
+        let flags: Vec<String> = undecided.iter().map(|code| format!("--allow {code}")).collect();
+        let problem = format!(
+            "the upgrade needs a decision, and nothing was changed; to accept it, add: {}",
+            flags.join(" ")
+        );
+        Err(Failure::new(Exit::NeedsDecision, problem).hint("or run the command in a terminal, without --yes"))
+    }
+
+    fn show(&self, upgrade: &Upgrade) {
+        let (output, look) = (self.context.output, stderr_look());
+        output.say(&format!("{}\n", render::upgrade(&self.report.release, upgrade, look)));
+        if self.arguments.statements || self.context.is_verbose() {
+            output.say(&format!("{}\n", render::plan(&upgrade.plan, Detail::Statements, look)));
+        }
+    }
+
+    async fn declare(&self) -> Result<(), Failure> {
+        self.client.add_release(&self.report.release, self.arguments.declared.declaration(self.files)).await?;
+        Ok(())
+    }
+
+    async fn check_start(&mut self) -> Result<Exit, Failure> {
+        let start = check::check(self.client, &self.report.release, self.arguments.hold).await?;
+        if self.context.output.is_table() {
+            output::write(&render::start(&start, stdout_look()))?;
+        }
+        (self.report.can_start, self.report.blockers) = (start.blockers.is_empty(), start.blockers);
+        Ok(if self.report.can_start { Exit::Ok } else { Exit::Blocked })
+    }
+}

@@ -1,0 +1,166 @@
+//! `release prepare`, `release finish` and `release rollback`, from a folder to the databases and back.
+
+use lockstep_core::Engine;
+use lockstep_core::change::Status;
+use lockstep_database::plain::Value;
+use lockstep_tests::cluster::{Cluster, node};
+
+const NOTES: &str = "CREATE TABLE notes (id integer PRIMARY KEY, body text);";
+const RENAME: &str = "ALTER TABLE users RENAME COLUMN mail TO email;";
+const UPGRADE: &str = "upgrade-0002_email";
+
+const TRIGGER: &str = "CREATE TRIGGER audit AFTER UPDATE ON notes BEGIN SELECT 1; END;";
+
+/// Fires the trigger, so it needs an approval before the deployment.
+const BACKFILL: &str = "-- lockstep: backfill title = body\nALTER TABLE notes ADD COLUMN title text;";
+
+const BLOCKED: i32 = 4;
+const NEEDS_DECISION: i32 = 8;
+
+pub(crate) async fn an_upgrade_outlives_its_command_and_is_finished(engine: Engine) {
+    let mut shop = Shop::start(engine).await;
+    shop.write("0000_notes", &format!("{NOTES} {TRIGGER}"));
+    shop.run("change apply FOLDER", 0).await;
+    shop.write("0001_title", BACKFILL);
+    shop.write("0002_email", RENAME);
+
+    let said = shop.run("release prepare shop 2 FOLDER --yes", NEEDS_DECISION).await;
+    assert!(said.contains("shop 2: the old and the new release can both run"), "{said}");
+    shop.assert_untouched().await;
+    let prepare = format!("release prepare shop 2 FOLDER {}", flags_to_add(&said));
+    assert!(prepare.contains("--allow approval"), "{said}");
+
+    // No step can run while an agent is down, so the command is killed before the first one.
+    let (follower, client) = (shop.cluster.follower().await, shop.cluster.client().await);
+    shop.cluster.kill(&follower);
+    let is_submitted = async || client.change(UPGRADE).await.map_err(|error| error.to_string());
+    tokio::select! {
+        said = shop.run(&prepare, 0) => panic!("it has ended without a node: {said}"),
+        _ = lockstep_tests::wait::until("the upgrade is submitted", is_submitted) => {}
+    }
+    shop.cluster.start_agent(&follower, &[]);
+    shop.cluster.wait_change(UPGRADE, "is usable", |found| found.change.is_usable()).await;
+
+    assert_eq!(shop.run(&prepare, 0).await, "shop 2 may start\n");
+    assert!(shop.run("change list", 0).await.contains("2 files: 0001_title, 0002_email"));
+    shop.query("SELECT mail, email FROM users").await;
+
+    let said = shop.run("release finish shop 2", 1).await;
+    assert!(said.contains("neither deployed nor running"), "{said}");
+    shop.run("release deployed shop 2", 0).await;
+    let said = shop.run("release finish shop 2", 0).await;
+    assert!(said.contains("retention time"), "{said}");
+    shop.query("SELECT mail FROM users").await;
+
+    let said = shop.run("release finish shop 2 --now --reason stable", 0).await;
+    assert!(said.contains("all its changes have settled"), "{said}");
+    let said = shop.run("release check shop 1", BLOCKED).await;
+    assert!(said.contains("would break the release"), "{said}");
+    shop.cluster.finish().await;
+}
+
+pub(crate) async fn a_release_is_rolled_back_through_the_meeting_point(engine: Engine) {
+    let shop = Shop::start(engine).await;
+    shop.write("0001_notes", NOTES);
+    shop.write("0002_email", RENAME);
+    let said = shop.run("release prepare shop 2 FOLDER", NEEDS_DECISION).await;
+    let allow = flags_to_add(&said);
+    shop.run(&format!("release prepare shop 2 FOLDER {allow}"), 0).await;
+    shop.run("release deployed shop 2", 0).await;
+    shop.query("UPDATE users SET email = 'new'").await;
+    shop.run("release finish shop 2 --now --reason stable", 0).await;
+    shop.run("release check shop 1", BLOCKED).await;
+
+    let said = shop.run("change rollback 0002_email --reason slow", 1).await;
+    assert!(said.contains(&format!("lockstep change rollback {UPGRADE} --reason")), "{said}");
+    for _ in 0..2 {
+        let said = shop.run("release rollback shop 2 --reason slow", BLOCKED).await;
+        assert!(said.contains("shop 1 can start now"), "{said}");
+        assert_eq!(shop.query("SELECT DISTINCT mail, email FROM users").await, [["new", "new"].map(Value::from)]);
+    }
+    shop.run("release deployed shop 1", 0).await;
+    shop.cluster.wait_for(UPGRADE, Status::RolledBack).await;
+    shop.run("release rollback shop 2 --reason slow", 0).await;
+    assert!(shop.run("release list --all", 0).await.contains("retired"));
+
+    shop.write("0002_email", "ALTER TABLE users ADD COLUMN email text;");
+    shop.run(&format!("release prepare shop 3 FOLDER {allow}"), 0).await;
+    let corrected = shop.cluster.wait_for("0002_email", Status::Settled).await;
+    assert_eq!(corrected.change.name, format!("{UPGRADE}-2"));
+    let said = shop.run("release rollback shop 2 --reason again", BLOCKED).await;
+    assert!(said.contains("the newer release shop 3 needs"), "{said}");
+
+    shop.write("0003_notes", "DROP TABLE notes;");
+    shop.run("release deployed shop 3", 0).await;
+    shop.run("release prepare shop 4 FOLDER", 0).await;
+    shop.run("release deployed shop 4", 0).await;
+    shop.run("release finish shop 4 --now --reason unused", 0).await;
+    let said = shop.run("release rollback shop 4 --reason late", 1).await;
+    assert!(said.contains("nothing was changed") && said.contains("cannot be reverted"), "{said}");
+    shop.cluster.finish().await;
+}
+
+pub(crate) async fn a_folder_is_planned_as_a_whole_where_its_files_leave_no_overlap(engine: Engine) {
+    let shop = Shop::start(engine).await;
+    shop.write("0001_notes", NOTES);
+    shop.write("0002_tags", "CREATE TABLE tags (id integer PRIMARY KEY);");
+    assert!(!shop.run("change plan FOLDER --until-usable", 0).await.contains("upgrade-"));
+
+    // The old release uses the column under its name, and the new one needs the name for another column.
+    shop.write("0002_tags", "ALTER TABLE users DROP COLUMN mail; ALTER TABLE users ADD COLUMN mail integer;");
+    let said = shop.run("release prepare shop 2 FOLDER", BLOCKED).await;
+    assert!(said.starts_with("error: upgrade-0002_tags cannot become usable beside release shop 1"), "{said}");
+    shop.assert_untouched().await;
+
+    // As a change of its own, the index would wait until the rename has settled.
+    shop.write("0002_tags", "ALTER TABLE notes RENAME COLUMN body TO tags;");
+    shop.write("0003_index", "CREATE INDEX notes_tags ON notes (tags);");
+    assert_eq!(shop.run("change apply FOLDER --until-usable", 0).await, "upgrade-0003_index\n");
+    shop.query("SELECT tags FROM notes INDEXED BY notes_tags").await;
+    shop.cluster.finish().await;
+}
+
+/// The flags that an exit with 8 asks for.
+fn flags_to_add(said: &str) -> String {
+    let flags = said.lines().find_map(|line| line.split_once("to accept it, add: "));
+    flags.unwrap_or_else(|| panic!("no flags are named: {said}")).1.to_owned()
+}
+
+/// An application whose release 1 is deployed, and its folder of migrations.
+struct Shop {
+    cluster: Cluster,
+    folder: tempfile::TempDir,
+}
+
+impl Shop {
+    async fn start(engine: Engine) -> Self {
+        let cluster =
+            Cluster::start_configured(engine, 3, 3, "change.retention = '24h'".parse().expect("TOML")).await;
+        let shop = Self { cluster, folder: tempfile::tempdir().expect("there is room for temporary files") };
+        shop.run("release add shop 1", 0).await;
+        shop.run("release deployed shop 1", 0).await;
+        shop
+    }
+
+    fn write(&self, name: &str, sql: &str) {
+        std::fs::write(self.folder.path().join(format!("{name}.sql")), sql).expect("the folder is ours");
+    }
+
+    /// Runs the program, checks its exit code, and returns what it has printed.
+    async fn run(&self, line: &str, expected: i32) -> String {
+        let line = format!("{line} --timeout 60s").replace("FOLDER", &self.folder.path().display().to_string());
+        let (code, said) = self.cluster.program(&line.split(' ').collect::<Vec<_>>()).await;
+        assert_eq!(code, Some(expected), "{line}: {said}");
+        said
+    }
+
+    async fn query(&self, sql: &str) -> Vec<Vec<Value>> {
+        let rows = self.cluster.shards.connect(&node(1)).await.query(sql, &[]).await;
+        rows.unwrap_or_else(|error| panic!("{sql}: {error}"))
+    }
+
+    async fn assert_untouched(&self) {
+        assert!(!self.run("change list", 0).await.contains("upgrade-"));
+        assert!(!self.run("release list --all", 0).await.contains("shop 2"));
+    }
+}
