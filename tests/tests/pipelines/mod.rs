@@ -134,7 +134,8 @@ async fn story(platform: Platform) {
     runner.timeout = Some("500ms");
     assert_eq!(runner.run("settled").await, Outcome::Failed(3));
     assert_eq!(runner.run("finish").await, Outcome::Passed);
-    let (code, said) = cluster.program(&["release", "finish", "shop", &runner.commit, "--now", "--reason", "stable"]).await;
+    let (code, said) =
+        cluster.program(&["release", "finish", "shop", &runner.commit, "--now", "--reason", "stable"]).await;
     assert_eq!(code, Some(0), "{said}");
     runner.timeout = None;
     assert_eq!(runner.run("settled").await, Outcome::Passed);

@@ -40,8 +40,15 @@ pub(super) struct Runner {
 impl Runner {
     pub(super) fn new(platform: Platform, settings: BTreeMap<&'static str, String>) -> Self {
         let checkout = tempfile::tempdir().unwrap();
-        let runner =
-            Self { platform, forge: Forge::start(), settings, commit: String::new(), timeout: None, allow: None, checkout };
+        let runner = Self {
+            platform,
+            forge: Forge::start(),
+            settings,
+            commit: String::new(),
+            timeout: None,
+            allow: None,
+            checkout,
+        };
         runner.write("ci/lockstep-comment.sh", &crate::read("ci/lockstep-comment.sh"));
         runner.write(
             "deploy.sh",

@@ -67,12 +67,12 @@ fn details(upgrade: &Upgrade, look: Look) -> Vec<String> {
     let names = |steps: &mut dyn Iterator<Item = &Step>| {
         shortened(&steps.map(|step| step.name.as_str()).collect::<Vec<_>>())
     };
-    let waits_for = plan.cluster.iter().flat_map(|check| &check.waits_for).map(String::as_str);
+    let older: Vec<&str> = plan.cluster.iter().flat_map(|check| &check.waits_for).map(String::as_str).collect();
     let facts = [
         ("upgrade", format!("{}, {}", plan.planned.change.name, file_range(&plan.files))),
         ("before", names(&mut before.iter())),
         ("after", names(&mut after.iter())),
-        ("waits for", shortened(&waits_for.collect::<Vec<_>>())),
+        ("", if older.is_empty() { String::new() } else { format!("these wait for {}", shortened(&older)) }),
         ("long locks", names(&mut plan.long_locks().map(|(step, _)| step))),
         ("no revert", names(&mut before.iter().chain(after).filter(|step| step.revert.is_none()))),
         ("not joined", plan.not_joined().join("; ")),
@@ -140,9 +140,10 @@ pub(crate) fn rolled_back(rollback: &RolledBack, look: Look, now: Timestamp) -> 
     lines.join("\n")
 }
 
-/// Each gate on lines of its own, with a line break before it.
+/// Each gate on lines of its own, with a line break before it. Nodes that are at work are left out.
 fn gates(gates: &[Gate], look: Look, now: Timestamp) -> String {
-    let shown = gates.iter().map(|one| one.by_clock(now)).map(|one| {
+    let shown = gates.iter().map(|one| one.by_clock(now)).map(|mut one| {
+        one.gate.blockers.retain(|blocker| !blocker.is_at_work);
         format!("\n{}\n{}", gate::headline(&one, look, now), gate::blockers(&one.gate.blockers, look, now))
     });
     shown.collect()

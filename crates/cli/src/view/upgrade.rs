@@ -170,7 +170,7 @@ mod tests {
     fn equal_hazards_make_one_decision_and_later_ones_none() {
         let upgrade = Upgrade::of(sample::upgrade_plan(&[
             ("0001_a", "ALTER TABLE users ADD COLUMN a text"),
-            ("0002_b", "ALTER TABLE teams ADD COLUMN b text; DROP TABLE fax"),
+            ("0002_b", "ALTER TABLE teams ADD COLUMN b text;\nDROP TABLE fax"),
         ]));
         assert_eq!(codes(&upgrade.decisions), [("prepared_select_all", 2)]);
         assert_eq!(codes(&upgrade.later_hazards), [("rows_lost", 1)]);
@@ -180,7 +180,7 @@ mod tests {
 
     #[test]
     fn only_approvals_before_the_deployment_are_decisions() {
-        let mut plan = sample::upgrade_plan(&[("0001_a", "CREATE TABLE a (id int PRIMARY KEY); DROP TABLE fax")]);
+        let mut plan = sample::upgrade_plan(&[("0001_a", "CREATE TABLE a (id int PRIMARY KEY);\nDROP TABLE fax")]);
         assert!(plan.planned.change.steps.iter().any(|step| step.needs_approval));
         assert_eq!(codes(&Upgrade::of(plan.clone()).decisions), []);
         plan.planned.change.steps[0].needs_approval = true;

@@ -14,7 +14,7 @@ use crate::view::RolledBack;
 use lockstep_client::{Client, Kind, view};
 use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::objects::listed;
-use lockstep_core::release::{Liveness, Mark, ReleaseName};
+use lockstep_core::release::{Declaration, Liveness, Mark, ReleaseName};
 
 /// While the release still runs, the command restores what the previous one needs, and exits with 4: deploy that one, and repeat the
 /// command. Once the release is gone, it is retired.
@@ -38,11 +38,8 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let previous = previous(&client, &name, older).await?;
 
     let mut changes = Vec::new();
-    for change in needed_changes(&client, release).await? {
-        let has_work = change.steps_settled > 0 || !change.status.is_final();
-        if has_work && !previous.declaration.compatibility.knows_all(&change.name, &change.files) {
-            changes.push(client.change(&change.name).await?);
-        }
+    for change in own_changes(needed_changes(&client, release).await?, &previous.name, &previous.declaration)? {
+        changes.push(client.change(&change.name).await?);
     }
     refuse_if_needed_by(newer, &changes)?;
     refuse_irreversible(&name, &changes)?;
@@ -104,6 +101,34 @@ async fn previous<'a>(
         )
         .hint("roll them back one by one: lockstep change rollback CHANGE --reason ...")
     })
+}
+
+/// The changes among `needed` that have something to roll back, and that the previous release does not know.
+///
+/// A release need not declare the changes that it only uses. If the previous one seems to have left some out, this fails: they would
+/// be rolled back under it.
+fn own_changes(
+    needed: Vec<view::ChangeSummary>,
+    previous: &ReleaseName,
+    Declaration { compatibility, .. }: &Declaration,
+) -> Result<Vec<view::ChangeSummary>, Failure> {
+    let (known, mut own): (Vec<_>, Vec<_>) =
+        needed.into_iter().partition(|change| compatibility.knows_all(&change.name, &change.files));
+    own.retain(|change| change.steps_settled > 0 || !change.status.is_final());
+
+    let shared = known.iter().filter(|change| compatibility.needs_any(&change.name, &change.files));
+    let newest_shared = shared.map(|change| change.id).max();
+    let is_one_upgrade = matches!(&own[..], [only] if !only.files.is_empty());
+    let is_doubtful =
+        |change: &&view::ChangeSummary| Some(change.id) < newest_shared || (known.is_empty() && !is_one_upgrade);
+    let Some(oldest) = own.iter().rfind(is_doubtful) else { return Ok(own) };
+    let problem =
+        format!("release {previous} does not declare {}, but may use it; nothing was changed", oldest.name);
+    Err(Failure::new(Exit::Failed, problem)
+        .hint(format!(
+            "declare it with the folder of its own commit: lockstep release add {previous} --migrations FOLDER"
+        ))
+        .hint("or roll the changes back one by one: lockstep change rollback CHANGE --reason ..."))
 }
 
 /// A newer release may have the same files, or corrected ones under the same names.
@@ -196,4 +221,45 @@ async fn roll_back(
         index = 0;
     }
     Ok(Exit::Ok)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::own_changes;
+    use crate::view::sample;
+    use lockstep_client::view::ChangeSummary;
+    use lockstep_core::release::{Declaration, ReleaseName};
+    use lockstep_core::session::Compatibility;
+    use lockstep_core::upgrade::UpgradeFile;
+    use lockstep_core::{ChangeId, Source};
+
+    /// What is rolled back of `needed`, newest first, if the previous release needs `declared`. `up` is an upgrade of the file `c`.
+    fn own(needed: &[&str], declared: &[&str]) -> String {
+        let summary = |(age, name): (usize, &&str)| ChangeSummary {
+            id: ChangeId(100 - age as u64),
+            name: (*name).to_owned(),
+            files: Vec::from_iter((*name == "up").then(|| UpgradeFile::new("c", Source::of("c.sql", b"")))),
+            ..ChangeSummary::of(&sample::change_view().change, false)
+        };
+        let needs = declared.iter().map(|name| (*name).to_owned()).collect();
+        let declaration = Declaration::new(Compatibility { needs, ..Compatibility::default() });
+        let previous = ReleaseName { app: "shop".to_owned(), version: "1".to_owned() };
+        match own_changes(needed.iter().enumerate().map(summary).collect(), &previous, &declaration) {
+            Ok(own) => own.into_iter().map(|change| change.name).collect::<Vec<_>>().join(" "),
+            Err(failure) => failure.message,
+        }
+    }
+
+    #[test]
+    fn only_changes_that_the_previous_release_cannot_be_using_are_rolled_back() {
+        assert_eq!(own(&["up", "b", "a"], &["a", "b"]), "up");
+        assert_eq!(own(&["up", "b", "a"], &["a"]), "up b");
+        assert_eq!(own(&["up", "b", "a"], &["a", "b", "c"]), "");
+        assert_eq!(own(&["up"], &[]), "up");
+
+        let refused = "release shop 1 does not declare a, but may use it; nothing was changed";
+        assert_eq!(own(&["up", "b", "a"], &[]), refused);
+        assert_eq!(own(&["up", "b", "a"], &["b"]), refused);
+        assert_eq!(own(&["a"], &[]), refused);
+    }
 }
