@@ -7,5 +7,6 @@ CREATE TABLE docs (id int PRIMARY KEY, body text);
 -- change
 CREATE TABLE notes (id int PRIMARY KEY, body text);
 ALTER TABLE docs DROP COLUMN body;
+ALTER TABLE docs ADD COLUMN body int;
 ALTER TABLE notes ADD FOREIGN KEY (id) REFERENCES docs (id);
 REVOKE ALL ON notes FROM shop_app;

@@ -3,7 +3,7 @@
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::footprint::{self, Created};
-use crate::rules::outline::Outline;
+use crate::rules::outline::{Outline, Rights};
 use crate::script::Statement;
 use crate::tokens::plain_words;
 use lockstep_core::Engine;
@@ -22,6 +22,8 @@ pub(super) struct Access {
     pub(super) constrained: Vec<Object>,
     pub(super) changes_primary_key: bool,
     pub(super) adds_foreign_key: bool,
+    /// A footprint does not follow rights.
+    pub(super) rights: Rights,
 }
 
 /// A change of one column.
@@ -55,9 +57,11 @@ impl Access {
         [before, after]: [&Catalog; 2],
     ) -> Self {
         let drafted = Vec::from_iter(statements.iter().map(|statement| (statement, drafts.clone())));
+        let outlines = Vec::from_iter(statements.iter().map(|statement| Outline::of(engine, statement)));
         let mut access = Self {
             footprint: footprint::of(engine, &drafted, before, after, Created::default()),
-            adds_foreign_key: statements.iter().any(|statement| Outline::of(engine, statement).adds_foreign_key),
+            adds_foreign_key: outlines.iter().any(|outline| outline.adds_foreign_key),
+            rights: outlines.iter().map(|outline| outline.rights).max().unwrap_or_default(),
             ..Self::default()
         };
         for (name, old) in &before.schema.tables {
@@ -89,6 +93,7 @@ impl Access {
         self.edits.extend(other.edits.iter().cloned());
         self.constrained.extend(other.constrained.iter().cloned());
         self.changes_primary_key |= other.changes_primary_key;
+        self.rights = self.rights.max(other.rights);
         self.adds_foreign_key |= other.adds_foreign_key;
     }
 

@@ -7,6 +7,7 @@ use super::access::{Access, ColumnEdit, Edit};
 use super::arrange::{self, Placed};
 use super::drafting::Drafted;
 use crate::draft::{Draft, Drafts, Finish, Role};
+use crate::rules::outline::Rights;
 use lockstep_core::footprint::{Claim, Footprint, Object};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 
@@ -43,7 +44,20 @@ impl<'a> Operation<'a> {
 
     /// True when the order of the two matters.
     pub(super) fn meets(&self, other: &Self) -> bool {
+        let governs = |one: &Self, writer: &Self| {
+            let is_rule = |object: &&Object| ["constraint", "trigger", "options"].contains(&object.kind.as_str());
+            let is_written = |rule: &Object| writer.written_rows().any(|rows| rows.owner() == rule.owner());
+            one.access.rights == Rights::OfAnyObject || one.written().filter(is_rule).any(is_written)
+        };
+        self.shares_objects(other) || self.shares_rights(other) || governs(self, other) || governs(other, self)
+    }
+
+    fn shares_objects(&self, other: &Self) -> bool {
         !Footprint::are_apart(self.access.footprint.as_ref(), other.access.footprint.as_ref())
+    }
+
+    fn shares_rights(&self, other: &Self) -> bool {
+        self.access.rights.min(other.access.rights) != Rights::Unchanged
     }
 
     /// True when it replaces a function that uses a name which `earlier` takes away: that must happen before the switch.
@@ -64,7 +78,8 @@ impl<'a> Operation<'a> {
             return true;
         }
         let is_unknown = self.access.footprint.is_none() || earlier.access.footprint.is_none();
-        if is_unknown || self.may_rely_on_key_of(earlier) {
+        let changes_its_rights = earlier.access.rights == Rights::OfAnyObject || self.shares_rights(earlier);
+        if is_unknown || changes_its_rights || self.may_rely_on_key_of(earlier) {
             return false;
         }
 
@@ -73,8 +88,8 @@ impl<'a> Operation<'a> {
         if removes && self.writes_rows_of(earlier) {
             return false;
         }
-        let writes_rows = self.written().any(|object| ["rows", "data"].contains(&object.kind.as_str()));
-        if !self.meets(earlier) && (removes || !writes_rows) {
+        let writes_rows = self.written_rows().next().is_some();
+        if !self.shares_objects(earlier) && (removes || !writes_rows) {
             return true;
         }
         (!writes_rows && self.only_loosens_for(earlier))
@@ -92,6 +107,10 @@ impl<'a> Operation<'a> {
 
     fn written(&self) -> impl Iterator<Item = &Object> {
         self.access.footprint.iter().flat_map(Footprint::written)
+    }
+
+    fn written_rows(&self) -> impl Iterator<Item = &Object> {
+        self.written().filter(|object| ["rows", "data"].contains(&object.kind.as_str()))
     }
 
     /// True when it creates, drops, renames or copies the table or view, or changes what the catalog does not follow.

@@ -18,6 +18,17 @@ pub(crate) struct Outline {
     pub(crate) rereads_views_and_triggers: bool,
     /// It wraps statements of any kind.
     pub(crate) is_block: bool,
+    pub(crate) rights: Rights,
+}
+
+/// Whose rights a statement grants or revokes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Rights {
+    #[default]
+    Unchanged,
+    OfNamedObjects,
+    /// Those of all objects in a schema, or of objects to come.
+    OfAnyObject,
 }
 
 /// A write of a table's rows.

@@ -1,11 +1,12 @@
 //! The outline of a statement of PostgreSQL, and of a foreign key.
 
-use crate::rules::outline::{Alteration, KeyOutline, Outline, TableWrite};
+use crate::rules::outline::{Alteration, KeyOutline, Outline, Rights, TableWrite};
 use crate::rules::postgres::do_block;
 use crate::script::Statement;
 use lockstep_core::schema::Constraint;
 use lockstep_sql::postgres::{
-    self as sql, AlterObject, ColumnDefinition, ConstraintRule, ObjectChange, ObjectKind, TableAction,
+    self as sql, AlterObject, ColumnDefinition, ConstraintRule, ObjectChange, ObjectKind, PrivilegeScope,
+    TableAction,
 };
 
 pub(crate) fn of(statement: &Statement) -> Outline {
@@ -41,10 +42,20 @@ fn add(outline: &mut Outline, statement: &Statement) {
             });
         }
         sql::Statement::AlterObject(alter) => outline.alterations.extend(of_object(alter)),
+        sql::Statement::Privileges(privileges) => {
+            let is_wide = matches!(privileges.objects.scope, PrivilegeScope::AllInSchemas(_));
+            outline.rights =
+                outline.rights.max(if is_wide { Rights::OfAnyObject } else { Rights::OfNamedObjects });
+        }
+        sql::Statement::DefaultPrivileges { .. } => {
+            outline.rights = Rights::OfAnyObject;
+            outline.alterations.push(Alteration::Object { new_name: None });
+        }
         sql::Statement::AlterPolicy(_)
         | sql::Statement::AlterPublication(_)
-        | sql::Statement::DefaultPrivileges { .. }
-        | sql::Statement::RenameTrigger { .. } => outline.alterations.push(Alteration::Object { new_name: None }),
+        | sql::Statement::RenameTrigger { .. } => {
+            outline.alterations.push(Alteration::Object { new_name: None });
+        }
         _ => {}
     }
 }

@@ -82,7 +82,8 @@ fn set_up() -> Vec<String> {
 
 /// Moves the statements of [`NOTES`] into the first step that needs them, which may be that of a later statement.
 pub(crate) fn set_up_first(steps: &mut [Draft]) {
-    let is_call = |sql: &String| sql.starts_with("SELECT lockstep.") || sql.starts_with("INSERT INTO lockstep.changed ");
+    let is_call =
+        |sql: &String| sql.starts_with("SELECT lockstep.") || sql.starts_with("INSERT INTO lockstep.changed ");
     let mut calling = steps.iter_mut().filter_map(|draft| match &mut draft.step.forward {
         Action::Statements { statements, .. } if statements.iter().any(is_call) => Some(statements),
         _ => None,
