@@ -83,7 +83,7 @@ impl<'a> Operation<'a> {
             return false;
         }
 
-        let finishes = earlier.finishes();
+        let finishes = earlier.finishes().filter(|finishes| !finishes.is_empty());
         let removes = finishes.as_ref().is_none_or(|finishes| finishes.contains(&&Finish::DropIndex));
         if removes && self.writes_rows_of(earlier) {
             return false;
