@@ -1,8 +1,9 @@
 //! Puts the steps of all statements in order, and merges neighbours where that adds no lock.
 
+use super::drafting::Refusals;
 use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Role, add_missing, statements_of};
 use crate::script::{Line, Statement};
-use crate::wording::{Refused, refusal};
+use crate::wording::refusal;
 use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// table, unless they are about different columns.
 ///
 /// Fails with the line of a function that cannot be replaced in time.
-pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (Line, Refused)> {
+pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, Refusals> {
     let mut segments: Vec<Vec<Placed>> = vec![Vec::new()];
     // The last segment's statements that are unfinished after its Expand steps.
     let mut busy: Vec<&Drafts> = Vec::new();
@@ -21,7 +22,7 @@ pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, (L
         let replaced = drafts.steps.iter().filter_map(Draft::made).find(|made| made.kind == "function");
         if let Some((function, (segment, line))) = replaced.and_then(|made| outdated.remove_entry(&made.name)) {
             if !can_overtake(&segments[segment..]) {
-                return Err((statement.line.clone(), refusal!(FunctionReplacedTooLate { function, line })));
+                return Err((statement.line.clone(), refusal!(FunctionReplacedTooLate { function, line })).into());
             }
             segments[segment].extend(steps.map(|placed| Placed { reached: Phase::Validate, ..placed }));
             continue;

@@ -17,13 +17,13 @@ pub(super) type Drafted<'a> = Vec<(&'a Statement, Drafts)>;
 
 /// The statements that cannot be planned.
 pub(crate) struct Refusals {
-    pub(super) first: (Line, Refused),
+    pub(super) first: Box<(Line, Refused)>,
     pub(super) others: Vec<(Line, Refused)>,
 }
 
 impl From<(Line, Refused)> for Refusals {
     fn from(first: (Line, Refused)) -> Self {
-        Self { first, others: Vec::new() }
+        Self { first: Box::new(first), others: Vec::new() }
     }
 }
 
@@ -42,7 +42,7 @@ pub(super) fn draft<'a>(
     while let Some(statement) = rest.first() {
         let (taken, drafts) = rules::plan(target, rest, catalog);
         let mut drafts = drafts.map_err(|refused| Refusals {
-            first: (statement.line.clone(), refused),
+            first: Box::new((statement.line.clone(), refused)),
             others: later_refusals(target, &rest[taken.max(1)..], catalog),
         })?;
         after_each(&rest[..taken], &drafts, catalog);

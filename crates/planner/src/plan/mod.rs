@@ -182,7 +182,8 @@ impl Error {
     }
 
     pub(crate) fn refused(target: Target, file: &str, refusals: impl Into<Refusals>) -> Self {
-        let Refusals { first: (line, refused), others } = refusals.into();
+        let Refusals { first, others } = refusals.into();
+        let (line, refused) = *first;
         let [reason, remedy] = refused.sentences();
         // The command line adds a hint to a refusal with a finding, so far for PostgreSQL only.
         let finding = refused.finding().filter(|_| target.engine == Engine::Postgres);

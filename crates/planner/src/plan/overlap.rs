@@ -72,7 +72,7 @@ fn attempt(
     let (steps, gaps) = (schedule.steps(), gaps(&drafted, &schedule));
     let rewritten = rewritten(target, statements, &schedule);
     let candidate = Candidate::new(target, written, drafted, steps, before, after, created);
-    Some((Candidate { gaps, ..candidate }, rewritten))
+    Some((if gaps.is_empty() { candidate } else { Candidate { gaps, ..candidate } }, rewritten))
 }
 
 /// The statements with all rewrites that may close a gap, as far as these do not get in each other's way.

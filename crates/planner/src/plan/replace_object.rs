@@ -4,8 +4,9 @@
 use crate::draft::{Draft, Drafts, Effect, Object, Role, add_missing, one_by_one, statements_of};
 use crate::name;
 use crate::plan::arrange::merge;
-use crate::script::{Line, Statement};
-use crate::wording::{Refused, hazard, refusal};
+use crate::plan::drafting::Refusals;
+use crate::script::Statement;
+use crate::wording::{hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
 use std::mem::take;
@@ -13,7 +14,7 @@ use std::mem::take;
 /// Makes one step of the steps that drop an object and those that make it again; names as a hazard what cannot be joined.
 ///
 /// Refuses, with the line of the drop, to leave a table without a policy or trigger for as long as a Contract step waits.
-pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Result<(), (Line, Refused)> {
+pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Result<(), Refusals> {
     let mut steps: Vec<(usize, Draft)> = Vec::new();
     for number in 0..drafted.len() {
         for mut draft in take(&mut drafted[number].1.steps) {
@@ -39,7 +40,7 @@ pub(super) fn join(engine: Engine, drafted: &mut [(&Statement, Drafts)]) -> Resu
             let waits = |draft: &Draft| draft.step.phase == Phase::Contract && draft.effect.is_none();
             let is_long = steps[at..at + gap].iter().skip(1).any(|(_, draft)| waits(draft));
             if is_long && ["policy", "trigger"].contains(&object.kind) {
-                return Err((drafted[steps[at].0].0.line.clone(), refusal!(AbsentForDays { object })));
+                return Err((drafted[steps[at].0].0.line.clone(), refusal!(AbsentForDays { object })).into());
             }
             let hazard = hazard!(AbsentMeanwhile { object, line: drafted[steps[at + gap].0].0.line });
             // What would block the new view or function must not show only when the old one is gone.

@@ -86,7 +86,9 @@ fn can_have_trigger(rule: &RuleContext<'_>, found: &TableInfo, update: &Update, 
     let mut generated = found.table.columns.iter().filter(|other| other.generated.is_some());
     let has_known_start =
         can_be_on_both(column.default.as_deref()) && (column.nullable || column.default.is_some());
+    // A variable of a domain that rejects NULL cannot be declared.
     has_known_start
+        && rule.catalog.domain(&column.data_type).is_none()
         && (!reads_others || becomes_not_null)
         && !generated.any(|other| references::mentions(&rule.statement.sql, &other.name))
         && !tokens.iter().any(|token| token.names("nextval"))
