@@ -51,7 +51,7 @@ mod upgrades {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn random_on_sqlite() {
-        random::run_all(Target { engine: Engine::Sqlite, version: 3 }, 0..24).await;
+        random::run_all(Target { engine: Engine::Sqlite, version: 3 }, 0..72).await;
     }
 
     #[tokio::test(flavor = "multi_thread")]

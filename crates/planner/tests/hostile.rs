@@ -125,8 +125,11 @@ fn check(changes: &Changes, names: &[String]) -> Result<(), TestCaseError> {
             let (text, sql) = script_of(&sql);
             let read = script::parse(changes.target.engine, &text);
             prop_assert!(read.is_ok(), "{change}\n{sql}\n{read:?}");
-            let read = read.unwrap().statements;
-            prop_assert!(read.len() == 1 && read[0].sql == sql, "{change}\n{sql}\n{read:?}");
+            // A file's own LOCK TABLE is left out.
+            let script::Script { statements, left_out, .. } = read.unwrap();
+            let read =
+                Vec::from_iter(statements.iter().map(|one| &one.sql).chain(left_out.iter().map(|one| &one.sql)));
+            prop_assert!(read == [&sql], "{change}\n{sql}\n{read:?}");
         }
     }
     Ok(())

@@ -52,7 +52,7 @@ const UNKNOWN_CLAUSE: &str = "the linter does not know this clause in ADD COLUMN
 const MORE: &str = "more is accepted from there on; readers that rely on it are the author's to know";
 
 /// A rule, why what it finds is safe, and the goldens in which it finds it.
-const ALLOWED: [(&str, &str, &[&str]); 48] = [
+const ALLOWED: [(&str, &str, &[&str]); 50] = [
     (
         "ban-drop-constraint",
         OWN,
@@ -102,9 +102,15 @@ const ALLOWED: [(&str, &str, &[&str]); 48] = [
     (
         "ban-drop-view",
         EXCHANGED,
-        &["exchange", "rename_table_under_view", "view_again_with_grant", "view_drop_cascade"],
+        &["exchange", "exchange_apart", "rename_table_under_view", "view_again_with_grant", "view_drop_cascade"],
     ),
     ("ban-drop-function", EXCHANGED, &["exchange"]),
+    (
+        "ban-drop-function",
+        OWN,
+        &["update_from_table_of_the_change", "update_new_column_not_null", "update_of_new_column"],
+    ),
+    ("renaming-object", NO_CLIENT, &["replace_unique_index_same_name"]),
     ("ban-drop-not-null", MORE, &["drop_column", "drop_column_revert", "drop_not_null"]),
     (
         "ban-drop-default",
