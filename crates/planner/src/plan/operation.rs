@@ -240,7 +240,9 @@ impl<'a> Operation<'a> {
                 let is_like_client =
                     |draft: &Draft| draft.role == Some(Role::RowWrite) || arrange::is_switch(draft);
                 let takes_all_columns = |claim: &Claim| claim.object.kind == "table";
-                self.drafts.steps.iter().all(is_like_client) && !self.access.claims().iter().any(takes_all_columns)
+                let is_client = self.drafts.steps.iter().all(is_like_client)
+                    && !self.access.claims().iter().any(takes_all_columns);
+                is_client || !self.shares_objects(earlier)
             }
             Finish::DropIndex => {
                 edits_only(&is_used_by_earlier, ATTRIBUTES)
