@@ -75,7 +75,7 @@ async fn views_and_routines_do_not_bypass_row_security() {
     let opaque = |sql: &str| format!("-- lockstep: opaque\n-- lockstep: irreversible\n{sql}");
     let changes = [
         ("CREATE VIEW new AS SELECT id FROM users;", true),
-        ("DROP VIEW ids; ALTER TABLE users ADD name text; CREATE VIEW ids AS SELECT id, name FROM users;", true),
+        ("DROP VIEW ids; ALTER TABLE users ALTER id TYPE bigint; CREATE VIEW ids AS SELECT id FROM users;", true),
         ("CREATE VIEW new AS SELECT id FROM users; ALTER VIEW new OWNER TO shop_owner;", false),
         ("CREATE FUNCTION new() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 1';", true),
         ("CREATE OR REPLACE FUNCTION own() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 2';", true),

@@ -218,7 +218,9 @@ impl Ground {
             Grouping::Upgrade => self.plan_upgrade(changes),
             Grouping::UpgradeIfNeeded if can_be_grouped => match self.clone().plan(changes) {
                 Ok(plans) if !can_overlap(&plans) => self.plan_upgrade(changes),
-                Err(failure) if failure.refusal.is_some() => self.plan_upgrade(changes),
+                Err(failure) if failure.refusal.is_some() || failure.exit == Exit::Usage => {
+                    self.plan_upgrade(changes)
+                }
                 by_file => by_file,
             },
             Grouping::UpgradeIfNeeded | Grouping::ByFile => self.plan(changes),
