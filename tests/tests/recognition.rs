@@ -346,7 +346,7 @@ async fn a_release_with_two_conflicting_changes_is_refused_with_the_conflict() {
     }
     let apply = format!("change apply {} --yes --no-rehearsal", folder.path().display());
     let said = story.exits(4, &format!("{apply} --until-usable")).await;
-    assert!(said.contains("0002_key waits until 0001_email has settled, because both touch column"), "{said}");
+    assert!(said.contains("0002_key.sql: it depends on `rename public.users.mail to email`"), "{said}");
     story.run(&format!("{apply} --until-usable --skip 0002_key")).await;
     story.cluster.finish().await;
 }
