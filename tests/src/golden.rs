@@ -319,7 +319,12 @@ impl Golden {
             }
             _ => plan.plain_statements(),
         };
-        let change = rehearsal::Change { name: self.name.clone(), steps: plan.change.steps, statements };
+        let change = rehearsal::Change {
+            name: self.name.clone(),
+            steps: plan.change.steps,
+            statements,
+            meeting_point: None,
+        };
         let found = lockstep_rehearsal::rehearse(&*stand.database, &[change], REHEARSAL).await?.findings;
         ensure!(found.is_empty() || !self.differs.is_empty(), "{found:#?}");
         Ok(Outcome::Checked)

@@ -27,7 +27,14 @@ mod upgrades {
     use lockstep_core::Engine;
     use lockstep_database::local_mysql::chosen;
     use lockstep_planner::Target;
-    use lockstep_tests::whole_upgrade::{cases, random};
+    use lockstep_tests::whole_upgrade::{bookkeeping, cases, random};
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn tables_of_migration_tools() {
+        for (engine, version) in [(Engine::Postgres, 15), (Engine::Sqlite, 3), (chosen(), 0)] {
+            bookkeeping::run_all(Target { engine, version }).await;
+        }
+    }
 
     #[tokio::test(flavor = "multi_thread")]
     async fn postgres() {

@@ -46,6 +46,16 @@ async fn another_schema_than_the_statements_give_is_not_submitted() {
     stories::migrations::another_schema_than_the_statements_give_is_not_submitted(engine).await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn code_is_planned_as_the_statements_that_it_executes() {
+    stories::upgrades::code_is_planned_as_the_statements_that_it_executes(lockstep_core::Engine::Postgres).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_thousand_inserts_are_applied_and_rolled_back() {
+    stories::upgrades::a_thousand_inserts_are_applied_and_rolled_back(lockstep_core::Engine::Postgres).await;
+}
+
 // Where whoever waits for a table stands in a queue.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reader_in_the_way_is_named_on_postgres() {
@@ -129,7 +139,10 @@ stories! {
 stories_of_agents! {
     an_upgrade_outlives_its_command_and_is_finished in upgrades,
     a_release_is_rolled_back_through_the_meeting_point in upgrades,
+    finish_fails_while_a_copy_lacks_a_late_write in upgrades,
+    a_folder_of_flyway_runs_as_it_is in upgrades,
     a_folder_is_planned_as_a_whole_where_its_files_leave_no_overlap in upgrades,
+    an_agent_plans_and_submits_a_release in upgrades,
     two_pipelines_apply_one_folder in migrations,
     a_sampled_change_shows_predicted_beside_observed in migrations,
     a_folder_is_planned_again_when_a_colleague_comes_between in migrations,

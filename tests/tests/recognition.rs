@@ -341,12 +341,12 @@ async fn a_release_with_two_conflicting_changes_is_refused_with_the_conflict() {
     story.run("release add shop 1").await;
     story.run("release deployed shop 1").await;
     let folder = tempfile::tempdir().unwrap();
-    for (name, sql) in [(CHANGE, "RENAME COLUMN mail TO email"), ("0002_key", "RENAME COLUMN email TO address")] {
+    for (name, sql) in [(CHANGE, "RENAME COLUMN mail TO email"), ("0002_key", "ADD COLUMN mail integer")] {
         std::fs::write(folder.path().join(format!("{name}.sql")), format!("ALTER TABLE users {sql};")).unwrap();
     }
     let apply = format!("change apply {} --yes --no-rehearsal", folder.path().display());
     let said = story.exits(4, &format!("{apply} --until-usable")).await;
-    assert!(said.contains("0002_key.sql: it depends on `rename public.users.mail to email`"), "{said}");
+    assert!(said.contains("0002_key.sql: the running release uses column public.users.mail"), "{said}");
     story.run(&format!("{apply} --until-usable --skip 0002_key")).await;
     story.cluster.finish().await;
 }

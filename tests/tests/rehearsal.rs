@@ -38,7 +38,7 @@ async fn planned(before: &str, change: &str) -> (Ground, Stand, Plan) {
 
 fn change(steps: Vec<Step>, statements: &[&str]) -> Change {
     let statements = statements.iter().map(|&statement| statement.to_owned()).collect();
-    Change { name: "change".to_owned(), steps, statements }
+    Change { name: "change".to_owned(), steps, statements, meeting_point: None }
 }
 
 async fn findings(stand: &Stand, change: Change) -> Vec<Problem> {
@@ -52,6 +52,18 @@ async fn what_is_wrong_shows_before_anything_is_touched() {
     let (_ground, stand, plan) = planned(before, "ALTER TABLE users ADD COLUMN mail text;").await;
     let mut steps = plan.change.steps.clone();
     assert_eq!(findings(&stand, change(steps.clone(), &["ALTER TABLE users ADD COLUMN mail text"])).await, []);
+
+    // The new release would start before its column exists.
+    let at = |meeting_point| Change {
+        meeting_point: Some(meeting_point),
+        ..change(steps.clone(), &["ALTER TABLE users ADD COLUMN mail text"])
+    };
+    assert_eq!(findings(&stand, at(steps.len())).await, []);
+    let found = findings(&stand, at(0)).await;
+    assert!(
+        matches!(&found[..], [Problem::MissingAtMeetingPoint { differences }] if differences[0].contains("mail")),
+        "{found:?}"
+    );
 
     // The statements mean something else.
     let found = findings(&stand, change(steps.clone(), &["ALTER TABLE users ADD COLUMN mail varchar(9)"])).await;
@@ -229,7 +241,8 @@ async fn a_shadow_server_is_for_rehearsals_only(engine: Engine, tables: &str) {
     let (stand, plan) = golden.stand(&ground, "shop").await.unwrap();
     let (_directory, shadow) = shadow_server(engine).await;
     let statements = vec!["CREATE TABLE other (id int)".to_owned()];
-    let changes = [Change { name: "change".to_owned(), steps: plan.change.steps, statements }];
+    let changes =
+        [Change { name: "change".to_owned(), steps: plan.change.steps, statements, meeting_point: None }];
     let dsn = shadow.dsn(if engine == Engine::Postgres { "postgres" } else { "mysql" });
     let options = Options { shadow: Some(&dsn), ..REHEARSAL };
     let rehearse = || rehearse(stand.database(), &changes, options);

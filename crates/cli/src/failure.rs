@@ -3,6 +3,7 @@
 use crate::exit::Exit;
 use crate::view::Refusal;
 use lockstep_client::{Error, Kind, Outcome, Problem};
+use lockstep_rollout::Rejection;
 
 /// Why a command did not do what was asked.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,6 +52,22 @@ impl From<Error> for Failure {
             )),
             _ => failure,
         }
+    }
+}
+
+impl From<Rejection> for Failure {
+    fn from(Rejection { problem, message, hints, refusals }: Rejection) -> Self {
+        use lockstep_rollout::Problem;
+        let exit = match problem {
+            Problem::InvalidFiles | Problem::Refused => Exit::Usage,
+            Problem::UnfinishedChange | Problem::NoOverlap | Problem::NeededByNewerRelease => Exit::Blocked,
+            Problem::NameTaken | Problem::FileEdited | Problem::EarlierFailure => Exit::Conflict,
+            Problem::RehearsalFailed
+            | Problem::RehearsalDiffers
+            | Problem::NotRehearsed
+            | Problem::CannotRollBack => Exit::Failed,
+        };
+        Self { exit, message, hints, refusal: refusals.into_iter().next().map(Box::new) }
     }
 }
 

@@ -8,6 +8,7 @@
 //! Deliberately absent: prost types (converted in `lockstep-proto`), lease renewals (leader memory, in `lockstep-agent`),
 //! progress of long work (soft state), data source names (never replicated).
 
+pub mod advice;
 pub mod audit;
 pub mod blocker;
 pub mod canary;

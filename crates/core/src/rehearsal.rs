@@ -13,6 +13,35 @@ pub struct Change {
     pub steps: Vec<Step>,
     /// The statements that the steps were planned for. Empty: the steps were written by hand, and there is nothing to compare with.
     pub statements: Vec<String>,
+    /// How many steps have run when the old and the new release must both work. `None`: that is not checked.
+    pub meeting_point: Option<usize>,
+}
+
+/// Statements to run on an empty copy of the schema, to learn what the code among them executes. PostgreSQL only.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Script {
+    /// In order.
+    pub statements: Vec<String>,
+    /// The positions of the `DO` blocks and function calls to record.
+    pub code: Vec<usize>,
+}
+
+/// What a `DO` block or a function call did on the copy.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Recording {
+    /// It used only the catalog, and executed this DDL.
+    Executed {
+        /// In order.
+        statements: Vec<String>,
+    },
+    /// It read or wrote the application's rows, so a node may execute other statements.
+    UsesRows,
+    /// It failed, a statement before it did, or the server did not report the text of a statement.
+    Failed {
+        /// What the server says.
+        reason: String,
+    },
 }
 
 /// What a rehearsal showed.
@@ -72,6 +101,11 @@ pub enum Problem {
         /// What differs, a line each.
         differences: Vec<String>,
     },
+    /// At the meeting point, a table or column is missing that one of the two releases has.
+    MissingAtMeetingPoint {
+        /// What is missing, a line each.
+        differences: Vec<String>,
+    },
     /// After a rollback the schema is not what it was.
     LeavesTraces {
         /// What differs, a line each.
@@ -105,6 +139,9 @@ impl fmt::Display for Problem {
                     "owners or rights will differ from what the statements give: {}",
                     differences.join("; ")
                 )
+            }
+            Self::MissingAtMeetingPoint { differences } => {
+                write!(formatter, "the old and the new release cannot both run: {}", differences.join("; "))
             }
             Self::LeavesTraces { differences } => {
                 write!(

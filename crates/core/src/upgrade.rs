@@ -20,7 +20,7 @@ pub const FILES_MAX: usize = UNDERSTANDS_MAX;
 pub struct UpgradeFile {
     /// The name that the file would have as a change of its own, e.g. `0042_users_email`. Releases and clients use it.
     pub name: String,
-    /// The file, as it was submitted.
+    /// The name and hash of the submitted file.
     pub source: Source,
 }
 

@@ -1,10 +1,12 @@
 //! Plans a change that was found among files, however it is written.
 
+use crate::bookkeeping::Bookkeeping;
 use crate::catalog::Catalog;
+use crate::code;
 use crate::plan::{self, Error, Plan, Target};
 use crate::plan_file;
-use crate::script::{Directive, Script};
-use crate::source::{Change, File, Language};
+use crate::script::{Directive, Line, Script};
+use crate::source::{self, Change, File, Language, annotations};
 use std::sync::Arc;
 
 /// Plans a change. The catalog is moved on to what it will be after it; after a plan file whose steps were written by hand,
@@ -46,7 +48,7 @@ fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
 ///
 /// See [`Error`]; never retryable. A plan file is refused.
 pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mut Catalog) -> Result<Plan, Error> {
-    let (mut all, mut remarks) = (Script::default(), Vec::new());
+    let (mut all, mut remarks, mut bookkeeping) = (Script::default(), Vec::new(), Bookkeeping::default());
     for change in changes {
         let shown = &change.file.shown;
         if change.language == Language::Toml {
@@ -56,29 +58,49 @@ pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mu
         }
         let (mut script, own) = read(target, change)?;
         remarks.extend(own);
-        remarks.extend(script.is_blank.then(|| format!("{shown} is empty")));
 
         let file: Arc<str> = shown.as_str().into();
         let lines = script.statements.iter_mut().map(|statement| &mut statement.line);
         for line in lines.chain(script.left_out.iter_mut().map(|left_out| &mut left_out.line)) {
             line.file = Some(Arc::clone(&file));
         }
+        bookkeeping.add_file(
+            target.engine,
+            change,
+            &Line { number: 1, file: Some(file) },
+            &script.statements,
+            catalog,
+        );
         all.statements.extend(script.statements);
         all.left_out.extend(script.left_out);
     }
-    Ok(Plan { remarks, ..plan::plan_script(target, name, name, &all, catalog)? })
+    bookkeeping.take_from(target.engine, &mut all.statements, catalog);
+    let mut plan = plan::plan_script(target, name, name, &all, catalog)?;
+    bookkeeping.complete(&mut plan, catalog);
+    Ok(Plan { remarks, ..plan })
 }
 
 fn of_script(target: Target, change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
     let (script, remarks) = read(target, change)?;
-    Ok(Plan { remarks, ..plan::plan_script(target, &change.file.shown, &change.name, &script, catalog)? })
+    // Written statements stay in place: separate changes keep their order only where their footprints meet.
+    let mut bookkeeping = Bookkeeping::default();
+    bookkeeping.add_file(target.engine, change, &Line::from(1), &script.statements, catalog);
+    let mut plan = plan::plan_script(target, &change.file.shown, &change.name, &script, catalog)?;
+    bookkeeping.complete(&mut plan, catalog);
+    Ok(Plan { remarks, ..plan })
 }
 
 /// The statements of a change, and the remarks on its files.
 fn read(target: Target, change: &Change) -> Result<(Script, Vec<String>), Error> {
     let File { shown, text, .. } = &change.file;
+    if let Some((line, refused)) = annotations::unsupported(target.engine, &change.file) {
+        return Err(Error::refused(target, shown, (line.into(), refused)));
+    }
     let mut script = plan::read(target, shown, text)?;
-    let mut remarks = Vec::new();
+    script.statements = code::substituted(change, script.statements);
+    let blank = if change.in_folder.is_checkpoint { "a checkpoint of the files before it" } else { "empty" };
+    let mut remarks =
+        Vec::from_iter(script.is_blank.then(|| format!("{shown} is {blank}, and counts as applied")));
     match &change.down {
         None => {}
         Some(down) if lacks_revert(&script) => {
@@ -93,7 +115,7 @@ fn read(target: Target, change: &Change) -> Result<(Script, Vec<String>), Error>
         }
     }
     let name = &change.name;
-    if !change.file.path.contains(name) {
+    if !change.file.path.contains(name) && source::repeatable(name).is_none() {
         remarks.push(format!("the change is called {name}: a name has letters, digits, `_`, `-` and `.` only"));
     }
     Ok((script, remarks))
@@ -179,14 +201,48 @@ mod tests {
     }
 
     #[test]
-    fn a_file_that_does_nothing_counts_as_applied_and_an_empty_one_is_an_error() {
-        for text in ["-- nothing", "/* nothing */ ;", "BEGIN; COMMIT;"] {
+    fn a_file_that_does_nothing_counts_as_applied() {
+        for text in ["-- nothing", "/* nothing */ ;", "BEGIN; COMMIT;", "", " \r\n\t"] {
             let plan = planned(&[("1_a.sql", text)]).unwrap();
             assert_eq!(plan.change.steps[0].forward, Action::Nothing, "{text}");
         }
-        for text in ["", " \r\n\t"] {
-            let error = planned(&[("1_a.sql", text)]).unwrap_err().to_string();
-            assert!(error.starts_with("m/1_a.sql: it is empty"), "{text:?}: {error}");
+    }
+
+    #[test]
+    fn a_bare_carriage_return_ends_a_comment() {
+        let plan =
+            planned(&[("1_a.sql", "-- +goose Up\rCREATE TABLE a (b);\r-- +goose Down\rDROP TABLE a;\r")]).unwrap();
+        assert_eq!(plan.plain_statements(), ["CREATE TABLE a (b)"]);
+    }
+
+    #[test]
+    fn a_file_that_its_own_tool_would_run_differently_is_refused() {
+        let liquibase = |lines| format!("--liquibase formatted sql\n--changeset labels:1 {lines}");
+        for (name, head, expected) in [
+            ("V1__a.sql", "CREATE TABLE t (a DEFAULT '${mail}');".to_owned(), Some("placeholder")),
+            ("V1__a.sql", "-- ${mail}".to_owned(), None),
+            ("1_a.sql", "CREATE TABLE t (a DEFAULT '${mail}');".to_owned(), None),
+            (
+                "1_a.sql",
+                "-- +goose ENVSUB ON\nCREATE TABLE t (a DEFAULT '$NAME');".to_owned(),
+                Some("placeholder"),
+            ),
+            ("1_a.sql", "-- THIS OPERATION CANNOT BE WRITTEN AS SQL".to_owned(), Some("operation_without_sql")),
+            ("1_a.sql", liquibase("context: test"), Some("tool_instruction")),
+            ("1_a.sql", liquibase("dbms:oracle"), Some("tool_instruction")),
+            (
+                "1_a.sql",
+                liquibase("\n--precondition-sql-check expectedResult:0 SELECT 1"),
+                Some("tool_instruction"),
+            ),
+            ("1_a.sql", liquibase("dbms:oracle, sqlite runAlways:false\n--rollback DROP TABLE a;"), None),
+        ] {
+            let code =
+                planned(&[(name, &format!("{head}\nCREATE TABLE a (b);"))]).err().map(|error| match error {
+                    Error::Refused { refusal, .. } => refusal.code,
+                    Error::Invalid { problem, .. } => problem,
+                });
+            assert_eq!(code.as_deref(), expected, "{name}: {head}");
         }
     }
 }

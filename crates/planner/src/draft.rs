@@ -68,6 +68,8 @@ impl Mode {
 pub(crate) enum Role {
     /// It inserts, updates or deletes rows.
     RowWrite,
+    /// Its revert checks that no other table refers to the rows that the step before has inserted.
+    InsertCheck,
     /// Nothing is known of what it does.
     Opaque,
     /// It gives an object what belongs to it, such as rights, a comment or its first index.
@@ -80,6 +82,19 @@ pub(crate) enum Role {
     Hiding,
     /// It changes a column that only the node can name.
     AnyColumn,
+    /// It replaces the columns of its targets that have some type.
+    ColumnsOfType,
+}
+
+/// How a step gives a column its new type. Views on the column must be exchanged in the same transaction.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Swap {
+    /// The server only changes its catalog.
+    InPlace,
+    /// A second column takes the name over.
+    Names,
+    /// It takes the primary key over, too. The first statement of the revert gives both back, unless this condition holds.
+    WithKey { is_reverted: String },
 }
 
 /// Stands for every table, when it is unknown which ones a statement touches.
@@ -179,6 +194,8 @@ pub(crate) struct Draft {
     pub(crate) why: String,
     /// True: its statements are quick, run one by one, and may share a step with others that do.
     pub(crate) joins: bool,
+    /// True: it only inserts rows that stand in the file.
+    pub(crate) inserts_values: bool,
     /// True: it only removes what the same change created, so it needs no approval.
     pub(crate) is_of_own: bool,
     /// The table that it makes.
@@ -199,6 +216,8 @@ pub(crate) struct Draft {
     pub(crate) index: Option<IndexWork>,
     /// What it does after older releases have left, if later statements may run before it.
     pub(crate) finish: Option<Finish>,
+    /// Set when it gives a column its new type.
+    pub(crate) swap: Option<Swap>,
 }
 
 /// A step after older releases have left that few statements depend on.
@@ -318,6 +337,7 @@ impl Draft {
             impact: Impact::default(),
             why: String::new(),
             joins: false,
+            inserts_values: false,
             is_of_own: false,
             creates: None,
             drops: None,
@@ -328,6 +348,7 @@ impl Draft {
             role: None,
             index: None,
             finish: None,
+            swap: None,
         }
     }
 
@@ -397,6 +418,11 @@ impl Draft {
         Self { finish: Some(finish), ..self }
     }
 
+    /// Says that it gives a column its new type.
+    pub(crate) fn swaps(self, swap: Swap) -> Self {
+        Self { swap: Some(swap), ..self }
+    }
+
     /// Gives it another revert.
     pub(crate) fn reverted_by(mut self, revert: impl Into<Option<Action>>) -> Self {
         self.step.revert = revert.into();
@@ -410,9 +436,14 @@ impl Draft {
 
     /// Appends a statement to each direction.
     pub(crate) fn append(&mut self, forward: String, revert: String) {
-        for (action, statement) in [(Some(&mut self.step.forward), forward), (self.step.revert.as_mut(), revert)] {
+        self.extend(&[forward], &[revert]);
+    }
+
+    /// The same for several.
+    pub(crate) fn extend(&mut self, forward: &[String], revert: &[String]) {
+        for (action, more) in [(Some(&mut self.step.forward), forward), (self.step.revert.as_mut(), revert)] {
             if let Some(Action::Statements { statements, .. }) = action {
-                statements.push(statement);
+                statements.extend_from_slice(more);
             }
         }
     }

@@ -10,6 +10,7 @@ use crate::draft::{Draft, Drafts, Role};
 use crate::name::{self, bare};
 use crate::rules::outline::{Alteration, KeyOutline, Outline, TableWrite, is_table};
 use crate::script::{Directive, Statement};
+use crate::tokens::plain_words;
 use lockstep_core::footprint::{CLAIMS_MAX, Footprint, Object};
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::{Action, Backfill, RowWrite};
@@ -22,13 +23,15 @@ use words::{NameIndex, Words, prefix};
 /// The names of the columns of some tables.
 type Tables = BTreeMap<String, BTreeSet<String>>;
 
-/// The footprint of the change that moves the catalog from `before` to `after`; `None` if it may touch anything.
+/// The footprint of the change that moves the catalog from `before` to `after`, and also depends on `reads`; `None` if it may touch
+/// anything.
 pub(crate) fn of(
     engine: Engine,
     drafted: &[(&Statement, Drafts)],
     before: &Catalog,
     after: &Catalog,
     Created(created): Created,
+    reads: BTreeSet<Object>,
 ) -> Option<Footprint> {
     let (definitions, left) = (&before.schema.definitions(), after.schema.definitions());
     let tables = before.schema.tables.iter().chain(&after.schema.tables);
@@ -43,7 +46,7 @@ pub(crate) fn of(
         foreign_keys: OnceCell::new(),
         rereads_views_and_triggers: false,
         writes: created,
-        reads: BTreeSet::new(),
+        reads,
     };
     claims.write_differences(&left);
     for (statement, drafts) in drafted {
@@ -66,6 +69,14 @@ pub(crate) fn of(
         footprint.note_seen(observed, &before.schema);
     }
     (footprint.claims.len() <= CLAIMS_MAX).then_some(footprint)
+}
+
+/// The tables that recorded code names, also in strings. On a node where one of them differs, it might have executed other statements.
+pub(crate) fn read_by_code(statements: &[Statement], before: &Catalog) -> BTreeSet<Object> {
+    let code = BTreeSet::from_iter(statements.iter().filter_map(|statement| statement.code.as_deref()));
+    let words = BTreeSet::from_iter(code.into_iter().flat_map(name::words_in).map(str::to_lowercase));
+    let named = before.schema.tables.keys().filter(|table| words.contains(&bare(table).to_lowercase()));
+    named.map(|table| Object::whole("table", table)).collect()
 }
 
 /// The tables and other objects that a change creates, also those that it drops or renames later.
@@ -171,6 +182,9 @@ impl<'a> Claims<'a> {
             words.add_names(self.engine, &text);
         }
         for draft in &drafts.steps {
+            if draft.role == Some(Role::ColumnsOfType) {
+                self.writes.extend(draft.step.targets.iter().map(|table| Object::whole("table", table)));
+            }
             if let Action::Backfill(backfill) = &draft.step.forward {
                 words.words.extend(backfill.key.iter().map(|key| key.to_lowercase()));
             }
@@ -184,7 +198,7 @@ impl<'a> Claims<'a> {
             self.reads.extend(words.has_star.then(|| Object::whole("table", name)));
             let columns = columns.iter().filter(|column| words.has(column));
             self.reads.extend(columns.map(|column| Object::part("column", name, column)));
-            if outline.adds_foreign_key {
+            if outline.adds_foreign_key && may_be_parent(self.engine, &statement.sql, name) {
                 self.reads.extend(self.keys(name));
             }
         }
@@ -506,6 +520,15 @@ impl<'a> Claims<'a> {
         let family: Vec<Object> = family.into_iter().map(|name| Object::whole("table", name)).collect();
         self.writes.extend(family);
     }
+}
+
+/// False when a statement names the table behind no REFERENCES.
+fn may_be_parent(engine: Engine, sql: &str, table: &str) -> bool {
+    let (words, table) = (plain_words(engine, sql), bare(table).to_lowercase());
+    let mut parents = words.split(|word| word == "references").skip(1);
+    // Up to three words: schema, dot and table.
+    !words.iter().any(|word| word == "references")
+        || parents.any(|rest| rest.iter().take(3).any(|word| word.ends_with(&table)))
 }
 
 /// True for a step's CREATE TABLE.

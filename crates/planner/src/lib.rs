@@ -3,8 +3,10 @@
 //! Pure: text and a [`Catalog`] in, a [`Plan`] out. [`plan()`] takes plain DDL; a [`plan_file`] has the steps written by hand.
 //! Deliberately absent: reading files, and any knowledge of a running cluster.
 
+mod bookkeeping;
 pub mod catalog;
 mod change;
+mod code;
 pub mod draft;
 mod footprint;
 pub mod name;
@@ -19,6 +21,7 @@ mod wording;
 
 pub use catalog::Catalog;
 pub use change::{plan_change, plan_upgrade};
+pub use code::Code;
 pub use plan::{Plan, Target, plan};
 pub use replay::{replay, replay_all};
 pub use wording::{Hazard, Notice, codes};

@@ -76,9 +76,14 @@ pub(crate) fn own_last(own: &str) -> String {
     format!("~{}{}", &own[..own.floor_char_boundary(hash - 1)], &own[hash..])
 }
 
+/// The same, before all usual names.
+pub(crate) fn own_first(own: &str) -> String {
+    own_last(own).replacen('~', "!", 1)
+}
+
 /// True for names that Lockstep gives to what keeps two columns or tables equal: `lockstep_sync_...`, `public."~lockstep_sync_..."`.
 pub(crate) fn is_helper(name: &str) -> bool {
-    bare(name).trim_start_matches('~').starts_with("lockstep_")
+    bare(name).trim_start_matches(['~', '!']).starts_with("lockstep_")
 }
 
 /// What `each` makes of the items, with a separator between.

@@ -5,7 +5,9 @@ use crate::plan::{self, Error, Target};
 use crate::script::Statement;
 use crate::source::File;
 use crate::tokens::{Reader, opened};
+use crate::wording::Refused;
 use crate::{name, rules};
+use lockstep_core::schema::Table;
 use lockstep_sql::postgres::{self, ObjectChange, ObjectKind, Query, TableAction};
 
 /// Moves the catalog on by a file that a database already has: a schema, such as a dump without its data, or an earlier change.
@@ -15,39 +17,55 @@ use lockstep_sql::postgres::{self, ObjectChange, ObjectKind, Query, TableAction}
 ///
 /// See [`Error`]; never retryable. The catalog is then somewhere in between.
 pub fn replay(target: Target, file: &str, text: &str, catalog: &mut Catalog) -> Result<(), Error> {
-    read(target, file, text, catalog).map(|()| catalog.end_change())
+    read(target, file, text, catalog, None).map(|()| catalog.end_change())
 }
 
-/// The same for the SQL files of a whole history. Nobody used their tables in between, so nothing is refused for the sake of clients.
+/// The same for the SQL files of a history. Nobody used their tables in between, so nothing is refused for the sake of clients.
+///
+/// The history may begin in the middle: of an older table, the catalog gets what the files add. Returns the file and line of each
+/// statement whose effect is unknown.
 ///
 /// # Errors
 ///
-/// See [`Error`]; never retryable.
+/// [`Error::Invalid`] for a file that cannot be read; never retryable.
 pub fn replay_all<'a>(
     target: Target,
     files: impl IntoIterator<Item = &'a File>,
     catalog: &mut Catalog,
-) -> Result<(), Error> {
-    files.into_iter().try_for_each(|file| read(target, &file.shown, &file.text, catalog))?;
+) -> Result<Vec<String>, Error> {
+    let mut skipped = Vec::new();
+    files.into_iter().try_for_each(|file| read(target, &file.shown, &file.text, catalog, Some(&mut skipped)))?;
     catalog.end_change();
-    Ok(())
+    Ok(skipped)
 }
 
-fn read(target: Target, file: &str, text: &str, catalog: &mut Catalog) -> Result<(), Error> {
+/// With `skipped`, a refused statement is listed there instead of being an error.
+fn read(
+    target: Target,
+    file: &str,
+    text: &str,
+    catalog: &mut Catalog,
+    mut skipped: Option<&mut Vec<String>>,
+) -> Result<(), Error> {
     let statements = plan::read(target, file, text)?.statements;
     let mut rest = &statements[..];
     while let Some(statement) = rest.first() {
         let (taken, drafts) = rules::plan(target, rest, catalog);
         match drafts {
-            Err(why) if !is_of_no_table(statement) => {
-                return Err(Error::refused(target, file, (statement.line.clone(), why)));
-            }
+            Err(why) if !is_of_no_table(statement) => match (&mut skipped, why) {
+                (None, why) => return Err(Error::refused(target, file, (statement.line.clone(), why))),
+                (Some(_), Refused::NoTable { table }) if !catalog.is_created_here(&table) => {
+                    catalog.create_table(&table, Table::default());
+                    continue;
+                }
+                (Some(skipped), _) => skipped.push(format!("{file}: line {}", statement.line)),
+            },
             // A block that cannot be opened is taken to have run those of its renames that fit the schema.
             Err(_) if name::first_word(&statement.sql) == "do" => {
                 for piece in opened(target.engine, &statement.sql).split(|token| token.is_symbol(";")) {
                     let mut words = Reader::new(piece);
                     if words.skip_past("ALTER") && words.find(&["RENAME"]).is_some() {
-                        let _ = read(target, file, &format!("ALTER {}", words.text()), catalog);
+                        let _ = read(target, file, &format!("ALTER {}", words.text()), catalog, None);
                     }
                 }
             }

@@ -229,12 +229,17 @@ const ALLOWED: [(&str, &str, &[&str]); 50] = [
     (
         "require-concurrent-index-creation",
         PARTS,
-        &["create_index_on_only", "create_index_partitioned", "create_index_partitioned_there"],
+        &[
+            "create_index_on_only",
+            "create_index_partitioned",
+            "create_index_partitioned_there",
+            "rename_column_partitioned_key",
+        ],
     ),
     (
         "require-concurrent-index-deletion",
         "an index on a partitioned table cannot go any other way",
-        &["drop_index_partitioned"],
+        &["drop_index_partitioned", "rename_column_partitioned_key"],
     ),
     (
         "ban-alter-identity",

@@ -7,6 +7,9 @@ use std::time::Duration;
 /// somebody should split.
 pub const REQUEST_BYTES_MAX: usize = 1024 * 1024;
 
+/// Largest request of `UpgradeService`, in bytes. It carries all migration files of a release, also the applied ones.
+pub const FOLDER_BYTES_MAX: usize = 16 * 1024 * 1024;
+
 /// Largest response, in bytes. A change whose step waits for ten thousand sessions, each named, is about one megabyte.
 pub const RESPONSE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
@@ -30,6 +33,9 @@ pub const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How long a rehearsal may take. Its tables are empty, and steps small: what takes longer waits for something that does not come.
 pub const REHEARSAL_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// How long an agent may take to plan an upgrade, with its waits for the rehearsal server.
+pub const PLANNING_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Rows of each table that a rehearsal copies at most.
 pub const SAMPLE_ROWS_MAX: u64 = 1_000_000;

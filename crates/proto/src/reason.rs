@@ -62,6 +62,10 @@ reasons! {
     TooLarge = "TOO_LARGE",
     /// The changes cannot be rehearsed by this agent, which says nothing about them.
     NotRehearsed = "NOT_REHEARSED",
+    /// The schema, the files or the cluster have changed since the plan was made. Nothing was submitted; plan again.
+    PlanOutdated = "PLAN_OUTDATED",
+    /// The plan has problems, or risks that the request does not allow. Nothing was submitted.
+    PlanRefused = "PLAN_REFUSED",
     /// The agent has failed. Its log has the cause.
     Internal = "INTERNAL",
 }

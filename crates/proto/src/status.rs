@@ -14,6 +14,8 @@
 //! | the agent's database does not answer | UNAVAILABLE | `DATABASE_UNAVAILABLE` |
 //! | an answer that does not fit into a response | FAILED_PRECONDITION | `TOO_LARGE` |
 //! | changes that cannot be rehearsed | FAILED_PRECONDITION | `NOT_REHEARSED` |
+//! | a plan that is no longer the agent's | FAILED_PRECONDITION | `PLAN_OUTDATED` |
+//! | a plan that cannot be submitted | FAILED_PRECONDITION | `PLAN_REFUSED` |
 //! | the agent cannot go on | INTERNAL | `INTERNAL` |
 
 use crate::convert;
@@ -127,6 +129,18 @@ pub fn database_unavailable(message: &str) -> Status {
 #[must_use]
 pub fn not_rehearsed(message: &str) -> Status {
     plain(Code::FailedPrecondition, Reason::NotRehearsed, message)
+}
+
+/// Planning again gives another plan.
+#[must_use]
+pub fn plan_outdated(message: &str) -> Status {
+    plain(Code::FailedPrecondition, Reason::PlanOutdated, message)
+}
+
+/// The plan has problems, or risks that nobody has accepted.
+#[must_use]
+pub fn plan_refused(message: &str) -> Status {
+    plain(Code::FailedPrecondition, Reason::PlanRefused, message)
 }
 
 /// The answer does not fit into a response.

@@ -1,5 +1,6 @@
 //! Every variant of core's types goes through bytes and comes back equal; messages that cannot be are refused by field.
 
+use lockstep_core::advice::RemedyKind;
 use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::change::{Approval, Change, Hold, Spec, Status, StepRecord, StepStatus};
 use lockstep_core::facts::{Dependent, Domain, Facts, ObjectKind, ObjectRef};
@@ -193,7 +194,9 @@ fn gate() -> view::Gate {
         subject,
         name: "shard-1".into(),
         reason: "has not reported".into(),
-        remedy: "look at its log".into(),
+        remedy: "lockstep node show shard-1".into(),
+        cause: Some(blocker::CauseKind::NotReported),
+        remedies: vec![RemedyKind::ShowNode.of("shard-1")],
         since: Timestamp(1),
     };
     let gate = blocker::Gate {
@@ -463,7 +466,7 @@ fn cluster_status_with_members_of_every_kind() {
         version_spread: 1,
         sessions: 4,
         gates: vec![gate()],
-        warnings: vec![view::Warning { kind: "clock".into(), message: "2 s off".into(), remedy: "chrony".into() }],
+        warnings: vec![view::Warning::new("clock", "2 s off", RemedyKind::RepairClock.command())],
         format: Some(view::ClusterFormat { current: 10, newest: 11, blocked_by: vec!["shard-2".into()] }),
     });
     check::<_, v1::AuditRecord>(view::AuditRecord {

@@ -8,6 +8,7 @@ use lockstep_core::{Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection};
 use lockstep_database::stage::{CLUSTER_ID, Sample, Stage};
 use lockstep_database::{Blueprint, Control, Database, Error, Job, Kind, Owner, Patience, Volume};
+use lockstep_sql::quote;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use tokio::sync::watch;
@@ -85,6 +86,35 @@ impl Copy {
             }
         }
         true
+    }
+
+    pub(crate) async fn schema(&self) -> Result<Schema, Error> {
+        self.database.schema().await
+    }
+
+    /// The columns of these schemas that no query finds, a line for each table. A view may stand in for a table.
+    pub(crate) async fn missing(&self, schemas: &[Schema]) -> Result<Vec<String>, Error> {
+        let present = if schemas.is_empty() { Schema::default() } else { self.schema().await? };
+        let engine = self.database.engine();
+        let mut missing = Vec::new();
+        for (name, table) in schemas.iter().flat_map(|schema| &schema.tables) {
+            let has = |column: &str| {
+                present.tables.get(name).is_some_and(|found| found.columns.iter().any(|own| own.name == column))
+            };
+            let others = Vec::from_iter(
+                table.columns.iter().map(|column| column.name.as_str()).filter(|column| !has(column)),
+            );
+            if others.is_empty() {
+                continue;
+            }
+            // PostgreSQL's tables are named as a statement writes them. SQLite takes an unqualified unknown column for a string.
+            let source = if engine == Engine::Postgres { name.clone() } else { quote(engine, name) };
+            let columns = Vec::from_iter(others.iter().map(|column| format!("probed.{}", quote(engine, column))));
+            if !self.run(&[format!("SELECT {} FROM {source} AS probed LIMIT 0", columns.join(", "))]).await {
+                missing.push(format!("{name} lacks {}", others.join(", ")));
+            }
+        }
+        Ok(missing)
     }
 
     pub(crate) async fn look(&self) -> Result<Look, Error> {

@@ -4,11 +4,15 @@
 //!
 //! Rows are copied only to predict what steps take. What depends on them is found by a step's preconditions and by its comparison.
 
+mod code;
 mod copy;
 mod place;
 mod sample;
 
+pub use code::record;
+
 use copy::{Copy, Look};
+use lockstep_core::Schema;
 use lockstep_core::rehearsal::{Change, Finding, Outcome, Problem};
 use lockstep_core::step::{Action, Step};
 use lockstep_database::stage::{Refusal, Stage};
@@ -93,7 +97,7 @@ pub async fn rehearse(
     rehearsed.unwrap_or(Err(Impossible::Slow(options.duration_max)))
 }
 
-async fn run(original: &dyn Database, changes: &[Change], options: &Options<'_>) -> Result<Outcome, Impossible> {
+async fn stage_of(original: &dyn Database, options: &Options<'_>) -> Result<Stage, Impossible> {
     let folder = std::env::temp_dir();
     let place = Place::make(&folder)
         .map_err(|error| Error::Engine { database: folder.display().to_string(), reason: error.to_string() });
@@ -101,13 +105,19 @@ async fn run(original: &dyn Database, changes: &[Change], options: &Options<'_>)
     let blueprint = original.blueprint().await.map_err(|error| {
         if is_interruption(&error) { Impossible::OriginalUnavailable(error) } else { error.into() }
     })?;
-    let mut stage = Stage::start(original.engine(), blueprint, directory, options.shadow).await?;
+    Ok(Stage::start(original.engine(), blueprint, directory, options.shadow).await?)
+}
+
+async fn run(original: &dyn Database, changes: &[Change], options: &Options<'_>) -> Result<Outcome, Impossible> {
+    let mut stage = stage_of(original, options).await?;
     let wanted = as_they_stand(&mut stage, changes).await?;
     let mut copy = Copy::of(&mut stage).await?;
     let mut findings = Vec::new();
     for (position, (change, wanted)) in changes.iter().zip(wanted).enumerate() {
-        let mut found = one(&mut copy, change).await?;
-        if let [Problem::LeavesTraces { .. }] = &found[..] {
+        let mut found = one(&mut copy, change, wanted.as_ref().map_or(&[], |wanted| &wanted.releases)).await?;
+        if found.iter().any(|problem| matches!(problem, Problem::LeavesTraces { .. }))
+            && !found.iter().any(Problem::is_failure)
+        {
             // They would show in the end as well, although no node will have them.
             drop(copy);
             copy = Copy::of(&mut stage).await?;
@@ -116,7 +126,7 @@ async fn run(original: &dyn Database, changes: &[Change], options: &Options<'_>)
             }
         }
         if let Some(wanted) = wanted.filter(|_| !found.iter().any(Problem::is_failure)) {
-            found.extend(copy.look().await?.problem(&wanted));
+            found.extend(copy.look().await?.problem(&wanted.end));
         }
         let failure = found.iter().find(|problem| problem.is_failure()).cloned();
         findings.extend(found.into_iter().map(|problem| Finding { change: change.name.clone(), problem }));
@@ -140,21 +150,32 @@ async fn run(original: &dyn Database, changes: &[Change], options: &Options<'_>)
     Ok(Outcome { findings, predictions })
 }
 
+/// What a change's statements make of a copy.
+struct Wanted {
+    end: Look,
+    /// The schemas before and after them, if the change has a meeting point.
+    releases: Vec<Schema>,
+}
+
 /// What each change's statements make of a copy. `None` from the first change on whose statements a server refuses: steps may do what they
 /// cannot.
-async fn as_they_stand(stage: &mut Stage, changes: &[Change]) -> Result<Vec<Option<Look>>, Impossible> {
+async fn as_they_stand(stage: &mut Stage, changes: &[Change]) -> Result<Vec<Option<Wanted>>, Impossible> {
     let copy = Copy::of(stage).await?;
     let mut seen = Vec::with_capacity(changes.len());
     let mut goes_on = true;
     for change in changes {
+        let schema =
+            async || if change.meeting_point.is_some() { copy.schema().await.map(Some) } else { Ok(None) };
+        let old = schema().await?;
         goes_on &= !change.statements.is_empty() && copy.run(&change.statements).await;
-        seen.push(if goes_on { Some(copy.look().await?) } else { None });
+        let releases = old.into_iter().chain(schema().await?).collect();
+        seen.push(if goes_on { Some(Wanted { end: copy.look().await?, releases }) } else { None });
     }
     Ok(seen)
 }
 
-/// Forward as far as there is a way back, back, and forward to the end.
-async fn one(copy: &mut Copy, change: &Change) -> Result<Vec<Problem>, Impossible> {
+/// Forward as far as there is a way back, back, and forward to the end. The meeting point must have the schemas of the `releases`.
+async fn one(copy: &mut Copy, change: &Change, releases: &[Schema]) -> Result<Vec<Problem>, Impossible> {
     let before = copy.look().await?;
     let turn = change.steps.iter().position(|step| step.revert.is_none()).unwrap_or(change.steps.len());
     let (there_and_back, _) = change.steps.split_at(turn);
@@ -172,7 +193,15 @@ async fn one(copy: &mut Copy, change: &Change) -> Result<Vec<Problem>, Impossibl
     if !stays.is_empty() {
         problems.push(Problem::LeavesTraces { differences: stays });
     }
-    problems.extend(forward(copy, &change.steps).await?);
+    let (prepare, finish) =
+        change.steps.split_at(change.meeting_point.unwrap_or_default().min(change.steps.len()));
+    if let Some(failure) = forward(copy, prepare).await? {
+        problems.push(failure);
+        return Ok(problems);
+    }
+    let missing = copy.missing(releases).await?;
+    problems.extend((!missing.is_empty()).then_some(Problem::MissingAtMeetingPoint { differences: missing }));
+    problems.extend(forward(copy, finish).await?);
     Ok(problems)
 }
 

@@ -7,14 +7,16 @@ use std::fs;
 use std::path::Path;
 
 /// Each crate with the crates of the workspace that it may depend on.
-const ARROWS: [(&str, &[&str]); 15] = [
+const ARROWS: [(&str, &[&str]); 17] = [
     ("lockstep-core", &[]),
     ("lockstep-sql", &["lockstep-core"]),
     ("lockstep-planner", &["lockstep-core", "lockstep-sql"]),
     ("lockstep-database", &["lockstep-core", "lockstep-sql"]),
     ("lockstep-executor", &["lockstep-core", "lockstep-database"]),
-    ("lockstep-rehearsal", &["lockstep-core", "lockstep-database"]),
+    ("lockstep-rehearsal", &["lockstep-core", "lockstep-database", "lockstep-sql"]),
     ("lockstep-proto", &["lockstep-core"]),
+    ("lockstep-presentation", &["lockstep-core", "lockstep-proto"]),
+    ("lockstep-rollout", &["lockstep-core", "lockstep-planner", "lockstep-presentation", "lockstep-proto"]),
     ("lockstep-storage", &["lockstep-core"]),
     ("lockstep-tls", &[]),
     ("lockstep-consensus", &["lockstep-core", "lockstep-storage", "lockstep-proto", "lockstep-tls"]),
@@ -24,8 +26,11 @@ const ARROWS: [(&str, &[&str]); 15] = [
             "lockstep-core",
             "lockstep-database",
             "lockstep-executor",
+            "lockstep-planner",
+            "lockstep-presentation",
             "lockstep-proto",
             "lockstep-rehearsal",
+            "lockstep-rollout",
             "lockstep-storage",
             "lockstep-consensus",
             "lockstep-tls",
@@ -39,7 +44,9 @@ const ARROWS: [(&str, &[&str]); 15] = [
             "lockstep-client",
             "lockstep-planner",
             "lockstep-core",
+            "lockstep-presentation",
             "lockstep-proto",
+            "lockstep-rollout",
             // The demo's traffic and its throw-away PostgreSQL servers.
             "lockstep-database",
         ],
@@ -74,7 +81,8 @@ const OWNERS: [(&str, &str); 9] = [
 ];
 
 /// Crates that do no I/O and know no clock, with what would let them.
-const PURE: [&str; 3] = ["lockstep-core", "lockstep-sql", "lockstep-planner"];
+const PURE: [&str; 5] =
+    ["lockstep-core", "lockstep-sql", "lockstep-planner", "lockstep-presentation", "lockstep-rollout"];
 const IMPURE: [&str; 6] = ["tokio", "rand", "uuid", "tonic", "prost", "tracing"];
 
 /// What a client's own program must not be made to carry.

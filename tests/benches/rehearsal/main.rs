@@ -63,7 +63,8 @@ async fn measure(engine: Engine, tables: u64) -> Result<()> {
             let (stand, plan) = Golden::of("change", &schema(tables), &change).stand(&ground, "shop").await?;
             by_hand.push(begun.elapsed().as_secs_f64());
             let statements = plan.statements.iter().map(|statement| statement.sql.clone()).collect();
-            let change = Change { name: "change".to_owned(), steps: plan.change.steps, statements };
+            let change =
+                Change { name: "change".to_owned(), steps: plan.change.steps, statements, meeting_point: None };
             let begun = Instant::now();
             let found = lockstep_rehearsal::rehearse(stand.database(), &[change], REHEARSAL).await?.findings;
             rehearsed.push(begun.elapsed().as_secs_f64());
@@ -78,7 +79,6 @@ async fn measure(engine: Engine, tables: u64) -> Result<()> {
 /// How long it takes to plan and to rehearse an upgrade of 50 files, each with three statements on a table of its own.
 async fn upgrade(engine: Engine, tables: u64) -> Result<()> {
     let ground = tokio::task::spawn_blocking(move || Ground::start(Target { engine, version: 0 })).await?;
-    let ground = ground.of_own_version().await?;
     let (stand, _) = Golden::of("change", &schema(tables), CHANGES[0].1).stand(&ground, "shop").await?;
     let file = |number: u64| {
         let table = format!("t{}", number * tables / UPGRADE_FILES);
@@ -99,8 +99,12 @@ async fn upgrade(engine: Engine, tables: u64) -> Result<()> {
         planned.push(begun.elapsed().as_secs_f64());
         ensure!(plan.gaps.is_empty(), "{:?}", plan.gaps);
 
-        let change =
-            Change { name: "upgrade".to_owned(), statements: plan.plain_statements(), steps: plan.change.steps };
+        let change = Change {
+            name: "upgrade".to_owned(),
+            statements: plan.plain_statements(),
+            meeting_point: Some(lockstep_core::upgrade::steps_before_deployment(&plan.change.steps)),
+            steps: plan.change.steps,
+        };
         let begun = Instant::now();
         let found = lockstep_rehearsal::rehearse(stand.database(), &[change], REHEARSAL).await?.findings;
         rehearsed.push(begun.elapsed().as_secs_f64());
@@ -138,7 +142,7 @@ async fn predict(engine: Engine, rows: u64) -> Result<()> {
             .batch(if engine == Engine::Postgres { "VACUUM ANALYZE" } else { "ANALYZE TABLE t" })
             .await?;
         let (steps, begun) = (plan.change.steps.clone(), Instant::now());
-        let rehearsed = Change { name: "change".to_owned(), steps, statements: Vec::new() };
+        let rehearsed = Change { name: "change".to_owned(), steps, statements: Vec::new(), meeting_point: None };
         let options = Options { sample_rows: SAMPLE_ROWS, ..REHEARSAL };
         let outcome = lockstep_rehearsal::rehearse(stand.database(), &[rehearsed], options).await?;
         let took = begun.elapsed().as_secs_f64();

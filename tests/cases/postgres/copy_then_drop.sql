@@ -3,6 +3,6 @@
 -- one way
 CREATE TABLE notes (id int PRIMARY KEY, body text);
 -- change
-ALTER TABLE notes ADD content text;
-UPDATE notes SET content = body;
+ALTER TABLE notes ADD content text, ADD size int;
+UPDATE notes SET content = body, size = length(body);
 ALTER TABLE notes DROP body;

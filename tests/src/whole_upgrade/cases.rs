@@ -3,21 +3,24 @@
 //! A case is one sentence, the schema and rows before, and its files, each after a line `-- file`. Further parts:
 //!
 //! * `-- both releases`: what the application writes at the meeting point. No statement may fail.
+//! * `-- waits for`: the repair that a later step must wait for because of these writes.
 //! * `-- nowhere`: queries that return no row in the end, after these writes.
 //!
 //! Lines before the first part say what else is expected: `-- gap: CODE` for each reason why both releases cannot run, `-- refused: TEXT`,
 //! `-- hazard: CODE`, and `-- steps: NUMBER`. Lines `-- rows: TABLE NUMBER` are those of a golden.
 
 use super::{Upgrade, forward, meeting_point, outline};
-use crate::golden::{Ground, sizes};
+use crate::golden::{Ground, run_script, sizes};
 use crate::suite::{Outcome, all_hold, picked, run_at_once};
 use anyhow::{Context as _, Result, ensure};
+use lockstep_database::Limits;
 use lockstep_planner::{Plan, Target, plan};
 use std::path::{Path, PathBuf};
 
 struct Case {
     upgrade: Upgrade,
     both_releases: Option<String>,
+    repair: Option<String>,
     nowhere: String,
 }
 
@@ -25,6 +28,8 @@ impl Case {
     fn read(file: &Path) -> Result<Self> {
         let text = std::fs::read_to_string(file)?;
         let (text, nowhere) = text.split_once("\n-- nowhere\n").unwrap_or((&text, ""));
+        let (text, repair) =
+            text.split_once("\n-- waits for\n").map_or((text, None), |(text, sql)| (text, Some(sql.to_owned())));
         let mut parts = text.split("\n-- both releases\n");
         let mut files = parts.next().unwrap_or_default().split("\n-- file\n").map(str::to_owned);
         let (name, before) = (file.file_stem().unwrap_or_default(), files.next().unwrap_or_default());
@@ -34,7 +39,7 @@ impl Case {
             before,
             files: files.collect(),
         };
-        Ok(Self { upgrade, both_releases: parts.next().map(str::to_owned), nowhere: nowhere.to_owned() })
+        Ok(Self { upgrade, both_releases: parts.next().map(str::to_owned), repair, nowhere: nowhere.to_owned() })
     }
 
     fn expected(&self, what: &str) -> Vec<&str> {
@@ -85,9 +90,19 @@ impl Case {
         let Some(writes) = &self.both_releases else { return Ok(()) };
         let mut stand = self.upgrade.stand(ground, "both").await?;
         stand.claim().await?;
-        let (prepare, finish) = plan.change.steps.split_at(meeting_point(plan));
+        let (prepare, mut finish) = plan.change.steps.split_at(meeting_point(plan));
         forward(&mut stand, prepare).await?;
         stand.application().await?.batch(writes).await.context("both releases")?;
+        if let Some(repair) = &self.repair {
+            while let [step, rest @ ..] = finish
+                && stand.database.preflight(step, &Limits::default()).await.is_empty()
+            {
+                forward(&mut stand, std::slice::from_ref(step)).await?;
+                finish = rest;
+            }
+            ensure!(!finish.is_empty(), "no step has waited");
+            run_script(&stand.connection, stand.engine, repair).await.context("the repair")?;
+        }
         forward(&mut stand, finish).await?;
         for query in self.nowhere.split(";\n").filter(|query| !query.trim().is_empty()) {
             let rows = stand.connection.query(query, &[]).await.with_context(|| query.to_owned())?;

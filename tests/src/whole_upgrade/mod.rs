@@ -3,17 +3,18 @@
 //! At the meeting point, the statements of the old and of the new schema all succeed, on the way forward and on the way back. A
 //! rollback restores schema and rows. In the end they are the twin's.
 
+pub mod bookkeeping;
 pub mod cases;
 mod probes;
 pub mod random;
 
-use crate::golden::{Ground, Stand, check_before, run_script};
+use crate::golden::{Ground, REHEARSAL, Stand, check_before, run_script};
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::step::{ClientRequirement, Step};
 use lockstep_database::Limits;
 use lockstep_planner::catalog::Size;
 use lockstep_planner::source::{self, File};
-use lockstep_planner::{Catalog, Hazard, Plan, plan_upgrade};
+use lockstep_planner::{Catalog, Code, Hazard, Plan, plan_upgrade, script};
 use probes::Probes;
 use std::collections::BTreeMap;
 
@@ -39,9 +40,15 @@ impl Upgrade {
             let path = format!("{number}_file.sql");
             File { shown: path.clone(), path, text: text.clone() }
         };
-        let changes = source::folder("migrations", self.files.iter().zip(1..).map(file).collect())?;
+        let mut changes = source::folder("migrations", self.files.iter().zip(1..).map(file).collect())?;
         let (schema, facts) = stand.database.schema_with_facts().await?;
         let mut catalog = Catalog::of(schema, self.sizes.clone()).with_facts(facts);
+        if let Some(code) = Code::find(ground.target, &changes, &catalog) {
+            code.resolve(
+                &mut changes,
+                lockstep_rehearsal::record(&*stand.database, code.script(), REHEARSAL).await?,
+            );
+        }
         // Other upgrades of the same task have transactions open meanwhile.
         let (target, name) = (ground.target, self.name.clone());
         Ok(tokio::task::spawn_blocking(move || plan_upgrade(target, &name, &changes, &mut catalog)).await??)
@@ -88,7 +95,15 @@ impl Upgrade {
         let twin = self.stand(ground, "plain").await?;
         twin.as_agent().await?;
         for file in &self.files {
+            let left_out = script::parse(twin.engine, file)?.left_out;
+            let zone = left_out.iter().find(|setting| setting.sql.starts_with("SET timezone"));
+            if let Some(zone) = zone {
+                twin.connection.batch(&zone.sql).await?;
+            }
             run_script(&twin.connection, twin.engine, file).await.context("the plain files")?;
+            if zone.is_some() {
+                twin.connection.batch("RESET timezone").await?;
+            }
         }
         Ok(twin)
     }

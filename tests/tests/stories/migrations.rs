@@ -356,7 +356,7 @@ pub(crate) async fn a_sampled_change_shows_predicted_beside_observed(engine: Eng
     assert!(sampled.contains("locks  ") && sampled.contains("will take"), "{sampled}");
 
     run(&["change", "apply", file, "--sample", "50", "--yes"]).await;
-    let shown = run(&["change", "show", "0001_email"]).await;
+    let shown = run(&["change", "show", "0001_email", "-v"]).await;
     let lines: Vec<&str> = shown.lines().collect();
     let is_pair =
         |pair: &[&str]| pair[0].contains("predicted: 2,000 rows") && pair[1].contains("observed: 2,000 rows");
@@ -367,7 +367,7 @@ pub(crate) async fn a_sampled_change_shows_predicted_beside_observed(engine: Eng
     let (file, canary) = (file.to_str().expect("a plain path"), node(1));
     run(&["change", "apply", file, "--canary", &canary, "--canary-soak", "1h", "--yes", "--detach"]).await;
     wait::until("the other node has an expected time", async || {
-        let shown = run(&["change", "show", "0002_index"]).await;
+        let shown = run(&["change", "show", "0002_index", "-v"]).await;
         if shown.contains(&format!("{}, expected: ", node(2))) { Ok(()) } else { Err(shown) }
     })
     .await;

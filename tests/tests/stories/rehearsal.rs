@@ -9,7 +9,8 @@ use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::plan::add_column;
 
 async fn rehearse(client: &Client, spec: &Spec) {
-    let change = Change { name: spec.name.clone(), steps: spec.steps.clone(), statements: Vec::new() };
+    let change =
+        Change { name: spec.name.clone(), steps: spec.steps.clone(), statements: Vec::new(), meeting_point: None };
     client.rehearse(vec![change], 0).await.expect("SQLite needs no server");
 }
 

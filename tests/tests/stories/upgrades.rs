@@ -1,9 +1,12 @@
 //! `release prepare`, `release finish` and `release rollback`, from a folder to the databases and back.
 
+use lockstep_client::view::Upgrade;
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
+use lockstep_core::release::ReleaseName;
 use lockstep_database::plain::Value;
 use lockstep_tests::cluster::{Cluster, node};
+use lockstep_tests::wait::PATIENCE;
 
 const NOTES: &str = "CREATE TABLE notes (id integer PRIMARY KEY, body text);";
 const RENAME: &str = "ALTER TABLE users RENAME COLUMN mail TO email;";
@@ -120,6 +123,116 @@ pub(crate) async fn a_folder_is_planned_as_a_whole_where_its_files_leave_no_over
     shop.cluster.finish().await;
 }
 
+pub(crate) async fn an_agent_plans_and_submits_a_release(engine: Engine) {
+    let shop = Shop::start(engine).await;
+    let (one, other) = (shop.cluster.client_at(&node(1)).await, shop.cluster.client_at(&node(2)).await);
+    let refusal = async |upgrade: &Upgrade, id: &str, allow: &[&str]| {
+        other.submit_plan(upgrade, id, allow).await.expect_err("it is refused").problem().reason.clone()
+    };
+    // The folder is larger than a request of any other service.
+    let comment = "-- padding\n".repeat(60_000);
+    shop.write("0001_notes", &format!("{comment}{NOTES}"));
+    shop.write("0002_email", "ALTER TABLE users DROP COLUMN mail; ALTER TABLE users ADD COLUMN mail integer;");
+    let plan = one.plan_upgrade(&shop.upgrade()).await.expect("a plan");
+    assert_eq!((&*plan.problems[0].code, &*plan.gaps[0].file), ("no_overlap", "0002_email.sql"), "{plan:?}");
+    assert_eq!(refusal(&shop.upgrade(), &plan.id, &[]).await, "PLAN_REFUSED");
+
+    shop.write("0002_email", &format!("{comment}{RENAME}"));
+    let upgrade = shop.upgrade();
+    let plan = one.plan_upgrade(&upgrade).await.expect("a plan");
+    assert!(plan.problems.is_empty() && plan.is_rehearsed && !plan.decisions.is_empty(), "{plan:?}");
+    let allow = Vec::from_iter(plan.decisions.iter().map(|risk| risk.code.as_str()));
+    assert_eq!(refusal(&upgrade, &plan.id, &allow[1..]).await, "PLAN_REFUSED");
+    shop.write("0003_more", "CREATE TABLE more (id integer PRIMARY KEY);");
+    assert_eq!(refusal(&shop.upgrade(), &plan.id, &allow).await, "PLAN_OUTDATED");
+    shop.assert_untouched().await;
+
+    for client in [&other, &one] {
+        assert_eq!(client.submit_plan(&upgrade, &plan.id, &allow).await.expect("it is accepted"), UPGRADE);
+    }
+    assert_eq!(one.wait_for_release(&upgrade.release, PATIENCE).await.expect("an answer").blockers, []);
+    shop.query("SELECT mail, email FROM users").await;
+
+    shop.write("0001_notes", NOTES);
+    assert_eq!(one.plan_upgrade(&shop.upgrade()).await.expect("a plan").problems[0].code, "file_edited");
+    shop.cluster.finish().await;
+}
+
+pub(crate) async fn code_is_planned_as_the_statements_that_it_executes(engine: Engine) {
+    let shop = Shop::start(engine).await;
+    let block = |condition: &str| {
+        format!("DO $$ BEGIN IF {condition} THEN CREATE INDEX users_mail ON users (mail); END IF; END $$;")
+    };
+    shop.write("0001_index", &block("EXISTS (SELECT 1 FROM users)"));
+    let said = shop.run("release prepare shop 2 FOLDER", 2).await;
+    assert!(said.contains("it reads or writes the application's rows"), "{said}");
+
+    shop.write("0001_index", &block("to_regclass('users_mail') IS NULL"));
+    let plan = shop.cluster.client().await.plan_upgrade(&shop.upgrade()).await.expect("a plan");
+    assert_eq!(plan.change.expect("it is planned").steps[0].name, "index public.users_mail");
+    shop.run("release prepare shop 2 FOLDER", 0).await;
+    assert_eq!(shop.query("SELECT 1 FROM pg_indexes WHERE indexname = 'users_mail'").await.len(), 1);
+    shop.cluster.finish().await;
+}
+
+pub(crate) async fn finish_fails_while_a_copy_lacks_a_late_write(engine: Engine) {
+    let shop = Shop::start(engine).await;
+    shop.write(
+        "1_notes",
+        &format!("{NOTES} INSERT INTO notes SELECT id, mail FROM users; ALTER TABLE users DROP COLUMN mail;"),
+    );
+    shop.prepare("2").await;
+    shop.query("UPDATE users SET mail = 'late'").await;
+    shop.run("release deployed shop 2", 0).await;
+    let said = shop.run("release finish shop 2 --now --reason stable", BLOCKED).await;
+    assert!(said.contains("carry such rows over"), "{said}");
+    shop.run("change cancel upgrade-1_notes --reason later", 0).await;
+    shop.cluster.finish().await;
+}
+
+pub(crate) async fn a_folder_of_flyway_runs_as_it_is(engine: Engine) {
+    let shop = Shop::start(engine).await;
+    let view = |number| format!("DROP VIEW IF EXISTS answer;\nCREATE VIEW answer AS SELECT {number} AS number;\n");
+    shop.write("V2__email", &format!("{RENAME}\n"));
+    shop.write("R__answer", &view(1));
+    shop.prepare("2").await;
+    shop.run("release deployed shop 2", 0).await;
+    shop.run("release finish shop 2 --now --reason stable --yes", 0).await;
+
+    shop.write("V1.1__nick", "ALTER TABLE users RENAME COLUMN name TO nick;");
+    shop.write("V2__email", &format!("{RENAME}\r\n"));
+    shop.write("R__answer", &view(2));
+    let said = shop.run("change plan FOLDER --detailed-exit-code", NEEDS_DECISION).await;
+    assert!(said.contains("V1.1__nick runs out of order, after V2__email"), "{said}");
+    shop.prepare("3").await;
+    assert_eq!(shop.query("SELECT 1 FROM answer WHERE number = 2").await.len(), 1);
+    assert_eq!(shop.prepare("3").await, "shop 3 may start\n");
+
+    shop.write("R__answer", &view(1));
+    let said = shop.run("release prepare shop 4 FOLDER", 7).await;
+    assert!(said.contains("add a comment to the file"), "{said}");
+    shop.cluster.finish().await;
+}
+
+pub(crate) async fn a_thousand_inserts_are_applied_and_rolled_back(engine: Engine) {
+    let shop = Shop::start(engine).await;
+    shop.write(
+        "1_tables",
+        &format!("{NOTES} CREATE TABLE tags (id integer PRIMARY KEY REFERENCES notes ON DELETE CASCADE);"),
+    );
+    shop.run("change apply FOLDER --no-rehearsal", 0).await;
+    let inserts =
+        |table| String::from_iter((1..=500).map(|id| format!("INSERT INTO {table} (id) VALUES ({id});\n")));
+    shop.write("2_rows", &["notes", "tags"].map(inserts).concat());
+    shop.run("change apply FOLDER --no-rehearsal", 0).await;
+    assert_eq!(shop.query("SELECT id FROM tags").await.len(), 500);
+
+    shop.run("change rollback 2_rows --reason wrong", 0).await;
+    shop.cluster.wait_for("2_rows", Status::RolledBack).await;
+    assert_eq!(shop.query("SELECT id FROM notes").await.len(), 0);
+    shop.cluster.finish().await;
+}
+
 /// The flags that an exit with 8 asks for.
 fn flags_to_add(said: &str) -> String {
     let flags = said.lines().find_map(|line| line.split_once("to accept it, add: "));
@@ -146,12 +259,25 @@ impl Shop {
         std::fs::write(self.folder.path().join(format!("{name}.sql")), sql).expect("the folder is ours");
     }
 
+    /// The folder, as that of release 2.
+    fn upgrade(&self) -> Upgrade {
+        let files = lockstep_client::read_migrations(self.folder.path()).expect("the folder is ours");
+        Upgrade::new(ReleaseName { app: "shop".to_owned(), version: "2".to_owned() }, files)
+    }
+
     /// Runs the program, checks its exit code, and returns what it has printed.
     async fn run(&self, line: &str, expected: i32) -> String {
         let line = format!("{line} --timeout 60s").replace("FOLDER", &self.folder.path().display().to_string());
         let (code, said) = self.cluster.program(&line.split(' ').collect::<Vec<_>>()).await;
         assert_eq!(code, Some(expected), "{line}: {said}");
         said
+    }
+
+    /// Prepares a release, and accepts all that needs a decision.
+    async fn prepare(&self, version: &str) -> String {
+        let plan = self.cluster.client().await.plan_upgrade(&self.upgrade()).await.expect("a plan");
+        let allow = String::from_iter(plan.decisions.iter().map(|risk| format!(" --allow {}", risk.code)));
+        self.run(&format!("release prepare shop {version} FOLDER{allow}"), 0).await
     }
 
     async fn query(&self, sql: &str) -> Vec<Vec<Value>> {

@@ -2,10 +2,13 @@
 
 use super::{rfc3339, stable_id};
 use crate::view::{self, Surroundings};
+use lockstep_core::advice::{Advice, RemedyCommand};
+use lockstep_core::blocker::CauseKind;
 use lockstep_core::change::{Change, StepRecord, StepStatus};
 use lockstep_core::message::{Action, Remedy};
 use lockstep_core::node::Status;
 use lockstep_core::notice::{Notice, Occasion, Topic};
+use lockstep_core::objects::listed;
 use lockstep_core::{State, audit};
 use serde::Serialize;
 use std::ops::Range;
@@ -37,7 +40,7 @@ pub(super) struct Event {
 #[derive(Clone, Debug, Serialize)]
 #[serde(untagged)]
 pub(super) enum Subject {
-    Change { change: String, description: String, submitted_by: String },
+    Change { change: String, description: String, submitted_by: String, files: Vec<String> },
     Node { node: String },
 }
 
@@ -54,8 +57,10 @@ impl Subject {
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Blocker {
     pub(super) who: String,
+    pub(super) cause: Option<CauseKind>,
     pub(super) reason: String,
     pub(super) remedy: String,
+    pub(super) remedies: Vec<RemedyCommand>,
 }
 
 impl Event {
@@ -68,6 +73,7 @@ impl Event {
                     change: change.name.clone(),
                     description: change.description.clone(),
                     submitted_by: change.submitted_by.clone(),
+                    files: change.files.iter().map(|file| file.name.clone()).collect(),
                 };
                 let waits = notice.occasion.is_wait().then(|| step_blockers(state, change, steps.start, around));
                 let details = step_and_reason(state, change, steps, notice);
@@ -122,13 +128,14 @@ impl Event {
     /// Lines for people, with no more than so many blockers. Not escaped.
     pub(super) fn details(&self, blockers_max: usize) -> Vec<String> {
         let mut lines = Vec::new();
-        if let Subject::Change { description, submitted_by, .. } = &self.subject {
+        if let Subject::Change { description, submitted_by, files, .. } = &self.subject {
             lines.extend(description.lines().next().map(str::to_owned));
+            lines.extend((!files.is_empty()).then(|| format!("upgrade of: {}", listed(files))));
             lines.push(format!("submitted by: {submitted_by}"));
         }
         lines.extend(self.step.as_ref().map(|step| format!("step: {step}")));
         lines.extend(self.reason.as_ref().map(|reason| format!("reason: {reason}")));
-        for Blocker { who, reason, remedy } in self.blockers.iter().take(blockers_max) {
+        for Blocker { who, reason, remedy, .. } in self.blockers.iter().take(blockers_max) {
             lines.extend([format!("waits for {who}: {reason}"), format!("hint: {remedy}")]);
         }
         let more = self.blockers.len().saturating_sub(blockers_max) + self.blockers_left_out;
@@ -151,17 +158,22 @@ fn step_blockers(state: &State, change: &Change, step: usize, around: &Surroundi
     let blockers = gate.filter(|gate| gate.step == step).into_iter().flat_map(|gate| gate.blockers);
     Vec::from_iter(blockers.map(|blocker| Blocker {
         who: lockstep_proto::view::who(&blocker),
+        cause: blocker.cause,
         reason: blocker.reason,
         remedy: blocker.remedy,
+        remedies: blocker.remedies,
     }))
 }
 
 /// `None` if the node has caught up since, or was removed.
 fn quarantine(state: &State, node: &str) -> Option<Blocker> {
+    let Advice { text: remedy, commands: remedies } = Remedy::ShowNode { node }.advice();
     matches!(state.node_named(node)?.status, Status::Quarantined { .. }).then(|| Blocker {
         who: format!("node {node}"),
         reason: "no change moves forward until it has caught up or is removed".to_owned(),
-        remedy: Remedy::ShowNode { node }.to_string(),
+        cause: Some(CauseKind::Quarantined),
+        remedy,
+        remedies,
     })
 }
 

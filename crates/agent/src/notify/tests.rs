@@ -21,11 +21,18 @@ fn users(description: &str) -> Subject {
         change: "0001_users".to_owned(),
         description: description.to_owned(),
         submitted_by: "ci".to_owned(),
+        files: Vec::new(),
     }
 }
 
 fn blocked_by(who: &str, blockers: usize) -> Event {
-    let blocker = |_| Blocker { who: who.to_owned(), reason: "slow".to_owned(), remedy: "wait".to_owned() };
+    let blocker = |_| Blocker {
+        who: who.to_owned(),
+        reason: "slow".to_owned(),
+        remedy: "wait".to_owned(),
+        cause: None,
+        remedies: Vec::new(),
+    };
     Event {
         id: "evt_1".to_owned(),
         event: Occasion::Blocked,

@@ -1,6 +1,7 @@
 //! ChangeService.
 
 use super::caller::Caller;
+use super::rehearsal::{record, rehearse};
 use super::rehearsed::ActionsHash;
 use super::watch::{Look, PARTS_OF_A_NODE, Streamed, Watch};
 use super::{Context, pages, unexpected};
@@ -11,8 +12,7 @@ use lockstep_core::rehearsal;
 use lockstep_core::{ChangeId, Command, LogIndex, Refusal, Reply, State, Version};
 use lockstep_proto::v1::change_service_server::ChangeService;
 use lockstep_proto::view::Unchanged;
-use lockstep_proto::{convert, limits, status, v1};
-use lockstep_rehearsal::Impossible;
+use lockstep_proto::{convert, status, v1};
 use std::sync::Arc;
 use std::time::Duration;
 use tonic::{Request, Response, Status};
@@ -136,31 +136,18 @@ impl ChangeService for Changes {
         }
         let changes: Vec<rehearsal::Change> =
             convert::list("changes", changes).map_err(|error| status::invalid(&error))?;
-        let (node, database) = self.context.planning_node();
-        let shadow = match &self.context.own.shadow {
-            Some(source) => Some(source.current().await.map_err(|problem| {
-                status::database_unavailable(&format!("`shadow.dsn` is not available: {problem}"))
-            })?),
-            None => None,
-        };
-        let options = lockstep_rehearsal::Options {
-            node,
-            shadow: shadow.as_deref(),
-            sample_rows: sample_rows.min(limits::SAMPLE_ROWS_MAX),
-            duration_max: limits::REHEARSAL_TIMEOUT,
-        };
-        let rehearse = async {
-            let outcome = lockstep_rehearsal::rehearse(&**database, &changes, options).await;
-            outcome.map_err(|error| match error {
-                Impossible::OriginalUnavailable(_) => status::database_unavailable(&error.to_string()),
-                // Not retryable: the change itself may have crashed the server.
-                Impossible::Interrupted(_) => status::internal(&error.to_string()),
-                _ => status::not_rehearsed(&error.to_string()),
-            })
-        };
-        let outcome = self.context.until_stopping(rehearse).await?;
-        self.context.rehearsed.record(&changes, &outcome);
-        Ok(Response::new(outcome.into()))
+        let outcome = rehearse(&self.context, &changes, sample_rows).await?;
+        Ok(Response::new(outcome.map_err(|reason| status::not_rehearsed(&reason))?.into()))
+    }
+
+    async fn record_code(
+        &self,
+        request: Request<v1::RecordCodeRequest>,
+    ) -> Result<Response<v1::RecordCodeResponse>, Status> {
+        let _permit = self.context.admit_rehearsal()?;
+        let recordings = record(&self.context, &request.into_inner().into()).await?;
+        let recordings = recordings.map_err(|reason| status::not_rehearsed(&reason))?;
+        Ok(Response::new(v1::RecordCodeResponse { recordings: recordings.into_iter().map(Into::into).collect() }))
     }
 
     async fn get_change(

@@ -17,7 +17,7 @@ pub(super) struct Clusters {
     pub(super) context: Arc<Context>,
 }
 
-fn no_cluster() -> Status {
+pub(super) fn no_cluster() -> Status {
     status::no_quorum("this agent is not (yet) a member of a cluster; ask another one, or again")
 }
 
@@ -31,10 +31,9 @@ impl ClusterService for Clusters {
         let mut status = self.context.look(view::cluster::status).ok_or_else(no_cluster)?;
         let own = &self.context.own;
         // Not in the metrics: it is the default, and must not start an alert after an upgrade.
-        status.warnings.extend((!own.requires_rehearsal).then(|| Warning {
-            kind: "rehearsal".to_owned(),
-            message: format!("agent {} accepts changes that were not rehearsed", own.agent_name),
-            remedy: "set `rehearsal.required = true` on every agent".to_owned(),
+        status.warnings.extend((!own.requires_rehearsal).then(|| {
+            let message = format!("agent {} accepts changes that were not rehearsed", own.agent_name);
+            Warning::new("rehearsal", message, "set `rehearsal.required = true` on every agent")
         }));
         Ok(Response::new(v1::GetStatusResponse { status: Some(status.into()) }))
     }

@@ -15,8 +15,12 @@ use tonic::body::Body;
 use tonic::codegen::{Service, http};
 use tower::Layer;
 
-/// It starts servers and runs whole changes.
-const REHEARSE: &str = "/lockstep.v1.ChangeService/RehearseChanges";
+/// They start servers and run whole changes.
+const REHEARSALS: [&str; 2] =
+    ["/lockstep.v1.ChangeService/RehearseChanges", "/lockstep.v1.ChangeService/RecordCode"];
+
+/// Its requests carry whole folders, which it plans and rehearses.
+pub(super) const UPGRADE_SERVICE: &str = "/lockstep.v1.UpgradeService/";
 
 /// Puts a [`Guard`] in front of services.
 #[derive(Clone)]
@@ -94,7 +98,11 @@ where
 
 /// How long a method may take, where others may take `call_timeout`.
 fn time_limit(path: &str, call_timeout: Duration) -> Duration {
-    if path == REHEARSE { limits::REHEARSAL_TIMEOUT + call_timeout } else { call_timeout }
+    match path {
+        _ if REHEARSALS.contains(&path) => limits::REHEARSAL_TIMEOUT + call_timeout,
+        _ if path.starts_with(UPGRADE_SERVICE) => limits::PLANNING_TIMEOUT,
+        _ => call_timeout,
+    }
 }
 
 async fn admit(
@@ -123,14 +131,14 @@ async fn admit(
 
 #[cfg(test)]
 mod tests {
-    use super::{REHEARSE, limits, rights, time_limit};
+    use super::{REHEARSALS, limits, rights, time_limit};
     use std::time::Duration;
 
     #[test]
     fn a_rehearsal_may_take_longer_than_other_calls() {
         let call_timeout = Duration::from_secs(9);
-        assert!(rights::right(REHEARSE).is_some(), "there is such a method");
-        assert!(time_limit(REHEARSE, call_timeout) > limits::REHEARSAL_TIMEOUT);
+        assert!(REHEARSALS.iter().all(|path| rights::right(path).is_some()), "there are such methods");
+        assert!(time_limit(REHEARSALS[0], call_timeout) > limits::REHEARSAL_TIMEOUT);
         assert_eq!(time_limit("/lockstep.v1.ChangeService/GetChange", call_timeout), call_timeout);
     }
 }

@@ -6,6 +6,7 @@ use lockstep_proto::v1::change_service_server::ChangeServiceServer;
 use lockstep_proto::v1::cluster_service_server::ClusterServiceServer;
 use lockstep_proto::v1::release_service_server::ReleaseServiceServer;
 use lockstep_proto::v1::session_service_server::SessionServiceServer;
+use lockstep_proto::v1::upgrade_service_server::UpgradeServiceServer;
 use std::time::Duration;
 use tonic::server::NamedService;
 use tonic_health::ServingStatus;
@@ -15,7 +16,7 @@ use tonic_health::server::HealthReporter;
 const LOOK_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The names under which health can be asked; the empty one is the agent as a whole.
-fn names() -> [&'static str; 6] {
+fn names() -> [&'static str; 7] {
     [
         "",
         AccessServiceServer::<super::access::Access>::NAME,
@@ -23,6 +24,7 @@ fn names() -> [&'static str; 6] {
         ClusterServiceServer::<super::cluster::Clusters>::NAME,
         ReleaseServiceServer::<super::release::Releases>::NAME,
         SessionServiceServer::<super::session::Sessions>::NAME,
+        UpgradeServiceServer::<super::upgrade::Upgrades>::NAME,
     ]
 }
 

@@ -46,7 +46,10 @@ impl Intake {
     ) -> Result<http::Request<Body>, Status> {
         let headers: usize = request.headers().iter().map(|(name, value)| name.as_str().len() + value.len()).sum();
         let held = take(&self.budget(sender), BUFFER_BYTES + headers)?;
-        Ok(request.map(|body| Body::new(Metered { body, held, prefix: Vec::new(), bytes_left: 0 })))
+        let has_folder = request.uri().path().starts_with(super::guard::UPGRADE_SERVICE);
+        let message_bytes_max = if has_folder { limits::FOLDER_BYTES_MAX } else { limits::REQUEST_BYTES_MAX };
+        Ok(request
+            .map(|body| Body::new(Metered { body, held, message_bytes_max, prefix: Vec::new(), bytes_left: 0 })))
     }
 
     fn budget(&self, sender: Sender) -> Arc<Semaphore> {
@@ -72,6 +75,7 @@ fn take(budget: &Arc<Semaphore>, bytes: usize) -> Result<OwnedSemaphorePermit, S
 struct Metered {
     body: Body,
     held: OwnedSemaphorePermit,
+    message_bytes_max: usize,
     /// What has arrived of the next message's prefix.
     prefix: Vec<u8>,
     /// Of the current message.
@@ -92,7 +96,7 @@ impl Metered {
                 self.prefix.clear();
                 self.bytes_left = u32::from_be_bytes(length) as usize;
                 // The service refuses a larger one, and says why.
-                let bytes = PREFIX_BYTES + self.bytes_left.min(limits::REQUEST_BYTES_MAX);
+                let bytes = PREFIX_BYTES + self.bytes_left.min(self.message_bytes_max);
                 let more = take(self.held.semaphore(), bytes)?;
                 self.held.merge(more);
             }

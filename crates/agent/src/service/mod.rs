@@ -18,12 +18,14 @@ mod intake;
 mod pages;
 #[cfg(test)]
 mod reference;
+mod rehearsal;
 mod rehearsed;
 mod release;
 mod revocation;
 mod rights;
 pub(crate) mod server;
 mod session;
+mod upgrade;
 mod watch;
 
 use caller::Caller;
@@ -79,6 +81,8 @@ pub(crate) struct Context {
     pub(crate) own: Own,
     /// Held while the schema is read for somebody: one at a time.
     catalog: tokio::sync::Mutex<()>,
+    /// Held while a thread plans.
+    planner: Arc<tokio::sync::Mutex<()>>,
     pub(crate) consensus: Consensus,
     pub(crate) leases: Leases,
     pub(crate) hub: Arc<Hub>,
@@ -94,6 +98,7 @@ pub(crate) struct Context {
     renewals: Arc<Semaphore>,
     catalogs: Arc<Semaphore>,
     rehearsals: Arc<Semaphore>,
+    upgrades: Arc<Semaphore>,
     watches: Arc<Semaphore>,
 }
 
@@ -108,6 +113,7 @@ impl Context {
         Self {
             own,
             catalog: tokio::sync::Mutex::default(),
+            planner: Arc::default(),
             consensus,
             leases,
             hub,
@@ -121,6 +127,7 @@ impl Context {
             renewals: Arc::new(Semaphore::new(limits::RENEWALS_IN_FLIGHT_MAX)),
             catalogs: Arc::new(Semaphore::new(limits::CATALOGS_IN_FLIGHT_MAX)),
             rehearsals: Arc::new(Semaphore::new(1)),
+            upgrades: Arc::new(Semaphore::new(UPGRADES_MAX)),
             watches: Arc::new(Semaphore::new(limits::WATCHES_MAX)),
         }
     }
@@ -158,6 +165,11 @@ impl Context {
     /// Leave to rehearse changes; held until it is over. Each takes a server of its own.
     fn admit_rehearsal(&self) -> Result<OwnedSemaphorePermit, Status> {
         self.admit(&self.rehearsals, "rehearsals")
+    }
+
+    /// Leave to plan or submit the files of a release; held until the call is answered.
+    fn admit_upgrade(&self) -> Result<OwnedSemaphorePermit, Status> {
+        self.admit(&self.upgrades, "upgrades to plan")
     }
 
     /// Leave to serve a watch; held until it ends.
@@ -224,6 +236,9 @@ impl Context {
 
 /// Each costs the leader a round of heartbeats, which they share.
 const STRANGERS_MAX: usize = 64;
+
+/// Each holds a folder of migrations and the schema in memory.
+const UPGRADES_MAX: usize = 4;
 
 /// Refuses a secret that could be guessed.
 fn check_secret(secret: &str) -> Result<(), Status> {

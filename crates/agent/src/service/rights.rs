@@ -26,6 +26,7 @@ const TABLE: &[(&str, Right)] = &[
     ("/lockstep.v1.AccessService/RevokeToken", ADMIN),
     ("/lockstep.v1.AccessService/RequireSecondPerson", ADMIN),
     ("/lockstep.v1.ChangeService/RehearseChanges", OPERATOR),
+    ("/lockstep.v1.ChangeService/RecordCode", OPERATOR),
     ("/lockstep.v1.ChangeService/SubmitChange", OPERATOR),
     ("/lockstep.v1.ChangeService/SubmitUpgrade", OPERATOR),
     ("/lockstep.v1.ChangeService/GetChange", VIEWER),
@@ -69,6 +70,8 @@ const TABLE: &[(&str, Right)] = &[
     ("/lockstep.v1.SessionService/ListSessions", VIEWER),
     ("/lockstep.v1.SessionService/GetSession", VIEWER),
     ("/lockstep.v1.SessionService/EvictSession", ADMIN),
+    ("/lockstep.v1.UpgradeService/PlanUpgrade", OPERATOR),
+    ("/lockstep.v1.UpgradeService/SubmitPlan", OPERATOR),
 ];
 
 /// What the method at this path asks of its caller; `None` for one that nobody may call.

@@ -6,6 +6,7 @@ use super::cluster::Clusters;
 use super::guard::Guarding;
 use super::release::Releases;
 use super::session::Sessions;
+use super::upgrade::Upgrades;
 use super::{Context, health, revocation};
 use lockstep_proto::limits;
 use lockstep_proto::v1::access_service_server::AccessServiceServer;
@@ -13,6 +14,7 @@ use lockstep_proto::v1::change_service_server::ChangeServiceServer;
 use lockstep_proto::v1::cluster_service_server::ClusterServiceServer;
 use lockstep_proto::v1::release_service_server::ReleaseServiceServer;
 use lockstep_proto::v1::session_service_server::SessionServiceServer;
+use lockstep_proto::v1::upgrade_service_server::UpgradeServiceServer;
 use lockstep_tls::{Limits, Port};
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,8 +26,8 @@ const HEALTH_REQUEST_BYTES_MAX: usize = 256;
 
 /// Serves until the context's stop token is cancelled and the calls under way are answered.
 ///
-/// `port` says who may connect without TLS. `call_timeout` bounds the time to an answer, or to the first message of a stream; a rehearsal has
-/// its own limit.
+/// `port` says who may connect without TLS. `call_timeout` bounds the time to an answer, or to the first message of a stream; rehearsals and plans
+/// have their own limits.
 pub(crate) async fn serve(
     context: Arc<Context>,
     listener: TcpListener,
@@ -62,6 +64,11 @@ pub(crate) async fn serve(
         .add_service(
             ReleaseServiceServer::new(Releases { context: Arc::clone(&context) })
                 .max_decoding_message_size(limits::REQUEST_BYTES_MAX)
+                .max_encoding_message_size(limits::RESPONSE_BYTES_MAX),
+        )
+        .add_service(
+            UpgradeServiceServer::new(Upgrades { context: Arc::clone(&context) })
+                .max_decoding_message_size(limits::FOLDER_BYTES_MAX)
                 .max_encoding_message_size(limits::RESPONSE_BYTES_MAX),
         )
         .add_service(

@@ -118,9 +118,12 @@ impl World {
     fn give_an_order(&self) {
         let mut log = self.log();
         let changes = log.state.changes().len();
-        let (change, reason) = (format!("c{}", fastrand::usize(..changes.max(1))), "simulated".to_owned());
+        let change =
+            fastrand::choice(log.state.changes().values()).map(|change| change.name.clone()).unwrap_or_default();
+        let reason = "simulated".to_owned();
         let order = match (fastrand::u8(..200), fastrand::choice(log.state.sessions().keys())) {
-            (0..4, _) if changes < CHANGES_MAX => commands::submission(some_change(&format!("c{changes}"))),
+            (0..2, _) if changes < CHANGES_MAX => commands::upgrade(some_change(&format!("c{changes}"))),
+            (2..4, _) if changes < CHANGES_MAX => commands::submission(some_change(&format!("c{changes}"))),
             (4, _) => Command::CancelChange { change, reason },
             (5, _) => Command::RollbackChange { change, reason, force: false },
             (6, _) => Command::RetryChange { change },

@@ -65,3 +65,8 @@ fn titles(state: &State, flight: &InFlight) -> BTreeMap<SessionId, String> {
     };
     owing.iter().filter_map(|id| Some((*id, state.sessions().get(id)?.title()))).collect()
 }
+
+/// All changes, newest first.
+pub(crate) fn summaries(state: &State) -> Vec<view::ChangeSummary> {
+    state.changes().values().rev().map(|change| summary(state, change)).collect()
+}

@@ -3,14 +3,16 @@
 use super::Surroundings;
 use super::gate::gates;
 use super::member::{LEFT_BEHIND, REJOIN, member};
+use lockstep_core::advice::{Advice, RemedyKind};
 use lockstep_core::change::{self, StepStatus};
 use lockstep_core::in_flight::RevertReason;
 use lockstep_core::node::{Node, Status};
 use lockstep_core::notice::Outbox;
 use lockstep_core::objects::listed;
 use lockstep_core::progress::Activity;
-use lockstep_core::{AgentId, State};
+use lockstep_core::{AgentId, State, advice};
 use lockstep_proto::view::{ClusterFormat, ClusterStatus, Health, Member, Warning};
+use lockstep_rollout::Cluster;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The status; `None` before there is a cluster.
@@ -40,6 +42,22 @@ pub(crate) fn status(state: &State, around: &Surroundings) -> Option<ClusterStat
     let of_agents = warnings(state, around, &status.agents().collect::<Vec<_>>());
     status.warnings = of_agents.into_iter().chain(stuck(state, around)).chain(of_state).collect();
     Some(status)
+}
+
+/// What plans depend on, without the schema; `None` before there is a cluster.
+pub(crate) fn for_planning(state: &State, around: &Surroundings) -> Option<Cluster> {
+    let (status, releases) = (status(state, around)?, super::release::Releases::of(state));
+    let giving_way = state.unfinished_changes().filter(|change| change.gives_way());
+    Some(Cluster {
+        id: status.cluster_id,
+        engine: status.engine,
+        warnings: status.warnings,
+        changes: super::change::summaries(state),
+        giving_way: giving_way.map(|change| change.name.clone()).collect(),
+        releases: state.releases().iter().rev().map(|release| releases.show(release)).collect(),
+        connections: super::release::connections(state).connections,
+        catalog: None,
+    })
 }
 
 /// `reported`: the newest format that each agent reads.
@@ -104,7 +122,7 @@ fn warnings(state: &State, around: &Surroundings, members: &[&Member]) -> Vec<Wa
                 None => format!("database {name} is not a node and gets no changes: {problem}"),
             };
             let remedy = format!("fix that, or take it out of the configuration of agent {}", member.agent.name);
-            warnings.push(warning("not_joined", &message, &remedy));
+            warnings.push(warning("not_joined", &message, remedy));
         }
         if member.health == Health::Unreachable {
             let message = format!("{}: {}", member.agent.name, member.health_message);
@@ -134,7 +152,7 @@ pub(crate) fn uncovered(state: &State, around: &Surroundings) -> Vec<Warning> {
     ];
     let found = kinds.into_iter().filter(|(.., names)| !names.is_empty());
     let warn = |(kind, what, names)| {
-        let remedy = "send them no requests until they are active: lockstep cluster status";
+        let remedy = advice!("send them no requests until they are active: ", RemedyKind::ShowStatus.command());
         warning(kind, &format!("this answer does not cover databases that {what}: {names}"), remedy)
     };
     found.map(warn).collect()
@@ -160,28 +178,25 @@ fn reverted(state: &State) -> impl Iterator<Item = Warning> + '_ {
             false => format!("change {name} was reverted at step {step}: {reason}"),
         };
         let remedy = match reason {
-            RevertReason::Outdated { .. } => "rename its file, then: lockstep change apply FILE".to_owned(),
+            RevertReason::Outdated { .. } => {
+                advice!("rename its file, then: ", RemedyKind::ApplyChange.command().with("FILE"))
+            }
             _ if has_failed_rollback => after_failed_rollback(name),
-            _ => format!("fix that, then: lockstep change retry {name}"),
+            _ => advice!("fix that, then: ", RemedyKind::RetryChange.of(name)),
         };
-        Some(warning("reverted", &message, &remedy))
+        Some(warning("reverted", &message, remedy))
     })
 }
 
-fn after_failed_rollback(name: &str) -> String {
-    format!(
-        "fix what stopped the rollback, then: lockstep change retry {name}; or keep the change: lockstep change resume {name}"
-    )
+fn after_failed_rollback(name: &str) -> Advice {
+    let (retry, resume) = (RemedyKind::RetryChange.of(name), RemedyKind::ResumeChange.of(name));
+    advice!("fix what stopped the rollback, then: ", retry, "; or keep the change: ", resume)
 }
 
 /// Nodes with objects that block the changes that use them.
 fn drifted(state: &State) -> impl Iterator<Item = Warning> + '_ {
     let of = |node: &Node| {
-        Some(warning(
-            "drift",
-            &format!("{} has {}", node.name, node.drift.as_ref()?),
-            &state.repair(node).to_string(),
-        ))
+        Some(warning("drift", &format!("{} has {}", node.name, node.drift.as_ref()?), state.repair(node).advice()))
     };
     state.nodes().values().filter_map(of)
 }
@@ -207,13 +222,16 @@ fn left_behind(state: &State) -> impl Iterator<Item = Warning> + '_ {
         let remedy = match change.left_to_undo().next() {
             Some(_) => after_failed_rollback(name),
             None if change.planned().any(is_for_good) => {
-                format!("one of them cannot be reverted, so finish it: lockstep change retry {name}")
+                advice!("one of them cannot be reverted, so finish it: ", RemedyKind::RetryChange.of(name))
             }
-            None => format!(
-                "lockstep change rollback {name} --reason ... removes them; lockstep change retry {name} goes on"
+            None => advice!(
+                RemedyKind::RollBackChange.of(name).with_reason(),
+                " removes them; ",
+                RemedyKind::RetryChange.of(name),
+                " goes on"
             ),
         };
-        warning("left_behind", &message, &remedy)
+        warning("left_behind", &message, remedy)
     })
 }
 
@@ -233,18 +251,18 @@ fn stuck<'a>(state: &'a State, around: &'a Surroundings) -> impl Iterator<Item =
 /// Nodes that the next change will wait for.
 fn quarantined(state: &State) -> impl Iterator<Item = Warning> + '_ {
     state.nodes().values().filter_map(|node| match &node.status {
-        Status::Quarantined { reason, .. } => Some(warning(
-            "quarantined",
-            &format!("{}: {reason}", node.name),
-            &format!("lockstep node show {}", node.name),
-        )),
+        Status::Quarantined { reason, .. } => {
+            Some(warning("quarantined", &format!("{}: {reason}", node.name), RemedyKind::ShowNode.of(&node.name)))
+        }
         _ => None,
     })
 }
 
 fn clock(whose: &str, text: &str) -> Warning {
-    let remedy = "correct the machine's clock (NTP); if the clocks are correct and the cluster's time is ahead: \
-                  lockstep cluster repair-clock --reason ...";
+    let remedy = advice!(
+        "correct the machine's clock (NTP); if the clocks are correct and the cluster's time is ahead: ",
+        RemedyKind::RepairClock.command().with_reason()
+    );
     warning("clock", &format!("{whose}: {text}"), remedy)
 }
 
@@ -289,12 +307,12 @@ fn undelivered(state: &State, around: &Surroundings) -> Vec<Warning> {
             agent.name,
             pending.len()
         );
-        Some(warning("delivery", &message, &format!("fix the receiver, or `[{section}]` on every agent")))
+        Some(warning("delivery", &message, format!("fix the receiver, or `[{section}]` on every agent")))
     });
     problems.collect()
 }
 
-fn warning(kind: &str, message: &str, remedy: &str) -> Warning {
+fn warning(kind: &str, message: &str, remedy: impl Into<Advice>) -> Warning {
     debug_assert!(WARNINGS.contains(&kind), "{kind}");
-    Warning { kind: kind.to_owned(), message: message.to_owned(), remedy: remedy.to_owned() }
+    Warning::new(kind, message, remedy)
 }

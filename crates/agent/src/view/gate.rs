@@ -4,11 +4,13 @@
 use super::Surroundings;
 use super::member::{LEFT_BEHIND, NOT_CONFIGURED, ONE_WAY, REJOIN, SILENT_AFTER, is_one_way, silence};
 use crate::soft::NodeReport;
-use lockstep_core::blocker::{self, Blocker, Subject};
+use lockstep_core::advice::{Advice, RemedyCommand, RemedyKind};
+use lockstep_core::blocker::{self, Blocker, CauseKind, Subject};
 use lockstep_core::limits::Stop;
 use lockstep_core::node::Node;
-use lockstep_core::progress::{Activity, Progress};
-use lockstep_core::{ChangeId, NodeId, SessionId, State, Version};
+use lockstep_core::progress::{Activity, LockHolder, Progress};
+use lockstep_core::{ChangeId, Engine, NodeId, SessionId, State, Version, advice};
+use lockstep_presentation::is_advancing;
 use lockstep_proto::view::{Gate, NodeProgress};
 use std::time::Duration;
 
@@ -31,9 +33,10 @@ fn explain(state: &State, mut gate: blocker::Gate, around: &Surroundings) -> Gat
         match blocker.subject {
             Subject::Node(node) if state.is_left_behind(state.nodes()[&node].agent_id) => {
                 add(&mut blocker.reason, LEFT_BEHIND);
-                REJOIN.clone_into(&mut blocker.remedy);
+                blocker.cause = Some(CauseKind::AgentUnreachable);
+                blocker.advise(REJOIN);
             }
-            Subject::Node(node) => explain_node(blocker, &state.nodes()[&node], gate.version, around),
+            Subject::Node(node) => explain_node(blocker, state, &state.nodes()[&node], gate.version, around),
             Subject::Session(session) => explain_session(blocker, session, around),
             Subject::Time(change) => explain_time(blocker, change, state, around),
             Subject::Operator(_)
@@ -70,52 +73,46 @@ pub(crate) fn advancing<'a>(
 }
 
 fn is_working(node: &Node, version: Option<Version>, around: &Surroundings) -> bool {
-    let goes_on = |work: &Progress| {
-        let is_busy = matches!(
-            work.activity,
-            Activity::Executing | Activity::Reverting | Activity::AwaitingItsTurn | Activity::Soaking
-        );
-        work.version == version && is_busy && !is_hindered(work)
-    };
+    let goes_on = |work: &Progress| is_advancing(work, version);
     silence(node.agent_id, around).is_some_and(|age| age <= SILENT_AFTER)
         && around
             .told_of(node)
             .is_some_and(|told| told.database_problem.is_none() && told.work.iter().any(goes_on))
 }
 
-/// True when work is throttled, fails, or waits for a lock.
-pub(crate) fn is_hindered(work: &Progress) -> bool {
-    work.last_error.is_some() || !work.blockers.is_empty() || !work.stop_reasons.is_empty()
-}
-
-fn explain_node(blocker: &mut Blocker, node: &Node, version: Option<Version>, around: &Surroundings) {
+fn explain_node(
+    blocker: &mut Blocker,
+    state: &State,
+    node: &Node,
+    version: Option<Version>,
+    around: &Surroundings,
+) {
     if let Some(age) = silence(node.agent_id, around).filter(|age| *age > SILENT_AFTER) {
         add(&mut blocker.reason, &format!("agent not heard from for {}", super::spoken(age)));
-        blocker.remedy = format!(
-            "start its agent or fix its network; if it is gone for good, an administrator can: lockstep node remove {} --reason ... --force",
-            blocker.name
-        );
+        blocker.cause = Some(CauseKind::AgentUnreachable);
+        blocker.advise(or_remove("start its agent or fix its network", node));
         return;
     }
     if is_one_way(node.agent_id, around) {
         add(&mut blocker.reason, ONE_WAY);
-        "let it reach the leader's `advertise.peer`, or restart the leader's agent so that another one leads"
-            .clone_into(&mut blocker.remedy);
+        blocker.cause = Some(CauseKind::AgentUnreachable);
+        blocker.advise(
+            "let it reach the leader's `advertise.peer`, or restart the leader's agent so that another one leads",
+        );
         return;
     }
     if around.heard.get(&node.agent_id).is_some_and(|heard| heard.lacks(&node.name)) {
         add(&mut blocker.reason, NOT_CONFIGURED);
-        blocker.remedy = format!(
-            "add it there and restart the agent; if it is gone for good, an administrator can: lockstep node remove {} --reason ... --force",
-            node.name
-        );
+        blocker.cause = Some(CauseKind::NotConfigured);
+        blocker.advise(or_remove("add it there and restart the agent", node));
         return;
     }
     let Some(told) = around.told_of(node) else { return };
     if let Some(problem) = &told.database_problem {
+        blocker.cause = Some(CauseKind::DatabaseUnavailable);
         if !blocker.reason.contains(problem) {
             add(&mut blocker.reason, &format!("its database does not answer: {problem}"));
-            NO_ANSWER_REMEDY.clone_into(&mut blocker.remedy);
+            blocker.advise(NO_ANSWER_REMEDY);
         }
         return;
     }
@@ -125,14 +122,34 @@ fn explain_node(blocker: &mut Blocker, node: &Node, version: Option<Version>, ar
     let work = own.or_else(|| told.work.iter().find(is_of_node));
     if let Some(work) = work {
         let awaits_standby = node.is_primary() && work.activity == Activity::AwaitingReplication;
-        let remedy = work.blockers.first().map(|blocker| blocker.remedy.clone());
-        let remedy = remedy.or_else(|| awaits_standby.then(|| STANDBY_REMEDY.to_owned()));
-        blocker.remedy =
-            remedy.or_else(|| remedy_of(&work.stop_reasons)).unwrap_or_else(|| blocker.remedy.clone());
+        let engine = state.cluster().map(|cluster| cluster.engine);
+        let advice = work.blockers.first().map(|holder| end_session(holder, engine));
+        let advice = advice.or_else(|| awaits_standby.then(|| STANDBY_REMEDY.into()));
+        if let Some(advice) = advice.or_else(|| remedy_of(&work.stop_reasons).map(Advice::from)) {
+            blocker.advise(advice);
+        }
     }
     for fact in work.map(|work| facts(blocker, work)).into_iter().flatten().chain(lag(told)) {
         add(&mut blocker.reason, &fact);
     }
+}
+
+fn or_remove(first: &str, node: &Node) -> Advice {
+    let remove = RemedyKind::RemoveNode.of(&node.name).with_reason().with("--force");
+    advice!(first, "; if it is gone for good, an administrator can: ", remove)
+}
+
+/// What to do about the holder of a lock.
+fn end_session(holder: &LockHolder, engine: Option<Engine>) -> Advice {
+    let (process, command) = match (holder.process, engine) {
+        (Some(process), Some(Engine::Postgres)) => (process, format!("SELECT pg_terminate_backend({process})")),
+        (Some(process), Some(Engine::Mariadb | Engine::Mysql)) => (process, format!("KILL {process}")),
+        _ => return holder.remedy.as_str().into(),
+    };
+    advice!(
+        "let it end, or end it: ",
+        RemedyCommand { kind: RemedyKind::EndDatabaseSession, target: process.to_string(), command }
+    )
 }
 
 /// What to do about readings that are over their limits: one sentence for each sort of them.

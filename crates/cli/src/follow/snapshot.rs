@@ -175,7 +175,7 @@ pub(crate) fn ending(view: &Change, target: Target) -> String {
     let is_reached = |state: Target| target == state && target.verdict(view) == Verdict::Reached;
     let name = &view.change.name;
     let total = view.change.planned().count();
-    let reverted = view.change.steps.iter().find_map(|record| match &record.status {
+    let reverted = view.change.steps.iter().rev().find_map(|record| match &record.status {
         StepStatus::Reverted { reason, .. } => Some(format!("step {} was reverted: {reason}", record.step.name)),
         _ => None,
     });
@@ -187,8 +187,9 @@ pub(crate) fn ending(view: &Change, target: Target) -> String {
             format!("{name} has ended, and none of its steps is in effect")
         }
         Status::Reverted if view.has_failed_rollback => {
+            let reason = reverted.map(|reason| format!(" ({reason})")).unwrap_or_default();
             format!(
-                "the rollback of {name} failed, and the change is still in effect: lockstep change show {name}"
+                "the rollback of {name} failed{reason}, and the change is still in effect: lockstep change show {name}"
             )
         }
         Status::Reverted => {

@@ -73,6 +73,8 @@ pub(super) fn failure(reason: Reason) -> Status {
         Reason::DatabaseUnavailable => status::database_unavailable(""),
         Reason::TooLarge => status::too_large(""),
         Reason::NotRehearsed => status::not_rehearsed(""),
+        Reason::PlanOutdated => status::plan_outdated(""),
+        Reason::PlanRefused => status::plan_refused(""),
         Reason::Internal => status::internal(""),
     }
 }

@@ -2,13 +2,13 @@
 
 use super::cost::cost;
 use super::look::{Look, Tone, cell, finish};
-use super::{at_work, facts, gate, step, text, time};
+use super::{Detail, at_work, facts, gate, step, text, time};
 use lockstep_core::Timestamp;
 use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::Stage;
-use lockstep_core::objects::listed;
 use lockstep_core::progress::Activity;
 use lockstep_core::upgrade::UpgradeFile;
+use lockstep_presentation::{file_range, replace_file, status_words, stretch};
 use lockstep_proto::view::{Change, ChangeSummary};
 
 /// Characters of a statement that a table has room for; all of it is in `-o json`.
@@ -17,17 +17,9 @@ const STATEMENT_CHARS_MAX: usize = 120;
 /// In a narrower terminal, statements and costs would be broken within words: they go below the table.
 const WIDE_COLUMNS_MIN: u16 = 180;
 
-/// One change: what it is, how far, what it waits for.
-pub(crate) fn change(view: &Change, look: Look, now: Timestamp) -> String {
-    let mut parts = vec![summary(view, look, now), String::new(), steps(view, look)];
-    // Before it starts, a change can be approved in advance.
-    let is_to_approve = match view.status {
-        Status::Queued => view.change.steps.iter().any(StepRecord::awaits_approval),
-        status => status == Status::AwaitingApproval,
-    };
-    if is_to_approve {
-        parts.extend([String::new(), to_approve(view, look)]);
-    }
+/// One change: what it waits for, and how far it is.
+pub(crate) fn change(view: &Change, detail: Detail, look: Look, now: Timestamp) -> String {
+    let mut parts = vec![summary(view, detail, look, now)];
     if let Some(waiting) = view.gate.as_ref().map(|gate| gate.by_clock(now)) {
         parts.extend([
             String::new(),
@@ -35,6 +27,21 @@ pub(crate) fn change(view: &Change, look: Look, now: Timestamp) -> String {
             look.paint(Tone::Faint, &gate::deadline(&waiting, now)),
             gate::blockers(&waiting.gate.blockers, look, now),
         ]);
+    }
+    parts.extend([String::new(), steps(view, detail, look)]);
+    // Before it starts, a change can be approved in advance.
+    let is_to_approve = match view.status {
+        Status::Queued => view.change.steps.iter().any(StepRecord::awaits_approval),
+        status => status == Status::AwaitingApproval,
+    };
+    let command = format!("lockstep change show {} -v", view.change.name);
+    match (detail, is_to_approve) {
+        (Detail::Statements, true) => parts.extend([String::new(), to_approve(view, look)]),
+        (Detail::Statements, false) => {}
+        (Detail::Short, true) => {
+            parts.push(look.paint(Tone::Care, &format!("read what runs before you approve: {command}")))
+        }
+        (Detail::Short, false) => parts.push(look.paint(Tone::Faint, &format!("statements and costs: {command}"))),
     }
     // A node repeats its preflight after it has reported, and the blockers name those that have not.
     let working: Vec<_> =
@@ -46,13 +53,16 @@ pub(crate) fn change(view: &Change, look: Look, now: Timestamp) -> String {
     parts.join("\n")
 }
 
-fn summary(view: &Change, look: Look, now: Timestamp) -> String {
+fn summary(view: &Change, detail: Detail, look: Look, now: Timestamp) -> String {
     let change = &view.change;
-    let mut lines = vec![
-        ("change", look.paint(Tone::Strong, &change.name)),
-        ("id", change.id.to_string()),
-        ("status", look.paint(tone(view.status), &words(view.status, view.has_failed_rollback, change.is_held()))),
-    ];
+    let is_whole = detail == Detail::Statements;
+    let mut lines = vec![("change", look.paint(Tone::Strong, &change.name))];
+    lines.extend(is_whole.then(|| ("id", change.id.to_string())));
+    lines.push((
+        "status",
+        look.paint(tone(view.status), &words(view.status, view.has_failed_rollback, change.is_held())),
+    ));
+    lines.extend(stretch(change).map(|stretch| ("", stretch)));
     lines.extend(causes(view));
     if !change.description.is_empty() {
         lines.push(("what", change.description.clone()));
@@ -63,9 +73,12 @@ fn summary(view: &Change, look: Look, now: Timestamp) -> String {
         format!("by {}, {age} ago ({})", change.submitted_by, time::point(change.submitted_at)),
     ));
     if let Some(source) = &change.source {
-        lines.push(("made of", format!("{}, SHA-256 {}", source.file, source.sha256)));
+        let hash = if is_whole { format!(", SHA-256 {}", source.sha256) } else { String::new() };
+        lines.push(("made of", format!("{}{hash}", source.file)));
     }
-    for (index, UpgradeFile { source, .. }) in change.files.iter().enumerate() {
+    for (index, UpgradeFile { source, .. }) in
+        change.files.iter().enumerate().filter(|_| is_whole || view.status.is_final())
+    {
         lines.push((if index == 0 { "made of" } else { "" }, source.file.clone()));
     }
     if change.retention_ms > 0 && change.steps.iter().any(StepRecord::is_contract) {
@@ -84,7 +97,7 @@ fn summary(view: &Change, look: Look, now: Timestamp) -> String {
             lines.push(("or", replace_file(change)));
         }
     }
-    lines.push(("as of", format!("log index {}", view.revision)));
+    lines.extend(is_whole.then(|| ("as of", format!("log index {}", view.revision))));
     facts(&lines, look)
 }
 
@@ -102,16 +115,6 @@ fn causes(view: &Change) -> Vec<(&'static str, String)> {
         }
     }
     causes
-}
-
-/// The way on from a change that failed because of its SQL. Its name stays taken; those of an upgrade's files do not.
-pub(crate) fn replace_file(change: &lockstep_core::change::Change) -> String {
-    let rollback = if change.is_in_effect() { "roll it back, " } else { "" };
-    let is_accepted = change.status(false) == Status::Accepted;
-    if change.is_upgrade() && !is_accepted {
-        return format!("if its SQL is at fault: {rollback}correct the file, and submit the folder again");
-    }
-    format!("if its SQL is at fault: {rollback}delete its file, and add the corrected SQL under a new name")
 }
 
 /// What can be done about a change that failed.
@@ -136,10 +139,10 @@ fn what_now(view: &Change) -> Option<String> {
     }
 }
 
-fn steps(view: &Change, look: Look) -> String {
+fn steps(view: &Change, detail: Detail, look: Look) -> String {
     let stage = view.in_flight.as_ref().map(|flight| flight.stage.name());
     let is_narrow = look.width.is_some_and(|width| width < WIDE_COLUMNS_MIN);
-    let columns = if is_narrow { 5 } else { 7 };
+    let columns = if is_narrow || detail == Detail::Short { 5 } else { 7 };
     let mut table = look.table(&["#", "PHASE", "STEP", "VERSION", "STATE", "WHAT RUNS", "COST"][..columns]);
     let mut below = String::new();
     for (index, record) in view.change.steps.iter().enumerate() {
@@ -151,7 +154,7 @@ fn steps(view: &Change, look: Look) -> String {
         };
         let runs = text::cut_lines(&step::forward(&record.step), STATEMENT_CHARS_MAX);
         let cost = cost(view, index);
-        if is_narrow {
+        if is_narrow && detail == Detail::Statements {
             below.push_str(&details(index + 1, &runs, &cost, record, look));
         }
         let cells = [
@@ -218,23 +221,9 @@ fn contents(change: &ChangeSummary) -> String {
     }
 }
 
-/// The files of an upgrade in a few words.
-pub(super) fn file_range(files: &[UpgradeFile]) -> String {
-    let count = text::count(files.len() as u64, "file");
-    match files {
-        [first, _, .., last] => format!("{count}: {} to {}", first.name, last.name),
-        few => format!("{count}: {}", listed(few.iter().map(|file| &file.name))),
-    }
-}
-
 /// How a change is, and since when: the answer to an order that changed nothing.
 pub(crate) fn standing(state: &str, since: Option<Timestamp>, now: Timestamp) -> String {
     since.map_or_else(|| state.to_owned(), |since| format!("{state} ({} ago)", time::age(since, now)))
-}
-
-/// The status of a change, for people.
-pub(crate) fn status_words(status: Status, has_failed_rollback: bool) -> String {
-    if has_failed_rollback { "rollback failed".to_owned() } else { status.name().replace('_', " ") }
 }
 
 fn words(status: Status, has_failed_rollback: bool, is_held: bool) -> String {

@@ -3,7 +3,9 @@
 use super::look::{Look, Tone};
 use super::time;
 use lockstep_core::Timestamp;
+use lockstep_core::advice::RemedyCommand;
 use lockstep_core::blocker::Blocker;
+use lockstep_presentation::{Part, parts};
 use lockstep_proto::view::{Gate, who};
 use std::fmt::Write as _;
 
@@ -46,17 +48,29 @@ pub(crate) fn blockers(blockers: &[Blocker], look: Look, now: Timestamp) -> Stri
     let age_width = width("AGE", rows.iter().map(|(_, age, _)| age));
     let mut text = look.paint(Tone::Strong, &format!("{:who_width$}  {:age_width$}  WHY", "WHO", "AGE"));
     for (who, age, blocker) in &rows {
-        let remedy = look.paint(Tone::Faint, &format!("-> {}", blocker.remedy));
-        let _ = write!(
-            text,
-            "\n{who:who_width$}  {age:age_width$}  {}\n{:who_width$}  {:age_width$}  {remedy}",
-            blocker.reason, "", ""
-        );
+        let _ = write!(text, "\n{who:who_width$}  {age:age_width$}  {}", blocker.reason);
+        let indent = who_width + age_width + 4;
+        let columns = look.width.map_or(usize::MAX, usize::from).saturating_sub(indent + 3);
+        for (before, line) in
+            ["-> ", "   "].into_iter().zip(remedy_lines(&blocker.remedy, &blocker.remedies, columns))
+        {
+            let _ = write!(text, "\n{:indent$}{}", "", look.paint(Tone::Faint, &format!("{before}{line}")));
+        }
     }
     if blockers.len() > shown.len() {
         let _ = write!(text, "\n... and {} more: lockstep cluster why -o json", blockers.len() - shown.len());
     }
     text
+}
+
+/// One line, or two if it does not fit: its first command then starts the second one, so that it can be copied whole.
+pub(super) fn remedy_lines<'a>(remedy: &'a str, commands: &'a [RemedyCommand], columns: usize) -> Vec<&'a str> {
+    match parts(remedy, commands)[..] {
+        [Part::Prose(advice), Part::Command(_), ..] if remedy.chars().count() > columns => {
+            vec![advice.trim_end(), &remedy[advice.len()..]]
+        }
+        _ => vec![remedy],
+    }
 }
 
 fn width<'a>(title: &str, texts: impl Iterator<Item = &'a String>) -> usize {

@@ -91,6 +91,18 @@ pub(crate) fn finish(mut table: comfy_table::Table) -> String {
     table.trim_fmt()
 }
 
+impl From<lockstep_presentation::Tone> for Tone {
+    fn from(tone: lockstep_presentation::Tone) -> Self {
+        match tone {
+            lockstep_presentation::Tone::Bad => Self::Bad,
+            lockstep_presentation::Tone::Care => Self::Care,
+            lockstep_presentation::Tone::Busy => Self::Plain,
+            lockstep_presentation::Tone::Faint => Self::Faint,
+            lockstep_presentation::Tone::Good => Self::Good,
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::{Look, Tone, cell, finish};

@@ -24,7 +24,8 @@ mod version;
 mod why;
 
 pub(crate) use audit::audit;
-pub(crate) use change::{change, changes, replace_file, standing, status_words};
+pub(crate) use change::{change, changes, standing};
+pub(crate) use lockstep_presentation::status_words;
 pub(crate) use lockstep_proto::view::who;
 pub(crate) use look::{Look, Tone};
 pub(crate) use markdown::{decision, review};
@@ -35,7 +36,7 @@ pub(crate) use repair::repair;
 pub(crate) use session::{session, sessions};
 pub(crate) use status::{members, status};
 pub(crate) use token::tokens;
-pub(crate) use upgrade::{finished, gaps, rolled_back, upgrade};
+pub(crate) use upgrade::{finished, rolled_back, upgrade};
 pub(crate) use version::{version, versions};
 pub(crate) use why::why;
 

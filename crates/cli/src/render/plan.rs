@@ -9,8 +9,12 @@ use lockstep_core::Step;
 use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::limits::{Limits, Table};
 use lockstep_core::rehearsal::Problem;
-use lockstep_core::step::{Action, Prediction};
+use lockstep_core::step::Prediction;
+use lockstep_planner::Hazard;
+use lockstep_planner::draft::Stall;
 use lockstep_planner::plan::{Explained, Note};
+use lockstep_planner::script::Line;
+use std::mem::discriminant;
 
 /// How much of a plan is shown.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -21,24 +25,25 @@ pub(crate) enum Detail {
     Statements,
 }
 
-/// The plan of one change: first what can go wrong, then what would have happened without Lockstep, then what happens instead.
+/// The plan of one change: its verdict, what can go wrong, and its steps. With the statements, also what they would do without Lockstep.
 pub(crate) fn plan(plan: &Plan, detail: Detail, look: Look) -> String {
     let change = &plan.planned.change;
     let engine = engine(plan);
     let mut parts = vec![format!("{} ({engine}, from {})", look.paint(Tone::Strong, &change.name), plan.file)];
     let conflicts = plan.cluster.iter().flat_map(|check| &check.conflict);
     parts.extend(conflicts.map(|other| look.paint(Tone::Care, &conflict(other))));
+    parts.extend(verdict(plan, look));
     let unreached = plan.not_joined().iter().map(|warning| format!("a database has not joined: {warning}"));
     parts.extend(unreached.map(|text| look.paint(Tone::Care, &text)));
     if !change.description.is_empty() {
         parts.push(change.description.clone());
     }
-    let hazards = hazards(plan, look);
+    let hazards = hazards(plan, detail, look);
     if !hazards.is_empty() {
         parts.push(format!("\n{}", look.paint(Tone::Strong, "Hazards:")));
         parts.extend(hazards);
     }
-    if !plan.planned.statements.is_empty() {
+    if detail == Detail::Statements && !plan.planned.statements.is_empty() {
         parts.push(format!("\n{}", look.paint(Tone::Strong, "Run without Lockstep, it would do this:")));
         parts.extend(plan.planned.statements.iter().map(|statement| as_written(statement, look)));
         parts.push(format!("\n{}", look.paint(Tone::Strong, "Lockstep does this instead:")));
@@ -54,6 +59,38 @@ pub(crate) fn plan(plan: &Plan, detail: Detail, look: Look) -> String {
         None => look.paint(Tone::Faint, "checked without a cluster: engine and name may still be refused there"),
     });
     parts.join("\n")
+}
+
+/// Whether both releases can run, what needs a decision, and how long it takes.
+fn verdict(plan: &Plan, look: Look) -> [String; 2] {
+    let overlap = match (plan.planned.notes.is_empty(), plan.has_gap()) {
+        (_, true) => look.paint(Tone::Bad, &format!("{CANNOT_BOTH_RUN}: {}", plan.gap_text())),
+        (true, false) => "its steps were written by hand, and are not analysed".to_owned(),
+        (false, false) => look.paint(Tone::Good, CAN_BOTH_RUN),
+    };
+    let risks =
+        [(plan.hazards().count() + plan.reverts_by_hand.len(), "hazard"), (plan.approvals.len(), "approval")];
+    let risks = Vec::from_iter(
+        risks.iter().filter(|(number, _)| *number > 0).map(|(number, what)| count(*number as u64, what)),
+    );
+    let decisions = match risks.is_empty() {
+        true => "no decision needed".to_owned(),
+        false => look.paint(Tone::Care, &format!("to decide: {}", risks.join(", "))),
+    };
+    let steps = &plan.planned.change.steps;
+    [overlap, format!("{decisions}; {} ({})", count(steps.len() as u64, "step"), duration(steps))]
+}
+
+pub(super) const CAN_BOTH_RUN: &str = "the old and the new release can both run";
+
+pub(super) const CANNOT_BOTH_RUN: &str = "the old and the new release cannot both run";
+
+/// How long steps take, apart from their waits.
+pub(super) fn duration(steps: &[Step]) -> String {
+    match steps.iter().filter(|step| step.is_heavy).count() {
+        0 => "all short".to_owned(),
+        heavy => format!("{heavy} through a whole table"),
+    }
 }
 
 /// The engine that a plan is for, with its version.
@@ -82,10 +119,10 @@ fn one_step(number: usize, step: &Step, note: Option<&Note>, detail: Detail, loo
     if is_whole {
         facts.push(("runs", Tone::Plain, cut_lines(&step::forward(step), STATEMENT_CHARS_MAX)));
     }
-    if is_whole || step.revert.is_none() {
+    if is_whole {
         facts.push(("reverted by", revert_tone, cut_lines(&revert, STATEMENT_CHARS_MAX)));
     }
-    if is_whole || !step::only_acknowledges(step) {
+    if is_whole {
         facts.push(("clients must", Tone::Plain, step::clients(step)));
     }
     if step.needs_approval {
@@ -93,7 +130,7 @@ fn one_step(number: usize, step: &Step, note: Option<&Note>, detail: Detail, loo
         let reason = reason.map(|reason| format!(": {reason}")).unwrap_or_default();
         facts.push(("waits for", Tone::Care, format!("an operator's approval{reason}")));
     }
-    if let Some(note) = note.filter(|_| is_whole || step.forward != Action::Nothing) {
+    if let Some(note) = note.filter(|note| is_whole || step.prediction.is_some() || has_long_lock(step, note)) {
         facts.push(("locks", Tone::Plain, impact::of_step(step, &note.impact)));
     }
     if let Some(Prediction { node, rows, log_bytes, disk_bytes }) = &step.prediction {
@@ -119,6 +156,11 @@ fn one_step(number: usize, step: &Step, note: Option<&Note>, detail: Detail, loo
     std::iter::once(title).chain(facts).collect::<Vec<_>>().join("\n")
 }
 
+/// True when applications wait while the step goes through a table.
+fn has_long_lock(step: &Step, note: &Note) -> bool {
+    step.is_heavy && note.impact.locks.iter().any(|lock| lock.stall == Stall::Throughout)
+}
+
 fn lines(note: &Note) -> String {
     let lines: Vec<String> = note.lines.iter().map(ToString::to_string).collect();
     format!("{} {}", if lines.len() == 1 { "line" } else { "lines" }, lines.join(", "))
@@ -127,13 +169,28 @@ fn lines(note: &Note) -> String {
 /// As wide as the label of a fact.
 const LABEL_BLANK: &str = "                 ";
 
-fn hazards(plan: &Plan, look: Look) -> Vec<String> {
+/// In short, the first hazard of each kind stands for the others: they differ only in names.
+fn hazards(plan: &Plan, detail: Detail, look: Look) -> Vec<String> {
     let reverts = plan
         .reverts_by_hand
         .iter()
         .map(|revert| (&revert.line, format!("{REVERT_BY_HAND}: {}", one_line(&revert.sql))));
-    let hazards = reverts.chain(plan.hazards().map(|(line, hazard)| (line, hazard.to_string())));
-    hazards
+    let mut kinds: Vec<(&Line, &Hazard, usize)> = Vec::new();
+    for (line, hazard) in plan.hazards() {
+        match kinds
+            .iter_mut()
+            .find(|(_, first, _)| detail == Detail::Short && discriminant(*first) == discriminant(hazard))
+        {
+            Some((.., more)) => *more += 1,
+            None => kinds.push((line, hazard, 0)),
+        }
+    }
+    let hazards = kinds.into_iter().map(|(line, hazard, more)| match more {
+        0 => (line, hazard.to_string()),
+        _ => (line, format!("{hazard} (and {more} more of this kind)")),
+    });
+    reverts
+        .chain(hazards)
         .map(|(line, hazard)| look.paint(Tone::Care, &hanging(&format!("  line {line}: "), &hazard, look.width)))
         .collect()
 }
@@ -167,41 +224,34 @@ fn remarks(plan: &Plan, detail: Detail, look: Look) -> Vec<String> {
     remarks.extend(plan.planned.remarks.iter().cloned());
     remarks.extend(basis(&plan.basis));
     remarks.extend(plan.rehearsal.iter().flat_map(|rehearsal| rehearsed(rehearsal, look)));
-    remarks.push(format!(
-        "{}, one after the other; each waits for every node and every client, and counts as BLOCKED after {}",
-        count(plan.planned.change.steps.len() as u64, "step"),
-        time::duration(plan.planned.change.block_deadline_ms)
-    ));
     remarks.extend(limits(&plan.planned.change.limits));
     let is_long = |step: &Step| {
         let is_cut =
             |text: &str| cut_lines(text, STATEMENT_CHARS_MAX) != text.lines().collect::<Vec<_>>().join("\n");
         is_cut(&step::forward(step)) || is_cut(&step::revert(step).1)
     };
-    if detail == Detail::Short {
-        remarks.push("`lockstep change plan --statements` shows what each step runs, and why".to_owned());
-    } else if plan.planned.change.steps.iter().any(is_long) {
-        remarks.push("long statements are cut; --output json shows them whole".to_owned());
-    }
-    if detail == Detail::Statements {
-        remarks.push(footprint(plan.planned.change.footprint.as_ref()));
-    }
-    if !plan.approvals.is_empty() {
-        remarks.push(format!("waits for an operator's approval before: {}", plan.approvals.join(", ")));
-    }
     if plan.planned.change.keeps_old_form() {
-        let kept = plan.planned.change.retention_ms.map_or_else(
-            || "for the time in the setting change.retention".to_owned(),
-            |retention_ms| format!("for {}", time::duration(retention_ms)),
-        );
-        remarks.push(format!(
-            "once all clients have left the old column or table, it is kept {kept}; --retention changes that"
-        ));
+        let kept =
+            plan.planned.change.retention_ms.map_or_else(|| "the retention time".to_owned(), time::duration);
+        remarks
+            .push(format!("once clients have left the old column or table, it is kept for {kept} (--retention)"));
     }
-    if let Some(first) = plan.planned.change.steps.iter().position(|step| step.is_housekeeping) {
+    if detail == Detail::Short {
+        remarks.push("-v shows what each step runs, its locks and its revert".to_owned());
+    } else {
+        let deadline = time::duration(plan.planned.change.block_deadline_ms);
         remarks.push(format!(
-            "it is complete after step {first}; the rest is housekeeping, one retention time later"
+            "each step waits for every node and every client, and counts as BLOCKED after {deadline}"
         ));
+        if plan.planned.change.steps.iter().any(is_long) {
+            remarks.push("long statements are cut; --output json shows them whole".to_owned());
+        }
+        remarks.push(footprint(plan.planned.change.footprint.as_ref()));
+        if let Some(first) = plan.planned.change.steps.iter().position(|step| step.is_housekeeping) {
+            remarks.push(format!(
+                "it is complete after step {first}; the rest is housekeeping, one retention time later"
+            ));
+        }
     }
     if !plan.irreversible.is_empty() {
         remarks.push(look.paint(Tone::Bad, &format!("irreversible once begun: {}", plan.irreversible.join(", "))));
@@ -298,10 +348,6 @@ fn fit(plan: &Plan, check: &ClusterCheck, look: Look) -> String {
     if check.waits_for.is_empty() {
         return fits;
     }
-    let mut clients = hanging("its last steps would wait for: ", &check.waits_for.join(", "), look.width);
-    if let Some(step) = plan.planned.change.step_between_releases() {
-        let gap = format!("the new release cannot start before then, because it needs step `{}`", step.name);
-        clients = format!("{clients}\n{}", hanging("", &gap, look.width));
-    }
+    let clients = hanging("its last steps would wait for: ", &check.waits_for.join(", "), look.width);
     format!("{}\n{fits}", look.paint(Tone::Care, &clients))
 }

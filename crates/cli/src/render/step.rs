@@ -51,12 +51,6 @@ pub(crate) fn clients(step: &Step) -> String {
     }
 }
 
-/// True when clients have nothing to do for the step but to say that they have heard of it.
-pub(crate) fn only_acknowledges(step: &Step) -> bool {
-    let changes = matches!(step.phase, Phase::SwitchWrites | Phase::SwitchReads | Phase::Contract);
-    !changes && step.requires == ClientRequirement::Nothing
-}
-
 /// How far a step is, in words.
 pub(crate) fn status(record: &StepRecord, stage: Option<&str>) -> (Tone, String) {
     match &record.status {

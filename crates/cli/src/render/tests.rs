@@ -30,18 +30,19 @@ fn plans() {
 
 #[test]
 fn a_change_under_way() {
-    insta::assert_snapshot!("change_under_way", change(&change_view(), Look::PLAIN, NOW));
+    insta::assert_snapshot!("change_in_short", change(&change_view(), Detail::Short, wide(100), NOW));
+    insta::assert_snapshot!("change_under_way", change(&change_view(), Detail::Statements, Look::PLAIN, NOW));
 }
 
 #[test]
 fn a_change_that_failed() {
-    insta::assert_snapshot!("change_reverted", change(&reverted_view(), Look::PLAIN, NOW));
+    insta::assert_snapshot!("change_reverted", change(&reverted_view(), Detail::Statements, Look::PLAIN, NOW));
 }
 
 #[test]
 fn a_failed_rollback_has_a_status_of_its_own() {
     let view = view::Change { has_failed_rollback: true, ..reverted_view() };
-    let text = change(&view, Look::PLAIN, NOW);
+    let text = change(&view, Detail::Statements, Look::PLAIN, NOW);
     let status = text.lines().find(|line| line.starts_with("status")).unwrap();
     assert!(status.ends_with(" rollback failed"), "{text}");
 
@@ -55,10 +56,10 @@ fn a_failed_rollback_has_a_status_of_its_own() {
 fn only_orders_that_would_be_taken_are_suggested() {
     let built_upon = Some("change 0009_phone is built on top of it".to_owned());
     let mut view = reverted_view();
-    assert!(change(&view, Look::PLAIN, NOW).contains("lockstep change retry"));
+    assert!(change(&view, Detail::Statements, Look::PLAIN, NOW).contains("lockstep change retry"));
     view.retry_problem = built_upon.clone();
     view.rollback_problem = built_upon;
-    let text = change(&view, Look::PLAIN, NOW);
+    let text = change(&view, Detail::Statements, Look::PLAIN, NOW);
     assert!(!text.contains("lockstep change") && text.contains("0009_phone"), "{text}");
 }
 
@@ -81,7 +82,7 @@ fn a_change_that_is_paused() {
     let mut view = change_view();
     let hold = Hold { reason: "sale until noon".into(), by: "kim".to_owned(), at: ago(60) };
     view.change.holds.insert("operator".to_owned(), hold);
-    let text = change(&view, Look::PLAIN, NOW);
+    let text = change(&view, Detail::Statements, Look::PLAIN, NOW);
     assert!(text.contains("running, PAUSED"), "{text}");
     assert!(text.contains("by kim (operator), 1m ago: sale until noon"), "{text}");
 }
@@ -101,7 +102,7 @@ fn whoever_approves_sees_all_that_runs_and_what_undoes_it() {
         violations_query: "SELECT secret FROM users".to_owned(),
         names_remedies: false,
     }];
-    let text = change(&view, Look::PLAIN, NOW);
+    let text = change(&view, Detail::Statements, Look::PLAIN, NOW);
     let record = view.change.steps.last_mut().expect("a change has steps");
     (record.step.needs_approval, record.approval) = (true, None);
     record.step.revert = None;
@@ -113,7 +114,7 @@ fn whoever_approves_sees_all_that_runs_and_what_undoes_it() {
         batch_rows_max: 1,
     });
     view.status = Status::Queued;
-    let in_advance = change(&view, Look::PLAIN, NOW);
+    let in_advance = change(&view, Detail::Statements, Look::PLAIN, NOW);
     assert!(in_advance.contains("IRREVERSIBLE") && in_advance.contains("\n      , admin = true"), "{in_advance}");
     for sql in ["-- left out:\n      DO $$", &hidden, "GRANT ALL ON users TO somebody", "SELECT secret FROM users"]
     {
@@ -349,7 +350,7 @@ fn an_audit_trail() {
 
 #[test]
 fn a_failed_change_starts_with_its_cause_and_fits_a_terminal() {
-    let text = change(&reverted_view(), Look { has_colour: false, width: Some(100) }, NOW);
+    let text = change(&reverted_view(), Detail::Statements, Look { has_colour: false, width: Some(100) }, NOW);
     assert_eq!(text.lines().nth(3), Some("cause      step 2 (fill email): failed on shard-b: disk full"));
     let (_, steps) = text.split_once("\n\n").unwrap();
     assert!(steps.lines().all(|line| line.chars().count() <= 100), "{text}");

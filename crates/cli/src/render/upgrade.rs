@@ -1,12 +1,12 @@
 //! `release prepare`, `release finish` and `release rollback`.
 
-use super::change::file_range;
 use super::look::{Look, Tone};
 use super::text::{count, hanging, one_line};
 use super::{gate, plan};
-use crate::view::{Finished, Plan, Risk, RolledBack, Upgrade};
+use crate::view::{Finished, Risk, RolledBack, Upgrade};
 use lockstep_core::release::ReleaseName;
 use lockstep_core::{Step, Timestamp};
+use lockstep_presentation::file_range;
 use lockstep_proto::view::Gate;
 
 /// Where lines are broken when the width of the terminal is not known.
@@ -34,10 +34,8 @@ pub(crate) fn upgrade(release: &ReleaseName, upgrade: &Upgrade, look: Look) -> S
 
 fn verdict(release: &ReleaseName, upgrade: &Upgrade, look: Look) -> Vec<String> {
     let overlap = match upgrade.can_both_run {
-        true => look.paint(Tone::Good, "the old and the new release can both run"),
-        false => {
-            look.paint(Tone::Bad, &format!("the old and the new release cannot both run: {}", gaps(&upgrade.plan)))
-        }
+        true => look.paint(Tone::Good, plan::CAN_BOTH_RUN),
+        false => look.paint(Tone::Bad, &format!("{}: {}", plan::CANNOT_BOTH_RUN, upgrade.plan.gap_text())),
     };
     let decisions = match upgrade.decisions.len() {
         0 => "no decision needed".to_owned(),
@@ -46,7 +44,10 @@ fn verdict(release: &ReleaseName, upgrade: &Upgrade, look: Look) -> Vec<String> 
     let (before, after) = (count(upgrade.steps_before_deployment as u64, "step"), upgrade.steps_after_deployment);
     vec![
         format!("{}: {overlap}", look.paint(Tone::Strong, &release.to_string())),
-        format!("{decisions}; {before} before the deployment, {after} after it"),
+        format!(
+            "{decisions}; {before} before the deployment ({}), {after} after it",
+            plan::duration(&upgrade.plan.planned.change.steps[..upgrade.steps_before_deployment])
+        ),
     ]
 }
 
@@ -82,7 +83,7 @@ fn details(upgrade: &Upgrade, look: Look) -> Vec<String> {
     };
     let mut lines: Vec<String> = facts.iter().filter(|(_, value)| !value.is_empty()).map(fact).collect();
     lines.extend(plan.rehearsal.iter().flat_map(|rehearsal| plan::rehearsed(rehearsal, look)));
-    lines.push(look.paint(Tone::Faint, "--statements shows the whole plan"));
+    lines.push(look.paint(Tone::Faint, "-v shows the whole plan"));
     lines
 }
 
@@ -90,19 +91,6 @@ fn shortened(names: &[&str]) -> String {
     match names.split_at_checked(NAMES_SHOWN_MAX) {
         Some((shown, rest)) if !rest.is_empty() => format!("{}; and {} more", shown.join("; "), rest.len()),
         _ => names.join("; "),
-    }
-}
-
-/// Every cause why the old and the new release cannot both run, with its remedy. Follows a colon.
-pub(crate) fn gaps(plan: &Plan) -> String {
-    let gaps = &plan.planned.gaps;
-    if let Some(step) = plan.planned.change.step_between_releases().filter(|_| gaps.is_empty()) {
-        return format!("the new release needs step `{}`, which runs only after the old one is gone", step.name);
-    }
-    let causes = gaps.iter().map(|gap| format!("line {}: {}\n    -> {}", gap.line, gap.reason, gap.remedy));
-    match &causes.collect::<Vec<_>>()[..] {
-        [only] => only.clone(),
-        all => format!("{} causes\n  {}", all.len(), all.join("\n  ")),
     }
 }
 
@@ -155,6 +143,19 @@ mod tests {
     use crate::render::Look;
     use crate::view::{Rehearsal, Upgrade, sample};
     use lockstep_core::release::ReleaseName;
+
+    #[test]
+    fn the_plan_of_a_rename_fits_100_by_30_and_repeats_no_hazard() {
+        let short = |sql| {
+            let look = Look { width: Some(100), ..Look::PLAIN };
+            crate::render::plan(&sample::file_plan(sql), crate::render::Detail::Short, look)
+        };
+        let screen = short("ALTER TABLE users RENAME COLUMN mail TO email");
+        assert_eq!(screen.lines().nth(1), Some("the old and the new release can both run"));
+        assert!(screen.lines().count() <= 30 && !screen.contains("acknowledge"), "{screen}");
+        let screen = short("ALTER TABLE users ADD COLUMN a text; ALTER TABLE users ADD COLUMN b text");
+        assert_eq!(screen.matches("a prepared `SELECT *").count(), 1, "{screen}");
+    }
 
     #[test]
     fn the_screen_of_a_rename_begins_with_its_verdict_and_fits_100_by_30() {

@@ -14,7 +14,7 @@ pub(super) fn compare(best: &ClusterStatus, all: &[&ClusterStatus]) -> Vec<Warni
 }
 
 fn warning(kind: &str, message: String, remedy: &str) -> Warning {
-    Warning { kind: kind.to_owned(), message, remedy: remedy.to_owned() }
+    Warning::new(kind, message, remedy)
 }
 
 /// Endpoints of another cluster in the list.

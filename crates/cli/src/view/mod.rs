@@ -4,17 +4,17 @@
 mod findings;
 mod observation;
 mod overview;
-mod plan;
-mod review;
 mod upgrade;
 mod why;
 
 pub(crate) use findings::schema_groups;
+pub(crate) use lockstep_proto::view::Risk;
+pub(crate) use lockstep_rollout::{
+    Basis, ClusterCheck, Concern, Conflict, Plan, Refusal, Rehearsal, Upgrade, concerns,
+};
 pub(crate) use observation::{Answer, Freshness, Observation, Status, bare, voters_heard};
 pub(crate) use overview::Overview;
-pub(crate) use plan::{Basis, ClusterCheck, Conflict, Plan, Refusal, Rehearsal, RevertByHand};
-pub(crate) use review::{Concern, concerns};
-pub(crate) use upgrade::{Finished, Prepared, Risk, RolledBack, StepName, Upgrade};
+pub(crate) use upgrade::{Finished, Prepared, RolledBack, StepName};
 pub(crate) use why::Why;
 
 #[cfg(test)]

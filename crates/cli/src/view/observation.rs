@@ -137,9 +137,8 @@ impl Status {
         let blockers = self.status.gates.iter_mut().flat_map(|gate| &mut gate.gate.blockers);
         let warnings = self.status.warnings.iter_mut();
         let warnings = warnings.filter(|warning| why::needs_attention(warning));
-        let remedies =
-            blockers.map(|blocker| &mut blocker.remedy).chain(warnings.map(|warning| &mut warning.remedy));
-        remedies.for_each(|remedy| STALE_REMEDY.clone_into(remedy));
+        blockers.for_each(|blocker| blocker.advise(STALE_REMEDY));
+        warnings.for_each(|warning| *warning = Warning::new(&warning.kind, &*warning.message, STALE_REMEDY));
         self
     }
 

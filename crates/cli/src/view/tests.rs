@@ -148,6 +148,6 @@ fn no_text_of_a_cluster_does_anything_to_a_terminal() {
         });
     }
     for change in [sample::change_view(), sample::reverted_view()] {
-        check_printed(&change, |change| render::change(change, Look::PLAIN, NOW));
+        check_printed(&change, |change| render::change(change, render::Detail::Statements, Look::PLAIN, NOW));
     }
 }

@@ -25,7 +25,7 @@ const PRINTED: &[(&str, &[&str])] = &[
     ("change cancel", ORDER),
     ("change list", &["Vec<lockstep_client::view::ChangeSummary>"]),
     ("change pause", ORDER),
-    ("change plan", &["Vec<view::Plan>", "view::Refusal"]),
+    ("change plan", &["Vec<lockstep_rollout::Plan>", "lockstep_rollout::Refusal"]),
     ("change resume", ORDER),
     ("change retry", ORDER),
     ("change rollback", ORDER),
@@ -63,7 +63,7 @@ const PRINTED: &[(&str, &[&str])] = &[
     ("release deployed", EFFECT),
     ("release finish", &["view::Finished"]),
     ("release list", &["Vec<lockstep_client::view::Release>"]),
-    ("release prepare", &["view::Prepared", "view::Refusal"]),
+    ("release prepare", &["view::Prepared", "lockstep_rollout::Refusal"]),
     ("release released", EFFECT),
     ("release retire", EFFECT),
     ("release rollback", &["view::RolledBack"]),
@@ -187,8 +187,8 @@ fn real_output_has_the_shape_of_its_type() {
     let refused = cluster.try_run("change plan refused.sql --engine sqlite");
     let refusal: Value = serde_json::from_slice(&refused.stdout).unwrap();
     assert_eq!((refused.status.code(), &refusal["code"]), (Some(2), &"unsupported_statement".into()), "{refusal}");
-    assert!(shape_of(&source, "view::Refusal", Direction::Write).fits(&refusal), "{refusal}");
-    seen.insert("view::Refusal");
+    assert!(shape_of(&source, "lockstep_rollout::Refusal", Direction::Write).fits(&refusal), "{refusal}");
+    seen.insert("lockstep_rollout::Refusal");
 
     let unseen = Vec::from_iter(PRINTED.iter().flat_map(|(_, types)| *types).filter(|name| !seen.contains(*name)));
     assert!(unseen.is_empty(), "`EXAMPLES` in {} has none that prints {unseen:?}", file!());

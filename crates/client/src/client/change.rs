@@ -32,6 +32,18 @@ impl Client {
         printable(OPERATION, answer.try_into())
     }
 
+    /// Runs statements on an empty copy of the answering agent's database, and returns what each piece of their code has executed.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::rehearse`].
+    pub async fn record_code(&self, script: rehearsal::Script) -> Result<Vec<rehearsal::Recording>, Error> {
+        let call =
+            Call { timeout: limits::REHEARSAL_TIMEOUT + limits::CALL_TIMEOUT, ..self.reading("record code") };
+        let answer = self.call(call, v1::RecordCodeRequest::from(script), send!(changes, record_code)).await?;
+        Ok(answer.message.recordings.into_iter().map(Into::into).collect())
+    }
+
     /// Hands in a change.
     ///
     /// # Errors

@@ -5,18 +5,20 @@ mod change;
 mod cluster;
 mod release;
 mod session;
+mod upgrade;
 
 use crate::call::Call;
 use crate::endpoints::{Endpoints, Transport};
 use crate::{Error, Options, view};
 use lockstep_core::{ChangeId, LogIndex, RequestId};
-use lockstep_proto::limits::{REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX};
+use lockstep_proto::limits::{FOLDER_BYTES_MAX, REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX};
 use lockstep_proto::metadata::Caller;
 use lockstep_proto::v1::access_service_client::AccessServiceClient;
 use lockstep_proto::v1::change_service_client::ChangeServiceClient;
 use lockstep_proto::v1::cluster_service_client::ClusterServiceClient;
 use lockstep_proto::v1::release_service_client::ReleaseServiceClient;
 use lockstep_proto::v1::session_service_client::SessionServiceClient;
+use lockstep_proto::v1::upgrade_service_client::UpgradeServiceClient;
 use lockstep_proto::{convert, view::View};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -206,6 +208,12 @@ pub(crate) fn releases(channel: Transport) -> ReleaseServiceClient<Transport> {
 pub(crate) fn sessions(channel: Transport) -> SessionServiceClient<Transport> {
     SessionServiceClient::new(channel)
         .max_encoding_message_size(REQUEST_BYTES_MAX)
+        .max_decoding_message_size(RESPONSE_BYTES_MAX)
+}
+
+pub(crate) fn upgrades(channel: Transport) -> UpgradeServiceClient<Transport> {
+    UpgradeServiceClient::new(channel)
+        .max_encoding_message_size(FOLDER_BYTES_MAX)
         .max_decoding_message_size(RESPONSE_BYTES_MAX)
 }
 

@@ -60,6 +60,7 @@ impl ChangeService for Fake {
 
     unused! {
         rehearse_changes: RehearseChangesRequest => RehearseChangesResponse,
+        record_code: RecordCodeRequest => RecordCodeResponse,
         submit_upgrade: SubmitUpgradeRequest => SubmitUpgradeResponse,
         get_change: GetChangeRequest => GetChangeResponse,
         list_changes: ListChangesRequest => ListChangesResponse,

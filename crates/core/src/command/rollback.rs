@@ -153,7 +153,8 @@ pub(super) fn changes_built_on(state: &State, id: ChangeId, oldest: Version) -> 
 
 impl Change {
     /// True while reverting steps of a rollback are left.
-    pub(crate) fn is_being_undone(&self) -> bool {
+    #[must_use]
+    pub fn is_being_undone(&self) -> bool {
         self.steps.iter().any(|record| record.is_rollback() && record.is_unfinished())
     }
 

@@ -1,6 +1,7 @@
 //! Why a step waits for somebody.
 
 use super::{Doubt, Reason, duration, only_if};
+use crate::blocker::CauseKind;
 use crate::drift::Drift;
 use crate::ids::Version;
 use crate::objects::listed;
@@ -95,6 +96,44 @@ pub enum Cause {
     KnowsPartOfUpgrade { file: String },
     #[display("{doubt}")]
     Unproved { doubt: Doubt },
+}
+
+impl Cause {
+    /// Its kind, which programs read.
+    #[must_use]
+    pub fn kind(&self) -> CauseKind {
+        match self {
+            Self::Approval { .. } => CauseKind::Approval,
+            Self::Retention { .. } => CauseKind::Retention,
+            Self::Housekeeping { .. } => CauseKind::Housekeeping,
+            Self::Paused { .. } => CauseKind::Paused,
+            Self::Behind { .. } => CauseKind::Behind,
+            Self::NoActiveNode => CauseKind::NoActiveNode,
+            Self::Drifted { .. } => CauseKind::Drifted,
+            Self::Quarantined { .. } => CauseKind::Quarantined,
+            Self::Replacing => CauseKind::Replacing,
+            Self::NotReported => CauseKind::NotReported,
+            Self::NotReady { .. } | Self::NotReadyWithoutReason => CauseKind::NotReady,
+            Self::Canary { .. } | Self::ControlGroup { .. } => CauseKind::Soaking,
+            Self::NotExecuted => CauseKind::NotExecuted,
+            Self::CannotExecute { .. } => CauseKind::CannotExecute,
+            Self::NotReplicated | Self::RevertNotReplicated => CauseKind::NotReplicated,
+            Self::NotReverted | Self::ReplacementNotReverted => CauseKind::NotReverted,
+            Self::CannotRevert { .. } => CauseKind::CannotRevert,
+            Self::NotRecorded => CauseKind::NotRecorded,
+            Self::CannotRecord { .. } => CauseKind::CannotRecord,
+            Self::Incompatible { .. } | Self::CannotBeNotified => CauseKind::IncompatibleSession,
+            Self::NotAcknowledged { .. } | Self::NotSteppedBack { .. } => CauseKind::NotAcknowledged,
+            Self::Evicting { .. } => CauseKind::Evicting,
+            Self::Silent { .. } => CauseKind::SilentSession,
+            Self::Release { .. } => CauseKind::IncompatibleRelease,
+            Self::UnknownConnection { .. } => CauseKind::UnknownConnection,
+            Self::NotSubmitted { .. } => CauseKind::NotSubmitted,
+            Self::NotInEffect => CauseKind::NotInEffect,
+            Self::Breaks | Self::KnowsPartOfUpgrade { .. } => CauseKind::BreaksRelease,
+            Self::Unproved { .. } => CauseKind::Unproved,
+        }
+    }
 }
 
 fn alive(liveness: Liveness) -> &'static str {

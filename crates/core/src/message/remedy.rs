@@ -1,110 +1,167 @@
 //! What an operator can do about a blocker. Never stored.
 
+use crate::advice;
+use crate::advice::{Advice, RemedyKind};
 use crate::change::Hold;
 use crate::connection::Login;
 use crate::ids::SessionId;
 use crate::release::{Liveness, ReleaseName};
-use derive_more::Display;
+use std::fmt;
 
 /// Ends with a command that can be pasted, where there is one. A name that a client has chosen may appear only as a quoted argument.
-#[derive(Clone, Debug, Display, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Remedy<'a> {
-    #[display("lockstep change approve {change}")]
     Approve { change: &'a str },
-    #[display("wait, or: lockstep change approve {change} --now --reason ...")]
     EndRetention { change: &'a str },
-    #[display("wait, or: lockstep change approve {change} --step {} --now --reason ...", quoted(step))]
     EndSoak { change: &'a str, step: &'a str },
-    #[display("lockstep change resume {change}{}", hold_option(hold))]
     Resume { change: &'a str, hold: &'a str },
-    #[display("lockstep change show {change}")]
     ShowChange { change: &'a str },
-    #[display("wait, or let this one pass: lockstep change pause {change} --reason ...")]
     LetPass { change: &'a str },
-    #[display(
-        "fix what it names; if it cannot be fixed: lockstep change accept {change} --reason ... (ends the step and leaves every \
-         database as it is)"
-    )]
     FixOrAccept { change: &'a str },
 
-    #[display("start an agent, or see in `lockstep node list` why no node is active")]
     StartAgent,
-    #[display("lockstep node show {node}")]
     ShowNode { node: &'a str },
-    #[display("check that its server is replicating; lockstep node show {node}")]
     CheckReplication { node: &'a str },
-    #[display("{}", remedies.join("; "))]
     Reported { remedies: Vec<String> },
-    #[display(
-        "undo the change that was made by hand (lockstep node repair {node} shows it), and repeat it once change {change} has \
-         ended"
-    )]
     RepairAndRepeat { node: &'a str, change: &'a str },
-    #[display(
-        "undo the change that was made by hand (lockstep node repair {node} shows it); or make it on every node, then: \
-         {first}lockstep node accept {node} --reason ..."
-    )]
     RepairOrAdopt { node: &'a str, first: BeforeAdopting<'a> },
 
-    #[display(
-        "deploy a release that does not need {change}, or an administrator can: lockstep session evict {session} --reason ..."
-    )]
     DeployWithout { change: &'a str, session: SessionId },
-    #[display(
-        "deploy a release whose session names {change} in `understands`, or an administrator can: lockstep session evict \
-         {session} --reason ..."
-    )]
     DeployWith { change: &'a str, session: SessionId },
-    #[display(
-        "see its log; if it will not move, an administrator can: lockstep session evict {session} --reason ..."
-    )]
     CheckClient { session: SessionId },
-    #[display(
-        "restore its connection, or start it again under the same name; if it is gone for good, an administrator \
-         can: lockstep session evict {session} --force --reason ..."
-    )]
     Reconnect { session: SessionId },
 
-    #[display("{}lockstep release retire {release} --reason ...", before_retiring(*liveness))]
     EndRelease { release: &'a ReleaseName, liveness: Liveness },
-    #[display(
-        "the change belongs to another application. If it alters none of this one's tables, repeat `lockstep release add {release}` \
-         with --uses TABLE,...; if it does no harm there, with --understands CHANGE"
-    )]
     DeclareTables { release: &'a ReleaseName },
-    #[display(
-        "replace it with an older release, then: lockstep release retire {release} --reason ...; or give the rollback up: \
-         lockstep change resume {change}"
-    )]
     ReplaceOrResume { release: &'a ReleaseName, change: &'a str },
-    #[display(
-        "if it is an application: lockstep connection map APP VERSION {0}; if changes never concern it: lockstep connection \
-         ignore {0} --reason ...; for this change only: lockstep connection override {change} --reason ...",
-        login.options()
-    )]
     AssignConnection { login: &'a Login, change: &'a str },
-    #[display(
-        "lockstep change apply FOLDER, or if the databases already have it: lockstep change baseline FOLDER"
-    )]
     Apply,
-    #[display("use a newer release, or: lockstep change rollback {change} --reason ...")]
     RollBack { change: &'a str },
-    #[display("lockstep cluster why")]
     Why,
 }
 
-fn before_retiring(liveness: Liveness) -> &'static str {
-    match liveness {
-        Liveness::Running => "replace it, then wait, or confirm that it is gone: ",
-        Liveness::Deployed => "replace it, and record that: lockstep release deployed APP VERSION; or: ",
-        Liveness::Released | Liveness::Unconfirmed => "once you are sure that it is gone: ",
-        Liveness::Reserved => "wait until the reservation ends, or if it will not start: ",
-        Liveness::Kept => "wait for the next release, or if you will not roll back to it: ",
+impl Remedy<'_> {
+    /// Its sentence and its commands.
+    #[must_use]
+    pub fn advice(&self) -> Advice {
+        use RemedyKind as Kind;
+        let evict = |session: &SessionId| Kind::EvictSession.of(session);
+        let retire = |release: &ReleaseName| Kind::RetireRelease.of(release).with_reason();
+        let undo = |node: &str| {
+            advice!("undo the change that was made by hand (", Kind::RepairNode.of(node), " shows it)")
+        };
+        match self {
+            Self::Approve { change } => Kind::ApproveChange.of(change).into(),
+            Self::EndRetention { change } => {
+                advice!("wait, or: ", Kind::ApproveEarly.of(change).with("--now").with_reason())
+            }
+            Self::EndSoak { change, step } => {
+                advice!(
+                    "wait, or: ",
+                    Kind::ApproveEarly.of(change).with(format!("--step {} --now", quoted(step))).with_reason()
+                )
+            }
+            Self::Resume { change, hold: Hold::NAME_DEFAULT } => Kind::ResumeChange.of(change).into(),
+            Self::Resume { change, hold } => Kind::ResumeChange.of(change).with("--hold").with(word(hold)).into(),
+            Self::ShowChange { change } => Kind::ShowChange.of(change).into(),
+            Self::LetPass { change } => {
+                advice!("wait, or let this one pass: ", Kind::PauseChange.of(change).with_reason())
+            }
+            Self::FixOrAccept { change } => advice!(
+                "fix what it names; if it cannot be fixed: ",
+                Kind::AcceptChange.of(change).with_reason(),
+                " (ends the step and leaves every database as it is)",
+            ),
+
+            Self::StartAgent => {
+                advice!("start an agent, or see in `", Kind::ListNodes.command(), "` why no node is active")
+            }
+            Self::ShowNode { node } => Kind::ShowNode.of(node).into(),
+            Self::CheckReplication { node } => {
+                advice!("check that its server is replicating; ", Kind::ShowNode.of(node))
+            }
+            Self::Reported { remedies } => remedies.join("; ").into(),
+            Self::RepairAndRepeat { node, change } => {
+                advice!(undo(node), format!(", and repeat it once change {change} has ended"))
+            }
+            Self::RepairOrAdopt { node, first } => advice!(
+                undo(node),
+                "; or make it on every node, then: ",
+                first.advice(),
+                Kind::AcceptNode.of(node).with_reason(),
+            ),
+
+            Self::DeployWithout { change, session } => advice!(
+                format!("deploy a release that does not need {change}, or an administrator can: "),
+                evict(session).with_reason(),
+            ),
+            Self::DeployWith { change, session } => advice!(
+                format!(
+                    "deploy a release whose session names {change} in `understands`, or an administrator can: "
+                ),
+                evict(session).with_reason(),
+            ),
+            Self::CheckClient { session } => {
+                advice!("see its log; if it will not move, an administrator can: ", evict(session).with_reason())
+            }
+            Self::Reconnect { session } => advice!(
+                "restore its connection, or start it again under the same name; if it is gone for good, an administrator can: ",
+                evict(session).with("--force").with_reason(),
+            ),
+
+            Self::EndRelease { release, liveness } => advice!(before_retiring(*liveness), retire(release)),
+            Self::DeclareTables { release } => advice!(
+                "the change belongs to another application. If it alters none of this one's tables, repeat `",
+                Kind::AddRelease.of(release),
+                "` with --uses TABLE,...; if it does no harm there, with --understands CHANGE",
+            ),
+            Self::ReplaceOrResume { release, change } => advice!(
+                "replace it with an older release, then: ",
+                retire(release),
+                "; or give the rollback up: ",
+                Kind::ResumeChange.of(change),
+            ),
+            Self::AssignConnection { login, change } => advice!(
+                "if it is an application: ",
+                Kind::MapConnection.command().with("APP VERSION").with(login.options()),
+                "; if changes never concern it: ",
+                Kind::IgnoreConnection.command().with(login.options()).with_reason(),
+                "; for this change only: ",
+                Kind::OverrideConnections.of(change).with_reason(),
+            ),
+            Self::Apply => advice!(
+                Kind::ApplyChange.command().with("FOLDER"),
+                ", or if the databases already have it: ",
+                Kind::BaselineChange.command().with("FOLDER"),
+            ),
+            Self::RollBack { change } => {
+                advice!("use a newer release, or: ", Kind::RollBackChange.of(change).with_reason())
+            }
+            Self::Why => Kind::ShowGates.command().into(),
+        }
     }
 }
 
-fn hold_option(hold: &str) -> String {
-    if hold == Hold::NAME_DEFAULT { String::new() } else { format!(" --hold {}", word(hold)) }
+impl fmt::Display for Remedy<'_> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(&self.advice().text)
+    }
+}
+
+fn before_retiring(liveness: Liveness) -> Advice {
+    match liveness {
+        Liveness::Running => "replace it, then wait, or confirm that it is gone: ".into(),
+        Liveness::Deployed => {
+            advice!(
+                "replace it, and record that: ",
+                RemedyKind::MarkDeployed.command().with("APP VERSION"),
+                "; or: "
+            )
+        }
+        Liveness::Released | Liveness::Unconfirmed => "once you are sure that it is gone: ".into(),
+        Liveness::Reserved => "wait until the reservation ends, or if it will not start: ".into(),
+        Liveness::Kept => "wait for the next release, or if you will not roll back to it: ".into(),
+    }
 }
 
 /// Quoted only if a shell needs that.
@@ -118,16 +175,25 @@ pub(crate) fn quoted(text: &str) -> String {
 }
 
 /// An object can only be adopted while no step is changing it.
-#[derive(Clone, Debug, Display, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BeforeAdopting<'a> {
-    #[display("")]
     Nothing,
-    #[display("lockstep change accept {change} --reason ..., then: ")]
     Accept { change: &'a str },
-    #[display("wait until the step is reverted, then: ")]
     AwaitRevert,
-    #[display("lockstep change cancel {change} --reason ..., wait until it is reverted, then: ")]
     Cancel { change: &'a str },
+}
+
+impl BeforeAdopting<'_> {
+    fn advice(&self) -> Advice {
+        match self {
+            Self::Nothing => Advice::default(),
+            Self::Accept { change } => advice!(RemedyKind::AcceptChange.of(change).with_reason(), ", then: "),
+            Self::AwaitRevert => "wait until the step is reverted, then: ".into(),
+            Self::Cancel { change } => {
+                advice!(RemedyKind::CancelChange.of(change).with_reason(), ", wait until it is reverted, then: ")
+            }
+        }
+    }
 }
 
 #[cfg(test)]

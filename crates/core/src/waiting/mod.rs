@@ -2,6 +2,7 @@
 
 mod releases;
 
+use crate::advice::Advice;
 use crate::blocker::{Blocker, Gate, Subject};
 use crate::canary::Trial;
 use crate::change::{Change, StepStatus};
@@ -29,7 +30,17 @@ impl From<Wait<'_>> for Blocker {
     fn from(Wait { subject, name, cause, remedy, since }: Wait<'_>) -> Self {
         let is_at_work =
             matches!(cause, Cause::NotReported | Cause::NotExecuted | Cause::NotReverted | Cause::NotRecorded);
-        Self { subject, name, is_at_work, reason: cause.to_string(), remedy: remedy.to_string(), since }
+        let Advice { text: remedy, commands: remedies } = remedy.advice();
+        Self {
+            subject,
+            name,
+            is_at_work,
+            reason: cause.to_string(),
+            remedy,
+            since,
+            cause: Some(cause.kind()),
+            remedies,
+        }
     }
 }
 

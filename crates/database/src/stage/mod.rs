@@ -6,7 +6,10 @@
 
 mod mysql;
 mod postgres;
+mod recorder;
 mod shadow;
+
+pub use recorder::Recorder;
 
 use crate::blueprint::{Blueprint, Object};
 use crate::database::Database;

@@ -82,9 +82,14 @@ fn to_make(object: &Object) -> Option<Object> {
     Some(object)
 }
 
+/// The database of the newest copy.
+pub(super) fn name_of_copy(stage: &Stage) -> String {
+    format!("{COPIES}_{}", stage.made)
+}
+
 /// A copy of what [`prepare`] has made; the name of its database.
 pub(super) async fn copy(stage: &Stage) -> Result<String, Error> {
-    let (name, user) = (format!("{COPIES}_{}", stage.made), quote(&stage.blueprint.user));
+    let (name, user) = (name_of_copy(stage), quote(&stage.blueprint.user));
     let administrator = stage.administrator("postgres").await?;
     administrator.batch(&format!("CREATE DATABASE {name} OWNER {user} TEMPLATE {COPIES}")).await?;
     // PostgreSQL does not copy these. No functions here: the copy may have some of the same name.

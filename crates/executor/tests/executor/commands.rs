@@ -173,6 +173,16 @@ pub(crate) fn spec_on(table: &str, column: &str, steps: Vec<Step>) -> Spec {
     Spec { footprint: Some(footprint), ..spec(column, steps) }
 }
 
+/// An upgrade of two files. The first one has the name that `spec` had, and stands for the whole.
+pub(crate) fn upgrade(spec: Spec) -> Command {
+    let file = |name: String| {
+        lockstep_core::upgrade::UpgradeFile::new(&name, lockstep_core::Source::of(&name, name.as_bytes()))
+    };
+    let files = vec![file(spec.name.clone()), file(format!("{}_more", spec.name))];
+    let spec = Spec { name: format!("upgrade-{}", spec.name), ..spec };
+    Command::SubmitUpgrade { spec, files, approves_preparation: true, defaults: Default::default() }
+}
+
 pub(crate) fn submission(spec: Spec) -> Command {
     Command::SubmitChange { spec, defaults: Default::default() }
 }

@@ -1,6 +1,6 @@
 //! A model of a cluster around the real `State` and the real `duty`. Databases, clients and the network are modelled.
 //!
-//! Two changes write the same column, and a third one is independent. Whatever happens, invariants 1, 2, 3, 11 and 15 must hold; and
+//! An upgrade and a change write the same column, and a third one is independent. Whatever happens, invariants 1, 2, 3, 11 and 15 must hold; and
 //! when nothing is left to happen, every change has ended and every database has the expected schema.
 //!
 //! A lost report and a restart of an idle agent change nothing, since `duty` remembers nothing. What a restart can leave behind is
@@ -164,10 +164,10 @@ impl World {
             (0..bounds.clients).map(|_| (commands::open_session(&mut state), Client::default())).collect();
         let canary = Some(Canary { node: None, soak_ms: 0, pauses: false });
         let beside = bounds.is_rich.then(|| Spec { canary, ..change("beside", "a", "y", 2) });
-        for spec in [change("first", "a", "x", 1), change("second", "a", "x", 1), change("apart", "b", "x", 1)]
-            .into_iter()
-            .chain(beside)
-        {
+        let mut first = change("first", "a", "x", 1);
+        first.steps[0].needs_approval = true;
+        apply(&mut state, commands::upgrade(first)).unwrap();
+        for spec in [change("second", "a", "x", 1), change("apart", "b", "x", 1)].into_iter().chain(beside) {
             apply(&mut state, submission(spec)).unwrap();
         }
         let databases = state.nodes().keys().map(|node| (*node, Database::default())).collect();

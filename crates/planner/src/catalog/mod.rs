@@ -63,6 +63,10 @@ pub struct Catalog {
     pub(crate) reordered: BTreeSet<String>,
     /// The columns of PostgreSQL's NOT NULL constraints, by table and name, as far as statements have named them. A schema has no such names.
     pub(crate) not_null_names: BTreeMap<(String, String), String>,
+    /// While the type of a column is planned: the views that stay until its swap, although their statement has dropped them.
+    pub(crate) exchanged_views: Vec<String>,
+    /// While a column is renamed: true if triggers go on using its old name, although their statement has replaced them.
+    pub(crate) exchanges_triggers: bool,
     /// What objects use; see [`dependencies`].
     bindings: BTreeMap<ObjectRef, Binding<Uses>>,
     /// Domains as the server has reported them.
@@ -193,7 +197,7 @@ impl Catalog {
         self.created_columns.insert((table.to_owned(), column.to_owned()));
     }
 
-    /// Notes that a column has another name: it is as new as it was.
+    /// Notes that a column has another name. A new column stays new.
     pub(crate) fn rename_column(&mut self, table: &str, from: &str, to: &str) {
         self.created_columns.remove(&(table.to_owned(), to.to_owned()));
         if self.created_columns.remove(&(table.to_owned(), from.to_owned())) {

@@ -3,6 +3,7 @@
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::footprint::{self, Created};
+use crate::name;
 use crate::rules::outline::{Outline, Rights};
 use crate::script::Statement;
 use crate::tokens::plain_words;
@@ -18,7 +19,7 @@ pub(super) struct Access {
     pub(super) footprint: Option<Footprint>,
     /// How it changes the columns of tables that stay.
     pub(super) edits: Vec<ColumnEdit>,
-    /// The columns of the indexes and constraints that it drops or changes. The footprint reads them.
+    /// The columns of the indexes, constraints and triggers that it drops or changes. The footprint reads them.
     pub(super) constrained: Vec<Object>,
     pub(super) changes_primary_key: bool,
     pub(super) adds_foreign_key: bool,
@@ -59,7 +60,7 @@ impl Access {
         let drafted = Vec::from_iter(statements.iter().map(|statement| (statement, drafts.clone())));
         let outlines = Vec::from_iter(statements.iter().map(|statement| Outline::of(engine, statement)));
         let mut access = Self {
-            footprint: footprint::of(engine, &drafted, before, after, Created::default()),
+            footprint: footprint::of(engine, &drafted, before, after, Created::default(), BTreeSet::new()),
             adds_foreign_key: outlines.iter().any(|outline| outline.adds_foreign_key),
             rights: outlines.iter().map(|outline| outline.rights).max().unwrap_or_default(),
             ..Self::default()
@@ -74,7 +75,8 @@ impl Access {
             let edit =
                 |(column, kind): (&String, Edit)| ColumnEdit { table: name.clone(), column: column.clone(), kind };
             access.edits.extend(edits(old, new).into_iter().map(edit));
-            let columns = constrained_columns(engine, old, new);
+            let columns =
+                constrained_columns(engine, old, new).chain(columns_of_dropped_triggers(engine, before, old, new));
             access.constrained.extend(columns.map(|column| Object::part("column", name, &column.name)));
         }
         if let Some(footprint) = &mut access.footprint {
@@ -116,6 +118,21 @@ fn constrained_columns<'a>(engine: Engine, old: &'a Table, new: &Table) -> impl 
         words.extend(constraint.columns.iter().map(|column| column.to_lowercase()));
     }
     old.columns.iter().filter(move |column| words.contains(&column.name.to_lowercase()))
+}
+
+/// Those that the functions of these triggers name.
+fn columns_of_dropped_triggers<'a>(
+    engine: Engine,
+    catalog: &Catalog,
+    old: &'a Table,
+    new: &Table,
+) -> Vec<&'a Column> {
+    let dropped = Vec::from_iter(old.triggers.iter().filter(|(name, _)| !new.triggers.contains_key(*name)));
+    let is_called =
+        |function: &str| dropped.iter().any(|(_, trigger)| name::has_word(trigger, name::bare(function)));
+    let functions = catalog.objects("function").filter(|(function, _)| is_called(function));
+    let words = Vec::from_iter(functions.flat_map(|(_, definition)| plain_words(engine, definition)));
+    old.columns.iter().filter(|column| words.contains(&column.name.to_lowercase())).collect()
 }
 
 fn edits<'a>(old: &'a Table, new: &'a Table) -> Vec<(&'a String, Edit)> {

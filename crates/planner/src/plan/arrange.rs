@@ -1,6 +1,7 @@
 //! Puts the steps of all statements in order, and merges neighbours where that adds no lock.
 
 use super::drafting::Refusals;
+use super::insert_runs;
 use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Role, add_missing, statements_of};
 use crate::script::{Line, Statement};
 use crate::wording::refusal;
@@ -44,7 +45,8 @@ pub(super) fn arrange(drafted: &[(&Statement, Drafts)]) -> Result<Vec<Draft>, Re
 }
 
 /// Settles what depends on a step's place among all others.
-pub(super) fn complete(mut done: Vec<Draft>) -> Vec<Draft> {
+pub(super) fn complete(steps: Vec<Draft>) -> Vec<Draft> {
+    let mut done = insert_runs::merged(steps);
     // A step that another one follows cannot wait for days.
     let steps = done.iter_mut().rev().map(|draft| &mut draft.step);
     steps.skip_while(|step| step.is_housekeeping).for_each(|step| step.is_housekeeping = false);

@@ -48,7 +48,14 @@ impl Candidate {
         created: Created,
     ) -> Self {
         rules::set_up_undo_log(&mut steps);
-        let footprint = footprint::of(target.engine, &drafted, before, &after, created);
+        let footprint = footprint::of(
+            target.engine,
+            &drafted,
+            before,
+            &after,
+            created,
+            footprint::read_by_code(written, before),
+        );
         new_keys::warn(target.engine, &mut drafted, before, &after);
         let lines = |draft: &Draft| {
             let mut statements = Vec::from_iter(draft.statements.iter().map(|at| drafted[*at].0));

@@ -1,12 +1,15 @@
 //! Has each statement planned by its engine's rules, and joins those that only make sense together.
 
 use super::lost_writes::{self, Copies, Names};
-use super::{Target, recreate_table, replace_index, replace_object};
+use super::{Target, data_hazards, recreate_table, replace_index, replace_object};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts};
+use crate::name;
 use crate::rules;
 use crate::script::{Directive, Line, Statement};
+use crate::tokens::plain_words;
 use crate::wording::{Refused, hazard};
+use lockstep_core::Engine;
 use lockstep_core::step::Phase;
 
 /// Refusals that are reported at once.
@@ -47,8 +50,9 @@ pub(super) fn draft<'a>(
         })?;
         after_each(&rest[..taken], &drafts, catalog);
         let now = self::names(catalog, &drafts.touches);
-        copies.warn(statement, &names, &now, &mut drafts);
-        copies.note(statement, &names, catalog, &mut drafts);
+        copies.follow((drafted.len(), statement), [&names, &now], &mut drafts);
+        copies.note((drafted.len(), &rest[..taken]), &names, catalog, &mut drafts);
+        note_inserts(target.engine, &rest[..taken], &drafts, catalog);
         drafts.makes_names = !now.is_subset(&names);
         for table in &drafts.touches {
             for name in Vec::from_iter(lost_writes::of_table(&names, table).cloned()) {
@@ -57,12 +61,15 @@ pub(super) fn draft<'a>(
         }
         names.extend(now);
         recreate_table::bring_back(&drafted, &mut drafts);
+        data_hazards::warn_of_update(target.engine, statement, catalog, &mut drafts);
+        data_hazards::trust_fills(&drafted, &mut drafts);
         guard_irreversible_steps(statement, &mut drafts);
         drafts.extend_scaffolding();
         drafted.push((statement, drafts));
         drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
         rest = &rest[taken..];
     }
+    copies.guard(&mut drafted);
     replace_object::join(target.engine, &mut drafted)?;
     replace_index::build_first(&mut drafted);
     catalog.end_change();
@@ -107,5 +114,28 @@ fn guard_irreversible_steps(statement: &Statement, drafts: &mut Drafts) {
             hazard!(Irreversible { step: name })
         };
         drafts.hazards.push(hazard);
+    }
+}
+
+/// Later statements must not count on the size that a table had before these statements added rows to it.
+fn note_inserts(engine: Engine, statements: &[Statement], drafts: &Drafts, catalog: &mut Catalog) {
+    for words in statements.iter().map(|statement| plain_words(engine, &statement.sql)) {
+        let says = |word: &str| words.iter().any(|said| said == word);
+        let is_insert = match words.first().map(String::as_str) {
+            Some("insert" | "replace" | "merge") => true,
+            Some("with" | "do") => says("insert"),
+            _ => false,
+        };
+        if !is_insert {
+            continue;
+        }
+        let is_written = |table: &String| match words[0].as_str() {
+            "insert" | "replace" => drafts.subject() == Some(table),
+            _ => says(&name::bare(table).to_lowercase()),
+        };
+        catalog.sizes.retain(|table, size| {
+            size.rows = size.rows.max(is_written(table).into());
+            !(is_written(table) && says("select"))
+        });
     }
 }

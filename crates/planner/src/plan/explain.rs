@@ -1,10 +1,11 @@
-//! What a plan says of each statement as it was written.
+//! What a plan says of each written statement.
 
 use super::drafting::Drafted;
 use super::{Explained, Message, MessageKind, arrange};
 use crate::draft::{Draft, Drafts};
 use crate::script::Statement;
-use crate::wording::{Hazard, Notice, hazard};
+use crate::tokens::beginning;
+use crate::wording::{Hazard, Notice, hazard, notice};
 use lockstep_core::step::Phase;
 
 /// Explains the `written` statements by those that were planned in their place.
@@ -34,10 +35,20 @@ pub(super) fn explain(written: &[Statement], drafted: Drafted<'_>, steps: &[Draf
         }
     }
 
-    let explain_one = |(statement, drafts): (&Statement, Option<Drafts>)| {
-        let superseded = || Drafts { notices: vec![Notice::Superseded], ..Drafts::default() };
-        let Drafts { as_written, prevented, hazards, notices, renames, .. } = drafts.unwrap_or_else(superseded);
-        Explained {
+    let superseded = || Drafts { notices: vec![Notice::Superseded], ..Drafts::default() };
+    written
+        .iter()
+        .zip(parts)
+        .map(|(statement, drafts)| Explained::of(statement, drafts.unwrap_or_else(superseded)))
+        .collect()
+}
+
+impl Explained {
+    pub(crate) fn of(statement: &Statement, drafts: Drafts) -> Self {
+        let Drafts { as_written, prevented, hazards, mut notices, renames, .. } = drafts;
+        let is_recorded = statement.code.is_some() && !notices.contains(&Notice::ChangesNothing);
+        notices.extend(is_recorded.then(|| notice!(Recorded { statement: beginning(&statement.sql) })));
+        Self {
             line: statement.line.clone(),
             file: statement.line.file.as_deref().map(str::to_owned),
             sql: statement.sql.clone(),
@@ -47,9 +58,9 @@ pub(super) fn explain(written: &[Statement], drafted: Drafted<'_>, steps: &[Draf
             hazards,
             notices,
             renames,
+            code: statement.code.clone(),
         }
-    };
-    written.iter().zip(parts).map(explain_one).collect()
+    }
 }
 
 fn drops_unique_index_late(draft: &Draft) -> bool {

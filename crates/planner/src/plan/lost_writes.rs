@@ -1,13 +1,19 @@
-//! A file that copies rows elsewhere and then drops where they came from loses what clients write in between.
+//! A file that copies rows elsewhere and then drops where they came from would lose what clients write in between. The drop
+//! [waits](CopiedRows) while there are such rows.
 
+use super::drafting::Drafted;
 use crate::catalog::Catalog;
-use crate::draft::{Drafts, add_missing};
+use crate::draft::{Draft, Drafts, Role, add_missing};
 use crate::name;
+use crate::rules::copied_rows::CopiedRows;
+use crate::rules::outline::Outline;
 use crate::script::{Line, Statement};
-use crate::tokens::plain_words;
+use crate::tokens::{Reader, plain_words, tokens};
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
-use lockstep_sql::postgres;
+use lockstep_core::schema::Table;
+use lockstep_core::step::{ClientRequirement, Phase};
+use lockstep_sql::{Write, postgres};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Pairs of a table and a column; an empty column stands for the table itself.
@@ -21,15 +27,96 @@ pub(super) fn of_table<'a>(names: &'a Names, table: &'a str) -> impl Iterator<It
 /// The statements of a file that have copied rows so far.
 pub(super) struct Copies {
     engine: Engine,
-    /// The line of each, and what it read.
-    read: Vec<(Line, Names)>,
+    sources: Vec<Source>,
     /// The tables that existed or were touched so far, by the word that names them.
     tables: BTreeMap<String, BTreeSet<String>>,
 }
 
+/// A table that one statement has copied from.
+struct Source {
+    /// The position of that statement.
+    copy: usize,
+    line: Line,
+    destination: Option<String>,
+    /// Its name at the copy, and now.
+    names: [String; 2],
+    table: Table,
+    /// The copied columns that it still has, by their names at the copy.
+    columns: BTreeSet<String>,
+    /// The present names of the columns that were renamed since.
+    renamed: BTreeMap<String, String>,
+    /// As [`CopiedRows::misses_inserts`].
+    misses_inserts: bool,
+    loss: Option<Loss>,
+}
+
+/// What later statements drop of a [`Source`].
+struct Loss {
+    /// The position of the first one.
+    drop: usize,
+    /// The table's name there.
+    name: String,
+    /// [`Source::renamed`] there.
+    renamed: BTreeMap<String, String>,
+    columns: BTreeSet<String>,
+    is_whole_table: bool,
+}
+
+/// How a statement may copy values.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Copying {
+    Insert,
+    /// The rules for UPDATE say what becomes of later writes.
+    Update,
+    /// Behind WITH, in a block, or by MERGE.
+    NestedUpdate,
+}
+
+impl Copying {
+    fn of(engine: Engine, statement: &Statement, drafts: &Drafts) -> Option<Self> {
+        let words = plain_words(engine, &statement.sql);
+        let says = |word: &str| words.iter().any(|said| said == word);
+        let may_write_rows = drafts
+            .steps
+            .iter()
+            .any(|draft| draft.step.phase == Phase::Backfill || draft.role == Some(Role::Opaque));
+        let is_insert = match (statement.parsed(), words.first()?.as_str()) {
+            (_, "update") => return Some(Self::Update),
+            (_, "merge") => return Some(Self::NestedUpdate),
+            (_, "with" | "do") if says("update") && says("set") && may_write_rows => {
+                return Some(Self::NestedUpdate);
+            }
+            (Some(postgres::Statement::CreateTableAs(_)), _) => true,
+            (Some(postgres::Statement::Insert(insert)), _) => insert.rows.is_none() || says("select"),
+            (Some(postgres::Statement::Query(_)), "with") => says("select"),
+            (_, "do") => says("insert") && says("select") && may_write_rows,
+            (None, "insert" | "replace" | "create" | "with") => {
+                says("select") && !says("view") && !says("function")
+            }
+            _ => false,
+        };
+        is_insert.then_some(Self::Insert)
+    }
+}
+
+/// The columns that an UPDATE sets, in lower case.
+fn assigned(engine: Engine, statement: &Statement) -> Vec<String> {
+    let tokens = tokens(engine, &statement.sql);
+    let mut words = Reader::new(&tokens);
+    words.skip_past("set");
+    Vec::from_iter(words.take_until(&["from", "where"]).assigned_names().iter().map(|name| name.to_lowercase()))
+}
+
+/// True when a function gets a whole row, as in `to_jsonb(person)`: its only argument is a name, and no column.
+fn passes_row(engine: Engine, statement: &Statement, is_column: impl Fn(&str) -> bool) -> bool {
+    tokens(engine, &statement.sql).windows(3).any(|call| {
+        call[0].is_symbol("(") && call[1].is_name() && call[2].is_symbol(")") && !is_column(&call[1].value)
+    })
+}
+
 impl Copies {
     pub(super) fn new(engine: Engine, catalog: &Catalog) -> Self {
-        let mut copies = Self { engine, read: Vec::new(), tables: BTreeMap::new() };
+        let mut copies = Self { engine, sources: Vec::new(), tables: BTreeMap::new() };
         copies.add_tables(catalog.schema.tables.keys());
         copies
     }
@@ -40,54 +127,169 @@ impl Copies {
         }
     }
 
-    /// Notes what the statement copies from, and warns of it, if it copies rows of tables in use.
-    pub(super) fn note(&mut self, statement: &Statement, names: &Names, catalog: &Catalog, drafts: &mut Drafts) {
+    /// Notes what the statements of one rule copy from, and warns of it, if they copy rows of tables in use.
+    pub(super) fn note(
+        &mut self,
+        (at, statements): (usize, &[Statement]),
+        names: &Names,
+        catalog: &Catalog,
+        drafts: &mut Drafts,
+    ) {
         self.add_tables(&drafts.touches);
-        let words = plain_words(self.engine, &statement.sql);
+        let words =
+            Vec::from_iter(statements.iter().flat_map(|statement| plain_words(self.engine, &statement.sql)));
         let says = |word: &str| words.iter().any(|said| said == word);
-        let first = words.first().map(String::as_str);
-        let is_update = first == Some("update");
-        let is_copy = match (statement.parsed(), first) {
-            (Some(postgres::Statement::CreateTableAs(_) | postgres::Statement::Update(_)), _) => true,
-            (Some(postgres::Statement::Insert(insert)), _) => insert.rows.is_none() || says("select"),
-            (Some(postgres::Statement::Query(_)), Some("with")) => says("select"),
-            (Some(_), _) => false,
-            (None, Some("insert" | "replace" | "create" | "with")) => {
-                says("select") && !says("view") && !says("function")
-            }
-            _ => is_update,
-        };
-        if !is_copy {
+        let copying = statements.iter().filter_map(|statement| Copying::of(self.engine, statement, drafts)).max();
+        let is_update = copying > Some(Copying::Insert);
+        let has = |is_meant: fn(&Hazard) -> bool| drafts.hazards.iter().any(is_meant);
+        // A trigger repeats it, but only for writes to its own table.
+        let is_repeated = has(|hazard| matches!(hazard, Hazard::FollowsUpdate { .. }));
+        let is_late = drafts.steps.first().is_none_or(|first| first.step.requires != ClientRequirement::Nothing);
+        let misses_inserts = !has(|hazard| matches!(hazard, Hazard::NullUntilRefilled { .. }));
+        if copying.is_none() || is_late {
             return;
         }
-        let written = drafts.subject();
+        let written = drafts.subject().cloned();
         let named: BTreeSet<&String> = words.iter().filter_map(|word| self.tables.get(word)).flatten().collect();
-        let sources = named
-            .into_iter()
-            .filter(|table| !catalog.is_created_here(table) && (is_update || Some(*table) != written));
-        let is_read =
-            |(_, column): &&(String, String)| column.is_empty() || says(&column.to_lowercase()) || says("*");
-        let read: Names = sources.flat_map(|table| of_table(names, table)).filter(is_read).cloned().collect();
-        if !read.is_empty() {
-            add_missing(&mut drafts.hazards, (!is_update).then_some(Hazard::InsertMissesWrites));
-            self.read.push((statement.line.clone(), read));
+        let is_column = |word: &str| {
+            named
+                .iter()
+                .flat_map(|table| of_table(names, table))
+                .any(|(_, column)| column.eq_ignore_ascii_case(word))
+        };
+        let reads_all =
+            says("*") || statements.iter().any(|statement| passes_row(self.engine, statement, is_column));
+        let sources = named.iter().copied().filter(|table| {
+            !catalog.is_created_here(table) && ((is_update && !is_repeated) || Some(*table) != written.as_ref())
+        });
+        let assigned = Vec::from_iter(statements.iter().flat_map(|statement| assigned(self.engine, statement)));
+        let is_read = |(table, column): &&(String, String)| {
+            let (column, is_destination) = (column.to_lowercase(), Some(table) == written.as_ref());
+            let times = words.iter().filter(|word| **word == column).count();
+            // What is only copied into itself is gone with its copy.
+            match is_destination && assigned.contains(&column) {
+                true => times > 1 && assigned.len() > 1,
+                false => column.is_empty() || times > 0 || reads_all,
+            }
+        };
+        let count = self.sources.len();
+        for (name, table) in sources.filter_map(|name| catalog.schema.tables.get_key_value(name)) {
+            let columns = of_table(names, name).filter(is_read).map(|(_, column)| column.clone()).collect();
+            let (line, names, table) = (statements[0].line.clone(), [name.clone(), name.clone()], table.clone());
+            let destination = written.clone();
+            self.sources.push(Source {
+                copy: at,
+                line,
+                destination,
+                names,
+                table,
+                columns,
+                misses_inserts,
+                renamed: BTreeMap::new(),
+                loss: None,
+            });
+        }
+        let hazard = match copying.filter(|_| self.sources.len() > count) {
+            Some(Copying::Insert) => Some(Hazard::InsertMissesWrites),
+            Some(Copying::NestedUpdate) => Some(Hazard::UpdateMissesWrites),
+            Some(Copying::Update) | None => None,
+        };
+        add_missing(&mut drafts.hazards, hazard);
+    }
+
+    /// Adds a hazard if the statement drops what an earlier one has copied. `before` and `now` have the names of the tables that it touches.
+    pub(super) fn follow(
+        &mut self,
+        (at, statement): (usize, &Statement),
+        [before, now]: [&Names; 2],
+        drafts: &mut Drafts,
+    ) {
+        let words = plain_words(self.engine, &statement.sql);
+        let says = |word: &str| words.iter().any(|said| said == word);
+        let touched = drafts.touches.clone();
+        for source in self.sources.iter_mut().filter(|source| touched.contains(&source.names[1])) {
+            let table = source.names[1].clone();
+            let present = |column: &String| source.renamed.get(column).unwrap_or(column).clone();
+            let is_gone = |column: &String| !now.contains(&(table.clone(), present(column)));
+            let is_whole_table = is_gone(&String::new());
+            if is_whole_table && says("rename") {
+                let new_table = now.difference(before).find(|(_, column)| column.is_empty());
+                source.names[1] = new_table.map_or(table, |(name, _)| name.clone());
+                continue;
+            }
+            if says("rename") && !says("drop") {
+                let old = source
+                    .table
+                    .columns
+                    .iter()
+                    .map(|column| &column.name)
+                    .find(|column| is_gone(column) && before.contains(&(table.clone(), present(column))));
+                let new = of_table(now, &table).find(|name| !before.contains(*name));
+                source.renamed.extend(old.cloned().zip(new.map(|(_, column)| column.clone())));
+                continue;
+            }
+            let gone = BTreeSet::from_iter(source.columns.extract_if(.., is_gone));
+            if is_whole_table && source.destination.as_ref() == Some(&source.names[0]) {
+                continue;
+            }
+            let Some(column) = gone.first().filter(|_| says("drop")) else { continue };
+
+            let what = if column.is_empty() { table.clone() } else { format!("{table}.{column}") };
+            drafts.warn(hazard!(WritesAfterCopyLost { what, line: source.line }));
+            let loss = source.loss.get_or_insert(Loss {
+                drop: at,
+                name: table,
+                renamed: source.renamed.clone(),
+                columns: BTreeSet::new(),
+                is_whole_table,
+            });
+            loss.columns.extend(gone);
         }
     }
 
-    /// Adds a hazard if the statement drops what an earlier one has copied. `now` has the names of the tables that it touches.
-    pub(super) fn warn(&self, statement: &Statement, before: &Names, now: &Names, drafts: &mut Drafts) {
-        if !plain_words(self.engine, &statement.sql).iter().any(|word| word == "drop") {
-            return;
+    /// Puts the steps that note the rows before each copy, and those that compare them before its first drop.
+    pub(super) fn guard(&self, drafted: &mut Drafted<'_>) {
+        for (number, source) in self.sources.iter().enumerate() {
+            let Some(loss) = &source.loss else { continue };
+            let mut writes = drafted[source.copy..loss.drop]
+                .iter()
+                .flat_map(|(statement, _)| Outline::of(self.engine, statement).writes);
+            let has_own_deletes = writes.any(|written| {
+                matches!(written.write, Write::Delete | Write::Truncate)
+                    && source.names.iter().any(|name| written.is_of(self.engine, name))
+            });
+            let rows = CopiedRows {
+                has_own_deletes,
+                engine: self.engine,
+                number: number + 1,
+                names: [&source.names[0], &loss.name],
+                destination: source.destination.as_deref(),
+                table: &source.table,
+                renamed: &loss.renamed,
+                columns: source
+                    .table
+                    .columns
+                    .iter()
+                    .filter(|column| loss.columns.contains(&column.name))
+                    .collect(),
+                is_whole_table: loss.is_whole_table,
+                misses_inserts: source.misses_inserts,
+            };
+            let steps = &mut drafted[loss.drop].1.steps;
+            let takes_away = |draft: &Draft| {
+                draft.role == Some(Role::Hiding)
+                    || (draft.step.phase == Phase::Contract && !draft.step.restores_at_once)
+            };
+            let Some(first) = steps.iter().position(takes_away) else { continue };
+            let (mut check, removal) = (rows.check(), &mut steps[first].step);
+            check.iter_mut().for_each(|draft| draft.step.restores_at_once = removal.restores_at_once);
+            // Without declared releases, only the approval says that the old one has left.
+            check[0].step.needs_approval = std::mem::take(&mut removal.needs_approval);
+            check[0].step.approval_reason = std::mem::take(&mut removal.approval_reason);
+            steps.splice(first..first, check);
+
+            let steps = &mut drafted[source.copy].1.steps;
+            steps.splice(0..0, rows.note(steps[0].step.phase));
         }
-        let is_gone = |name: &&(String, String)| drafts.touches.contains(&name.0) && !now.contains(*name);
-        let lost =
-            self.read.iter().find_map(|(line, read)| Some((line, read.intersection(before).find(is_gone)?)));
-        let Some((line, (table, column))) = lost else { return };
-        let what = if column.is_empty() { table.clone() } else { format!("{table}.{column}") };
-        let hazard = hazard!(WritesAfterCopyLost { what, line });
-        for step in drafts.steps.iter_mut().map(|draft| &mut draft.step).filter(|step| step.needs_approval) {
-            step.approval_reason = hazard.to_string();
-        }
-        drafts.warn(hazard);
     }
 }

@@ -4,8 +4,10 @@ mod access;
 mod arrange;
 mod bystanders;
 mod candidate;
+mod data_hazards;
 mod drafting;
 mod explain;
+mod insert_runs;
 mod lost_writes;
 mod new_keys;
 mod operation;
@@ -25,6 +27,7 @@ use drafting::Refusals;
 use lockstep_core::Engine;
 use lockstep_core::change::Spec;
 use serde::Serialize;
+use std::sync::Arc;
 
 /// What a plan is made for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -58,7 +61,14 @@ impl Plan {
     /// Statements that end with the same schema as the steps.
     #[must_use]
     pub fn plain_statements(&self) -> Vec<String> {
-        self.statements.iter().flat_map(|one| std::iter::once(&one.sql).chain(&one.renames)).cloned().collect()
+        let are_of_one_block = |one: &Explained, next: &Explained| {
+            one.code.as_ref().zip(next.code.as_ref()).is_some_and(|(one, next)| Arc::ptr_eq(one, next))
+        };
+        let written = self.statements.chunk_by(are_of_one_block).map(|statements| &statements[0]);
+        let texts = written.flat_map(|one| {
+            [one.code.as_deref().unwrap_or(&one.sql)].into_iter().chain(one.renames.iter().map(String::as_str))
+        });
+        texts.map(str::to_owned).collect()
     }
 }
 
@@ -126,6 +136,9 @@ pub struct Explained {
     /// Statements that follow it to give columns the names that the directive `as` asks for.
     #[serde(skip)]
     pub renames: Vec<String>,
+    /// The `DO` block or call that has executed it on a copy of the schema. Its statements share the text.
+    #[serde(skip)]
+    pub code: Option<Arc<str>>,
 }
 
 /// A hazard or a notice, for programs.
@@ -236,10 +249,7 @@ pub(crate) fn plan_script(
     script: &Script,
     catalog: &mut Catalog,
 ) -> Result<Plan, Error> {
-    let Script { statements, left_out, is_blank } = script;
-    if *is_blank {
-        return Err(Error::invalid(file, "it is empty: what is the change?"));
-    }
+    let Script { statements, left_out, .. } = script;
     let mut written = statements.clone();
     rules::before_row_security(&mut written, catalog);
     written.iter_mut().enumerate().for_each(|(position, statement)| statement.position = position);
@@ -254,13 +264,13 @@ pub(crate) fn plan_script(
     }
 }
 
-/// A file keeps its order unless that leaves no moment for both releases. An upgrade is always ordered by its dependencies, so that
+/// A file keeps its order unless that is refused, or leaves no moment for both releases. An upgrade is always ordered by its dependencies, so that
 /// it waits for the old release only once.
 fn choose(target: Target, written: &[Statement], catalog: &Catalog) -> Result<Candidate, Refusals> {
     let is_upgrade = written.iter().any(Statement::is_of_upgrade);
     let as_written = Candidate::in_order(target, written, written, catalog);
     let has_gap = as_written.as_ref().is_ok_and(|candidate| !candidate.gaps.is_empty());
-    if !(is_upgrade || has_gap) || written.len() > overlap::STATEMENTS_MAX {
+    if !(is_upgrade || has_gap || as_written.is_err()) || written.len() > overlap::STATEMENTS_MAX {
         return as_written;
     }
 

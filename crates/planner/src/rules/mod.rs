@@ -3,6 +3,7 @@
 
 mod batchable;
 mod calls;
+pub(crate) mod copied_rows;
 mod dialect;
 mod mysql;
 pub(crate) mod outline;
@@ -14,7 +15,7 @@ pub(crate) mod strategy;
 mod triggers;
 pub(crate) mod usage;
 
-pub(crate) use postgres::{before_row_security, set_up_undo_log};
+pub(crate) use postgres::{before_row_security, is_self_contained, set_up_undo_log};
 
 use crate::catalog::Catalog;
 use crate::draft::EVERYTHING;

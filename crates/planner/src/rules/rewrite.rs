@@ -1,6 +1,7 @@
-//! Statements with the same effect as those that were written, and a better plan. So far only those of PostgreSQL are rewritten.
+//! Statements with the same effect as those that were written, and a better plan. Those of SQLite stay as they are.
 
 use crate::catalog::Catalog;
+use crate::rules::mysql;
 use crate::rules::postgres::rewrite;
 use crate::script::Statement;
 use lockstep_core::Engine;
@@ -9,7 +10,8 @@ use lockstep_core::Engine;
 pub(crate) fn simplified(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
     match engine {
         Engine::Postgres => rewrite::simplified(statements, catalog),
-        Engine::Mariadb | Engine::Mysql | Engine::Sqlite => statements.to_vec(),
+        Engine::Mariadb | Engine::Mysql => mysql::rewrite::simplified(engine, statements),
+        Engine::Sqlite => statements.to_vec(),
     }
 }
 

@@ -17,6 +17,8 @@ pub use session::LeftOut;
 pub use statement::{Kind, Statement};
 
 use lockstep_core::Engine;
+use std::borrow::Cow;
+use std::sync::Arc;
 
 /// The stack of a thread that plans: enough for the deepest syntax tree, also in a build without optimisation.
 pub const STACK_BYTES: usize = 128 * 1024 * 1024;
@@ -53,7 +55,7 @@ pub fn parse(engine: Engine, text: &str) -> Result<Script, Error> {
     if text.len() > limits::FILE_BYTES_MAX {
         return Err(limits::Exceeded::FileBytes.at(1));
     }
-    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let text = &*with_line_feeds(text.strip_prefix('\u{feff}').unwrap_or(text));
     if let Some(at) = text.find('\0') {
         let line = text[..at].matches('\n').count() + 1;
         return Err(Error { line, problem: "a NUL character stands here: is the file UTF-8 text?".to_owned() });
@@ -64,9 +66,17 @@ pub fn parse(engine: Engine, text: &str) -> Result<Script, Error> {
     }
     pieces.retain(|piece| !piece.sql.is_empty());
     limits::check_tables(engine, &pieces)?;
+    let time_zone = session::named_zone(engine, &pieces).map(Arc::from);
     let (pieces, left_out) = session::leave_out(engine, pieces)?;
-    let statements = pieces.iter().map(|piece| Statement::of(engine, piece)).collect::<Result<_, _>>()?;
+    let statement = |piece| Ok(Statement { time_zone: time_zone.clone(), ..Statement::of(engine, piece)? });
+    let statements = pieces.iter().map(statement).collect::<Result<_, Error>>()?;
     Ok(Script { statements, left_out, is_blank: text.trim().is_empty() })
+}
+
+/// Gives line feeds to a text whose lines end with a bare carriage return. To most servers, its first comment would never end.
+pub(crate) fn with_line_feeds(text: &str) -> Cow<'_, str> {
+    let has_comment = ["--", "#"].iter().any(|mark| text.contains(mark));
+    if has_comment && !text.trim_end().contains('\n') { text.replace('\r', "\n").into() } else { text.into() }
 }
 
 #[cfg(test)]

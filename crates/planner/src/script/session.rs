@@ -66,8 +66,11 @@ const RESETS: &[&str] = &[
 /// something that is not run.
 pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<Piece<'_>>, Vec<LeftOut>), Error> {
     check_transactions(engine, &pieces)?;
-    let zone_matters = engine != Engine::Sqlite
-        && pieces.iter().any(|piece| !is_setting(piece) && time_zone::matters(engine, &piece.sql));
+    let has_named_zone = named_zone(engine, &pieces).is_some();
+    let needs_zone =
+        |sql: &str| time_zone::matters(engine, sql) && !(has_named_zone && time_zone::only_converts(sql));
+    let zone_matters =
+        engine != Engine::Sqlite && pieces.iter().any(|piece| !is_setting(piece) && needs_zone(&piece.sql));
     let zero_matters = is_mysql(engine) && pieces.iter().any(session_mysql::may_number_zero);
     let (mut kept, mut left_out) = (Vec::with_capacity(pieces.len()), Vec::new());
     for piece in pieces {
@@ -90,6 +93,24 @@ pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<P
         left_out.push(LeftOut { line: piece.line.into(), sql: piece.sql.into_owned(), why: why.to_owned() });
     }
     Ok((kept, left_out))
+}
+
+/// The zone of a file of PostgreSQL that sets one, once, before all statements that depend on it. It is a literal that means the same
+/// behind AT TIME ZONE, which reads offsets and abbreviations in another way.
+pub(super) fn named_zone(engine: Engine, pieces: &[Piece<'_>]) -> Option<String> {
+    let pieces = if engine == Engine::Postgres { pieces } else { &[] };
+    let sets_zone =
+        |piece: &&Piece<'_>| is_setting(piece) && (starts(piece, RESETS) || setting(&piece.sql).0 == "timezone");
+    let is_dependent = |piece: &Piece<'_>| !is_setting(piece) && time_zone::matters(engine, &piece.sql);
+    let last_dependent = pieces.iter().rposition(is_dependent)?;
+    let [set] = Vec::from_iter(pieces[..last_dependent].iter().filter(sets_zone))[..] else { return None };
+    if pieces.iter().take_while(|piece| !sets_zone(piece)).any(is_dependent) {
+        return None;
+    }
+
+    let zone = setting(&set.sql).1?.trim_matches(['\'', '"']).to_owned();
+    let is_plain = zone.chars().all(|character| character.is_ascii_alphabetic() || "/_".contains(character));
+    (is_plain && (zone == "utc" || zone.contains('/'))).then(|| format!("'{zone}'"))
 }
 
 /// Each BEGIN must be followed by a COMMIT, without savepoints or a rollback. Only PostgreSQL ignores a nested BEGIN.

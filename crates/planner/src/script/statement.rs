@@ -6,6 +6,7 @@ use crate::tokens::{Reader, tokens};
 use crate::wording::Refused;
 use lockstep_core::Engine;
 use lockstep_sql::postgres;
+use std::sync::Arc;
 
 /// A statement of a file.
 #[derive(Clone, Debug, PartialEq)]
@@ -20,6 +21,10 @@ pub struct Statement {
     pub directives: Vec<Directive>,
     /// What it is.
     pub kind: Kind,
+    /// The `DO` block or call that has executed it on a copy of the schema.
+    pub(crate) code: Option<Arc<str>>,
+    /// The time zone that its file has set, as a literal.
+    pub(crate) time_zone: Option<Arc<str>>,
 }
 
 /// What the parser makes of a statement.
@@ -47,7 +52,14 @@ impl Statement {
             line: piece.line.into(),
             position: 0,
             directives,
+            code: None,
+            time_zone: None,
         })
+    }
+
+    /// Another statement in its place.
+    pub(crate) fn with_sql(&self, engine: Engine, sql: &str) -> Self {
+        Self { sql: sql.to_owned(), kind: parse(engine, sql), ..self.clone() }
     }
 
     /// What existing rows of a column are to get, by directive. `column` is unquoted.

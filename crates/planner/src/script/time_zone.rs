@@ -3,6 +3,7 @@
 use crate::tokens::{Token, tokens};
 use lockstep_core::Engine;
 use lockstep_sql::Kind;
+use lockstep_sql::postgres::{self, ColumnChange, Statement, TableAction};
 
 /// Functions and keywords that produce or convert times.
 const OF_TIMES: &str = "age cast clock_timestamp current_date current_time current_timestamp date date_bin date_part \
@@ -33,6 +34,16 @@ pub(super) fn matters(engine: Engine, sql: &str) -> bool {
             Some("update" | "delete" | "select" | "with" | "do" | "call" | "merge" | "refresh") => true,
             _ => false,
         }
+}
+
+/// True for an ALTER TABLE of PostgreSQL that depends on the zone only by converting columns. Their rule takes the file's zone.
+pub(super) fn only_converts(sql: &str) -> bool {
+    let Ok(Statement::AlterTable(alter)) = postgres::parse(sql) else { return false };
+    let converts = |action: &TableAction| {
+        matches!(action, TableAction::AlterColumn { change: ColumnChange::SetType { .. }, .. })
+    };
+    alter.actions.iter().all(converts)
+        && !tokens(Engine::Postgres, sql).iter().any(|token| token.kind == Kind::Text)
 }
 
 /// True for a text that may be a time and does not say its zone.

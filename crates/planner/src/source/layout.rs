@@ -2,20 +2,38 @@
 
 /// The layouts, as errors list them.
 pub const LAYOUTS: &str = "
-    NNNN_name.sql                          one file a change (sqlx)
+    NNNN_name.sql                          one file a change (sqlx, goose, dbmate, Atlas, Drizzle)
     NNNN_name.up.sql, NNNN_name.down.sql   two files a change (sqlx, golang-migrate)
     NNNN_name/up.sql, NNNN_name/down.sql   a folder a change (diesel)
     NNNN_name/migration.sql                a folder a change (Prisma)
+    V1.1__name.sql, U1.1__name.sql         a change and its undo file (Flyway)
+    R__name.sql                            runs last, and again whenever it is edited (Flyway)
     NNNN_name.toml                         a plan with its steps written by hand
 NNNN is any number; a time stamp such as 20261122193000 or 2026-11-22-193000 is one too. Files that begin with a dot are left alone.";
 
-/// The number of a change, of any size: the count of its digits and the digits, without leading zeros.
+/// Where a change stands among the others.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Position {
+    /// The numbers of a version such as `1.10`.
+    Version(Vec<Number>),
+    /// After all versions, by its description.
+    Repeatable(String),
+}
+
+/// A number of any size: the count of its digits and the digits, without leading zeros.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Number(usize, String);
 
+impl Number {
+    fn of(digits: &str) -> Self {
+        let digits = digits.trim_start_matches('0');
+        Self(digits.len(), digits.to_owned())
+    }
+}
+
 /// What a file is to its change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Part {
+pub(crate) enum Part {
     /// What it does, in SQL.
     Up,
     /// What somebody wrote to undo it.
@@ -24,43 +42,72 @@ pub(super) enum Part {
     Toml,
 }
 
-/// True for files that are left alone: hidden ones, diesel's settings of a migration, and Prisma's lock file.
-pub(super) fn is_ignored(path: &str) -> bool {
-    let is_settings =
-        path.split_once('/').is_some_and(|(folder, file)| number(folder).is_some() && file == "metadata.toml");
-    is_settings || path == "migration_lock.toml" || path.split('/').any(|part| part.starts_with('.'))
-}
-
 /// True for a file whose folder gives the change its name.
 pub(super) fn is_named_by_folder(file: &str) -> bool {
-    matches!(file, "up.sql" | "migration.sql")
+    matches!(file.to_ascii_lowercase().as_str(), "up.sql" | "migration.sql")
 }
 
-/// The number and name of the change that a file in a folder belongs to, and its part in it; `None` when it fits no layout.
-pub(super) fn place(path: &str) -> Option<(Number, String, Part)> {
+/// The last part of a path.
+pub(crate) fn file_name(path: &str) -> &str {
+    path.rsplit_once('/').map_or(path, |(_, name)| name)
+}
+
+/// True for a file that is named as Flyway requires.
+pub(crate) fn is_of_flyway(path: &str) -> bool {
+    flyway_position(file_name(path)).is_some()
+}
+
+/// The position and name of the change that a file in a folder belongs to, and its part in it; `None` when it fits no layout.
+pub(super) fn place(path: &str) -> Option<(Position, String, Part)> {
     let (name, part) = match path.split_once('/') {
         None => kind(path)?,
+        Some(_) if is_of_flyway(path) => kind(file_name(path))?,
         Some((folder, file)) if is_named_by_folder(file) => (folder, Part::Up),
-        Some((folder, "down.sql")) => (folder, Part::Down),
+        Some((folder, file)) if file.eq_ignore_ascii_case("down.sql") => (folder, Part::Down),
         Some(_) => return None,
     };
-    Some((number(name)?, name.to_owned(), part))
+    Some((position(name)?, name.to_owned(), part))
 }
 
 /// The name of a file without what says its kind, and its kind; `None` when it is of another kind.
-pub(super) fn kind(file: &str) -> Option<(&str, Part)> {
-    if file == "down.sql" {
-        return Some(("down", Part::Down));
-    }
+pub(crate) fn kind(file: &str) -> Option<(&str, Part)> {
+    let lower = file.to_ascii_lowercase();
     let endings = [(".toml", Part::Toml), (".down.sql", Part::Down), (".up.sql", Part::Up), (".sql", Part::Up)];
-    let (stem, part) = endings.into_iter().find_map(|(ending, part)| Some((file.strip_suffix(ending)?, part)))?;
-    (!stem.is_empty()).then_some((stem, part))
+    let (ending, part) = endings.into_iter().find(|(ending, _)| lower.ends_with(ending))?;
+    let stem = &file[..file.len() - ending.len()];
+    let undoes = lower == "down.sql" || (file.starts_with('U') && is_of_flyway(file));
+    (!stem.is_empty()).then_some((stem, if undoes { Part::Down } else { part }))
 }
 
-/// The number that a name begins with; `None` when it has none, or nothing behind it.
-pub(super) fn number(name: &str) -> Option<Number> {
-    let (number, rest) = name.split_once('_')?;
-    let is_digits = |group: &str| !group.is_empty() && group.bytes().all(|byte| byte.is_ascii_digit());
-    let digits = number.replace('-', "").trim_start_matches('0').to_owned();
-    (number.split('-').all(is_digits) && !rest.is_empty()).then_some(Number(digits.len(), digits))
+/// The position that a name begins with.
+pub(super) fn position(name: &str) -> Option<Position> {
+    let head = name.split(['_', ' ']).next()?;
+    let groups = Vec::from_iter(head.split(['-', '.']).take_while(|group| is_digits(group)));
+    let Some(first) = groups.first() else { return flyway_position(name) };
+    let is_time_stamp = first.len() >= 4 && !first.starts_with('0') && groups.join("-") == head;
+    Some(Position::Version(match is_time_stamp {
+        true => vec![Number::of(&groups.concat())],
+        false => groups.into_iter().map(Number::of).collect(),
+    }))
+}
+
+/// The digits that a path begins with, without the dashes of a time stamp.
+pub(crate) fn digits(path: &str) -> Option<String> {
+    Some(path.split(['_', '.', '/']).next()?.replace('-', "")).filter(|digits| is_digits(digits))
+}
+
+fn flyway_position(name: &str) -> Option<Position> {
+    if let Some(description) = name.strip_prefix("R__") {
+        return Some(Position::Repeatable(description.replace('_', " ")));
+    }
+    let version = name.strip_prefix(['V', 'U'])?.split("__").next()?.trim_end_matches(".sql");
+    let numbers = version.split(['.', '_']).map(|group| is_digits(group).then(|| Number::of(group)));
+    let mut numbers: Vec<Number> = numbers.collect::<Option<_>>()?;
+    // `1.0` is `1`.
+    while numbers.pop_if(|last| *last == Number::of("0")).is_some() {}
+    Some(Position::Version(numbers))
+}
+
+fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }

@@ -3,17 +3,27 @@
 //! One file is one change, called like the file. A folder is a list of changes, in the layouts that migration tools use; see
 //! [`LAYOUTS`]. Deliberately absent: reading the disk.
 
-mod layout;
+pub(crate) mod annotations;
+mod journal;
+pub(crate) mod layout;
+mod stray;
 
 pub use layout::LAYOUTS;
 
 use crate::script::limits::{Exceeded, FILE_BYTES_MAX};
-use layout::{Number, Part};
+use layout::{Part, Position};
 use lockstep_core::Source;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// Files of one folder, without those that are ignored.
 pub const FILES_MAX: usize = 20_000;
+
+/// Begins the name of a repeatable migration. It sorts after the name of every version, as `knows_up_to` requires.
+const REPEATABLE: &str = "repeatable-";
+
+/// Digits of its hash that end the name of a repeatable migration.
+const REVISION_DIGITS: usize = 8;
 
 /// A file that was read.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,6 +58,46 @@ pub struct Change {
     pub down: Option<File>,
     /// What the cluster keeps of the file.
     pub source: Source,
+    /// The statements that its code executes, by the position of that code in the file. See [`crate::Code`].
+    pub recorded: BTreeMap<usize, Vec<String>>,
+    pub(crate) in_folder: InFolder,
+    /// The whole text of the file, unchanged.
+    pub(crate) content: Arc<str>,
+}
+
+/// What only its folder says of a change.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct InFolder {
+    /// The path of the change before it.
+    pub(crate) previous: Option<String>,
+    /// Its time in Drizzle's journal.
+    pub(crate) journal_time: Option<u64>,
+    /// True: the file only repeats the schema of the files before it, and its text is left out.
+    pub(crate) is_checkpoint: bool,
+}
+
+impl Change {
+    /// True when `source` is this file, also if a checkout or an editor has changed its line endings or its byte order mark.
+    #[must_use]
+    pub fn is_made_of(&self, source: &Source) -> bool {
+        if self.source.sha256 == source.sha256 {
+            return true;
+        }
+        let text = normalized(&self.content);
+        ["\n", "\r\n"].into_iter().map(|ending| text.replace('\n', ending)).any(|text| {
+            ["", "\u{feff}"]
+                .iter()
+                .any(|mark| Source::of("", format!("{mark}{text}").as_bytes()).sha256 == source.sha256)
+        })
+    }
+}
+
+/// Each text of a repeatable migration is a change of its own. Returns the description that their names share, or `None` for the name
+/// of another change.
+#[must_use]
+pub fn repeatable(name: &str) -> Option<&str> {
+    let (description, revision) = name.strip_prefix(REPEATABLE)?.rsplit_once('-')?;
+    (revision.len() == REVISION_DIGITS).then_some(description)
 }
 
 /// Files that are no list of changes.
@@ -56,6 +106,22 @@ pub enum Error {
     /// The name of this file fits no layout.
     #[error("{0}: the name fits no layout. Those that there are:{LAYOUTS}")]
     NoLayout(String),
+    /// This migration is a program.
+    #[error(
+        "{0} is code, and Lockstep runs SQL: keep the SQL of each migration in a folder of its own, as docs/guide/frameworks.md shows"
+    )]
+    Code(String),
+    /// The client may not have read this file.
+    #[error("{0} has no text: write its ending in lower case")]
+    Unread(String),
+    /// Drizzle's journal is damaged, or does not fit the folder.
+    #[error("{file}: {problem}")]
+    Journal {
+        /// The file.
+        file: String,
+        /// What is wrong, and where.
+        problem: String,
+    },
     /// Two changes cannot be told apart or put in an order.
     #[error("{one} and {other} have the same {what}: rename one of them")]
     Twice {
@@ -107,92 +173,108 @@ pub fn file(mut file: File, parent: Option<&str>) -> Result<Change, Error> {
     if part == Part::Down {
         return Err(Error::Down(file.shown));
     }
-    let folder = parent.filter(|parent| layout::is_named_by_folder(&name) && layout::number(parent).is_some());
+    let folder = parent.filter(|parent| layout::is_named_by_folder(&name) && layout::position(parent).is_some());
     if let Some(folder) = folder {
         file.path = format!("{folder}/{name}");
     }
     change(folder.unwrap_or(stem), part, file, None)
 }
 
-/// What does a change, and what undoes it.
-type Parts = (Option<(Part, File)>, Option<File>);
-
-/// The changes of a folder, in order. Files whose names begin with a dot are ignored.
+/// The changes of a folder, in order. Files that cannot be migrations are ignored.
 ///
 /// # Errors
 ///
 /// See [`Error`]; never retryable.
-pub fn folder(shown: &str, mut files: Vec<File>) -> Result<Vec<Change>, Error> {
-    files.retain(|file| !layout::is_ignored(&file.path));
+pub fn folder(shown: &str, files: Vec<File>) -> Result<Vec<Change>, Error> {
+    let has_changelogs = files.iter().any(annotations::is_of_liquibase);
+    let is_ignored = |file: &File| stray::is_ignored(file) && !(has_changelogs && stray::may_be_changelog(file));
+    let (ignored, files): (Vec<_>, Vec<_>) = files.into_iter().partition(is_ignored);
     if files.len() > FILES_MAX {
         return Err(Error::TooManyFiles(shown.to_owned()));
     }
-    let mut changes: BTreeMap<(Number, String), Parts> = BTreeMap::new();
+    if files.is_empty() {
+        let code = ignored.into_iter().rfind(stray::is_code);
+        return Err(code.map_or_else(|| Error::Empty(shown.to_owned()), |file| Error::Code(file.shown)));
+    }
+
+    let (mut ups, mut downs) = (BTreeMap::new(), BTreeMap::new());
     for file in files {
-        let (number, name, part) = layout::place(&file.path).ok_or_else(|| Error::NoLayout(file.shown.clone()))?;
-        let (up, down) = changes.entry((number, name)).or_default();
-        let before = match part {
-            Part::Down => down.replace(file.clone()),
-            Part::Up | Part::Toml => up.replace((part, file.clone())).map(|(_, file)| file),
-        };
-        if let Some(before) = before {
-            return Err(Error::Twice { what: "name", one: before.shown, other: file.shown });
+        let (position, name, part) = place(&file)?;
+        let (other, placed) = (file.shown.clone(), if part == Part::Down { &mut downs } else { &mut ups });
+        if let Some((first_name, _, first)) = placed.insert(position, (name.clone(), part, file)) {
+            return Err(Error::Twice {
+                what: if first_name == name { "name" } else { "number" },
+                one: first.shown,
+                other,
+            });
         }
     }
-    if changes.is_empty() {
-        return Err(Error::Empty(shown.to_owned()));
-    }
-    let mut before: Option<(Number, String)> = None;
-    let mut ordered = Vec::with_capacity(changes.len());
-    for ((number, name), (up, down)) in changes {
-        let Some((part, file)) = up else {
-            return Err(Error::OnlyDown(down.map(|file| file.shown).unwrap_or_default()));
-        };
-        if let Some((_, one)) = before.take().filter(|(before, _)| *before == number) {
-            return Err(Error::Twice { what: "number", one, other: file.shown });
+    for (position, (name, _, down)) in &downs {
+        if !ups.get(position).is_some_and(|(own, ..)| own == name || layout::is_of_flyway(&down.path)) {
+            return Err(Error::OnlyDown(down.shown.clone()));
         }
-        before = Some((number, file.shown.clone()));
-        ordered.push(change(&name, part, file, down)?);
+    }
+
+    let journal_times = journal::times(&ignored, &Vec::from_iter(ups.values().map(|(name, ..)| name)))?;
+    let mut ordered: Vec<Change> = Vec::with_capacity(ups.len());
+    for (position, (mut name, part, file)) in ups {
+        if let Position::Repeatable(description) = &position {
+            let hash = Source::of("", normalized(&file.text).as_bytes()).sha256;
+            name = format!("{REPEATABLE}{description}-{}", &hash[..REVISION_DIGITS]);
+        }
+        let mut change = change(&name, part, file, downs.remove(&position).map(|(_, _, down)| down))?;
+        change.in_folder = InFolder {
+            previous: ordered.last().map(|previous| previous.file.path.clone()),
+            journal_time: journal_times.get(&name).copied(),
+            is_checkpoint: !ordered.is_empty() && annotations::is_checkpoint(&change.file),
+        };
+        if change.in_folder.is_checkpoint {
+            change.file.text.clear();
+        }
+        ordered.push(change);
     }
     Ok(ordered)
+}
+
+fn place(file: &File) -> Result<(Position, String, Part), Error> {
+    match layout::place(&file.path) {
+        Some(_) if stray::is_unread(file) => Err(Error::Unread(file.shown.clone())),
+        Some(place) => Ok(place),
+        None if stray::is_code(file) => Err(Error::Code(file.shown.clone())),
+        None => Err(Error::NoLayout(file.shown.clone())),
+    }
 }
 
 fn change(name: &str, part: Part, mut file: File, mut down: Option<File>) -> Result<Change, Error> {
     if file.text.len() > FILE_BYTES_MAX {
         return Err(Error::TooLarge(file.shown));
     }
-    let source = Source::of(&file.path, file.text.as_bytes());
-    if part == Part::Toml {
-        let name = crate::plan_file::name(&file.text).unwrap_or_else(|| plain(name));
-        return Ok(Change { name, language: Language::Toml, file, down, source });
-    }
-    if let Some(at) = down_section(&file)? {
-        let text = file.text.split_off(at);
-        down.get_or_insert(File { text, ..file.clone() });
-    }
-    Ok(Change { name: plain(name), language: Language::Sql, file, down, source })
+    let (source, content) = (Source::of(&file.path, file.text.as_bytes()), file.text.as_str().into());
+    let (name, language) = if part == Part::Toml {
+        (crate::plan_file::name(&file.text).unwrap_or_else(|| plain(name)), Language::Toml)
+    } else {
+        file.text = crate::script::with_line_feeds(&file.text).into_owned();
+        if let Some(at) = annotations::down_section(&file)? {
+            let text = file.text.split_off(at);
+            down.get_or_insert(File { text, ..file.clone() });
+        }
+        (plain(name), Language::Sql)
+    };
+    Ok(Change {
+        name,
+        language,
+        file,
+        down,
+        source,
+        recorded: BTreeMap::new(),
+        in_folder: InFolder::default(),
+        content,
+    })
 }
 
-/// Where the down section begins, in a file of goose, sql-migrate or dbmate. Run as one script, such a file would undo itself.
-fn down_section(file: &File) -> Result<Option<usize>, Error> {
-    let (mut down, mut at) = (None, 0);
-    for (text, line) in file.text.split_inclusive('\n').zip(1..) {
-        let misplaced = |problem| Err(Error::Sections { file: file.shown.clone(), line, problem });
-        if is_heading(text, ["+goose down", "+migrate down", "migrate:down"]) && down.replace(at).is_some() {
-            return misplaced("a second section undoes the change: keep one");
-        }
-        if is_heading(text, ["+goose up", "+migrate up", "migrate:up"]) && down.is_some() {
-            return misplaced("what the change does stands below what undoes it: put it above");
-        }
-        at += text.len();
-    }
-    Ok(down)
-}
-
-fn is_heading(line: &str, headings: [&str; 3]) -> bool {
-    let comment = line.trim().strip_prefix("--").unwrap_or_default().trim().to_ascii_lowercase();
-    let mut rests = headings.iter().filter_map(|heading| comment.strip_prefix(heading));
-    rests.any(|rest| rest.is_empty() || rest.starts_with(char::is_whitespace))
+/// With LF for CRLF, and without a byte order mark.
+fn normalized(text: &str) -> String {
+    text.trim_start_matches('\u{feff}').replace("\r\n", "\n")
 }
 
 /// The name of a file as a change may be called: spaces and what else has no place in a name become `_`.

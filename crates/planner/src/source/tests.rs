@@ -3,7 +3,7 @@
 use super::{Change, File, file, folder};
 
 fn read(path: &str) -> File {
-    File { path: path.to_owned(), shown: format!("migrations/{path}"), text: format!("text of {path}") }
+    File { path: path.to_owned(), shown: format!("migrations/{path}"), text: format!("text = '{path}'") }
 }
 
 fn shown(change: &Change) -> String {
@@ -57,7 +57,72 @@ fn layouts_can_be_mixed_and_numbers_are_numbers() {
 
 #[test]
 fn hidden_files_and_settings_of_tools_are_left_alone() {
-    check(&[".keep", "1_a/up.sql", "1_a/metadata.toml", "1_a/.keep"], &["1_a Sql 1_a/up.sql"]);
+    let others = ".keep 1_a/metadata.toml 1_a/.keep README.md 1_a/README.md atlas.sum embed.go __init__.py sqlc.yaml \
+        meta/0000_snapshot.json x.sql~ 2_b.sql.orig LICENSE";
+    for other in others.split(' ') {
+        check(&["1_a/up.sql", other], &["1_a Sql 1_a/up.sql"]);
+    }
+}
+
+#[test]
+fn a_migration_in_code_is_never_skipped() {
+    refused(&["1_a.sql", "2_b.go"], "migrations/2_b.go is code");
+    refused(&["V1__a.sql", "V2__b.java"], "migrations/V2__b.java is code");
+    refused(&["README", "versions/ae10_b.py"], "migrations/versions/ae10_b.py is code");
+}
+
+#[test]
+fn a_file_that_an_older_client_has_not_read_does_not_count_as_empty() {
+    let unread = File { text: String::new(), ..read("1_a.SQL") };
+    assert!(matches!(folder("m", vec![unread]), Err(super::Error::Unread(_))));
+}
+
+#[test]
+fn a_folder_of_which_its_tool_would_run_other_files_is_refused() {
+    for (path, text, other, expected) in [
+        ("1_a.sql", "--liquibase formatted sql", "more.yaml", "more.yaml: the name fits no layout"),
+        ("meta/_journal.json", r#"{"entries": []}"#, "1_a.sql", "it does not list 1_a"),
+        (
+            "meta/_journal.json",
+            r#"{"entries": [{"tag": "1_a", "when": 1}, {"tag": "2_b", "when": 2}]}"#,
+            "1_a.sql",
+            "it lists 2_b",
+        ),
+    ] {
+        let error = folder("m", vec![File { text: text.to_owned(), ..read(path) }, read(other)]).unwrap_err();
+        assert!(error.to_string().contains(expected), "{error}");
+    }
+}
+
+#[test]
+fn files_run_in_the_order_of_their_tool() {
+    for order in [
+        "001-init.sql 1-1_b.sql 1.2_c.sql 0002_a.SQL 003-2fa.sql 2026-11-22-193000_d.sql 20261123193000.sql",
+        "V1__a.sql V1.1__b.sql old/V1_2__c.sql V1.10__d.sql V2.sql V10__e.sql R__a_b.sql R__aB.sql",
+    ] {
+        let changes = folder("m", order.rsplit(' ').map(read).collect()).unwrap();
+        assert_eq!(Vec::from_iter(changes.into_iter().map(|change| change.file.path)).join(" "), order);
+    }
+    check(&["U1__drop.sql", "V1__a.sql"], &["V1__a Sql V1__a.sql - U1__drop.sql"]);
+    refused(&["V1__a.sql", "V1.0__b.sql"], "migrations/V1__a.sql and migrations/V1.0__b.sql have the same number");
+    assert!(single("U1__a.sql", None).contains("undoes a change"));
+}
+
+#[test]
+fn a_checkpoint_runs_only_as_the_first_file() {
+    let checkpoint =
+        |path| File { text: "-- atlas:checkpoint\n\nCREATE TABLE a (b int);".to_owned(), ..read(path) };
+    let changes = folder("m", vec![checkpoint("1_a.sql"), checkpoint("2_b.sql")]).unwrap();
+    assert_eq!([0, 1].map(|at| changes[at].file.text.is_empty()), [false, true]);
+}
+
+#[test]
+fn line_endings_and_a_byte_order_mark_do_not_make_another_file() {
+    let forms = ["a\nb\n", "a\r\nb\r\n", "\u{feff}a\r\nb\r\n"].map(|text| with(text).unwrap());
+    for form in &forms {
+        assert!(forms.iter().all(|other| form.is_made_of(&other.source)));
+        assert!(!form.is_made_of(&with("a b\n").unwrap().source));
+    }
 }
 
 #[test]
@@ -75,8 +140,10 @@ fn what_has_no_place_in_a_name_is_left_out_of_it() {
 
 #[test]
 fn names_that_fit_no_layout_are_named_with_the_layouts() {
-    let unnumbered = ["users.sql", "0001.sql", "0001_.sql", "a/up.sql", "1-_a.sql", "_a.sql"];
-    let of_other_kinds = ["README.md", "0001_a.txt", "0001_a/b/up.sql", "0001_a/other.sql", "0001_a"];
+    let unnumbered =
+        ["users.sql", "users.pgsql", "a/up.sql", "_a.sql", "V1_a.sql", "afterMigrate.sql", "a/b/folder"];
+    let of_other_kinds =
+        ["0001_a.sql.txt", "01_a.json", "0001_a/b/up.sql", "0001_a/other.sql", "0001_a", "V1__a.sql.conf"];
     for path in unnumbered.into_iter().chain(of_other_kinds) {
         let expected = format!("migrations/{path}: the name fits no layout. Those that there are:\n");
         refused(&["0000_fine.sql", path], &expected);
@@ -130,6 +197,7 @@ fn a_section_that_undoes_is_not_run() {
     for (up, down) in [
         ("-- +goose Up", "-- +goose Down"),
         ("-- +migrate Up", "-- +migrate Down"),
+        ("-- +goose Up", "---- create above / drop below ----"),
         ("-- migrate:up", "--migrate:down"),
     ] {
         let text = format!("{up}\nCREATE TABLE a ();\n{down}\nDROP TABLE a;\n");
@@ -141,6 +209,7 @@ fn a_section_that_undoes_is_not_run() {
         let error = with(&format!("{down}\nx;\n{up}\ny;")).unwrap_err().to_string();
         assert!(error.starts_with("a.sql: line 3: what the change does stands below"), "{error}");
     }
+    assert_eq!(with("\u{feff}-- +goose  Down\nDROP TABLE a").unwrap().file.text, "");
     assert_eq!(with("SELECT 1 -- +goose Downtown").unwrap().down, None);
 }
 

@@ -5,9 +5,9 @@ messages! {
     pub(crate) enum GapCause[2];
 
     DependsOnLateStep { step, line }: "it depends on `{step}` (line {line}), which would break the running release",
-        "deploy the statements up to line {line} with one release, and the rest with the next";
+        "split the files after line {line}: deploy the first part with one release, and the rest with the next";
     NameStillInUse { name, line }: "the running release uses {name} until line {line} has run, and the new release means something else by that name",
-        "choose another name; or deploy the statements up to line {line} with one release, and the rest with the next";
+        "choose another name; or split the files after line {line}: deploy the first part with one release, and the rest with the next";
     NeedsLateStep { step }: "the new release needs `{step}`, which can only run once the running release has left",
         "first deploy a release that works with and without this statement";
     TypesDiffer { column }: "the two releases expect different types of {column}",

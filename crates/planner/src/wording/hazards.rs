@@ -66,8 +66,12 @@ messages! {
     WiderAfterSwap { column, data_type }: "{column} takes values that do not fit {data_type} only after the swap, and \
          once it has any, nothing can be rolled back";
     WriteFiresTrigger { trigger, done }: "{trigger} fires for every row that is {done}";
-    WritesAfterCopyLost { what, line }: "what clients write to {what} after line {line} has copied it is lost: copy by a \
-         trigger, too, or drop it in a change of its own once they write elsewhere";
+    UpdateOfColumnInUse { column }: "the old release reads the new values of {column} at once, and the UPDATE misses the rows that \
+         it writes later: if those need it too, repeat it in the next release";
+    VersionReplaced { table }: "{table} holds only the newest version: if the old release checks it at startup, that release keeps \
+         running, but cannot restart until a rollback";
+    WritesAfterCopyLost { what, line }: "what clients write to {what} after line {line} has copied it is not in the copy: the drop \
+         waits until you have carried such rows over, or accepted their loss";
 
     // PostgreSQL.
     ArrayNeedsCast { name, after }: "a client that compares a column of {after} with a value cast to {name}, or gives it an array of \
@@ -101,19 +105,22 @@ messages! {
          rollback does not bring them back into {column}";
     LabelChangesLater { name, from, to }: "type {name} has {from} until older releases have left, and {to} from then on. A \
          release that runs before must work with both labels: declare it with `--understands`";
+    TriggerChangesLater { column }: "the trigger functions that use {column} are replaced only after older releases have left: \
+         until then the old ones run for both releases";
+    LabelsGoLater { name, labels }: "type {name} keeps {labels} until older releases have left and no row has such a label";
     NeitherName { from, to }: "clients say neither {from} nor {to} until the change is through";
     NoLongerComputed { column }: "between this step and the switch, rows are written without a value in {column}";
     NullBecomesDefault { column }: "until the old form is gone, a client that inserts NULL into {column} gets the default \
          there: the two cannot be told apart";
     NullStopsChange { column, name }: "a row with NULL in {column} stops the change, also one that the old release writes \
-         later: instead of an UPDATE, write `-- lockstep: backfill {name} = EXPRESSION` above this statement";
+         later: `-- lockstep: backfill {name} = EXPRESSION` above this statement fills such rows";
     OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, MERGE (before PostgreSQL 17), \
          system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the table's \
          row type fail; ONLY no longer leaves partitions out; Rails needs `self.primary_key` in the model";
     OmittingFails { column }: "from here on, a write that gives {column} no value fails";
     NewKeyBlocksDeletes { name, table, parent }: "the running release does not know {table}: its DELETE from {parent} fails where {name} refers to the row";
     NullUntilRefilled { column }: "rows that older releases insert have NULL in {column} until those releases have left; then the UPDATE runs again \
-         where it is NULL, and misses rows that they updated";
+         where it is NULL, even if the new release wrote that NULL, and misses rows that they updated";
     OldRowsKeepDefault { column }: "rows that older releases write after this UPDATE do not get its value in {column}";
     OnConflictFails { name }: "ON CONFLICT that relies on {name} fails from here on";
     OtherRowsVisible: "where row security is on, other rows may be seen from here on";
@@ -172,6 +179,9 @@ messages! {
     ViolationsBlockRollback { name }: "rows that break {name} from here on stand in the way of a rollback";
     ViolationsFail { name }: "from here on writes fail that break {name}";
     WidensLater { column, from, to }: "the new release starts before the swap, and must work with {column} as {from} and as {to}";
+
+    ZoneChangesLater { column, from, to }: "the new release starts before the swap, and must work with {column} as {from} and as \
+         {to}: its sessions must use the time zone of the conversion, and its driver must accept both types";
 
     // MariaDB and MySQL.
     BreaksOmittingClients { column }: "as written every client that leaves {column} out fails from that moment on";
@@ -251,6 +261,7 @@ messages! {
     GoesWithOldTable { what }:
         "{what} goes with the old table, as with the statements as they stand: create it again behind them to keep it";
     InsertMissesWrites: "what clients write into the tables that it reads afterwards is not in it";
+    UpdateMissesWrites: "it runs once: rows that older releases write afterwards are not updated";
     InsertsGetDefault { name }: "rows that clients insert without `{name}` get its default, not the backfill's value";
     PragmaIgnored { sql }: "`{sql}` is left out: it is about one connection only, and the executor has its own";
     QueriesScan: "queries that used the index read the table";

@@ -1,4 +1,4 @@
-//! Why nothing is done for a statement. None of these needs a decision.
+//! Why a statement is skipped or replaced. None of these needs a decision.
 
 use std::fmt::{self, Display};
 
@@ -9,7 +9,7 @@ impl Display for Notice {
 }
 
 messages! {
-    /// Why a statement is skipped.
+    /// Why a statement is skipped or replaced.
     pub enum Notice[1];
 
     Absent { kind, name }: "there is no {kind} {name}: nothing is done";
@@ -20,5 +20,6 @@ messages! {
     Exists { kind, name }: "{kind} {name} already exists: nothing is done";
     HasValue { name, value }: "type {name} has {value} already: nothing is done";
     NoIdentity { column }: "{column} has no identity: nothing is done";
+    Recorded { statement }: "on a copy of the schema, the code executes {statement}, which is planned in its place";
     Superseded: "its effect is folded into another statement: nothing is done";
 }

@@ -60,6 +60,12 @@ messages! {
     NewNameExists { shown, name }: "{shown} already exists", "choose another name";
     NoColumn { table, column }: "table {table} has no column `{column}`", "{CORRECT_NAME}";
     NoConstraint { table, name }: "table {table} has no constraint {name}", "{CORRECT_NAME}";
+    OperationWithoutSql: "Django runs Python code here, which is not in the file",
+        "write that operation as SQL in the place of this comment";
+    Placeholder { name }: "the placeholder ${{{name}}} would reach the database as that text",
+        "fill in its value; if you mean the text, build it from two strings";
+    ToolInstruction { instruction, tool }: "`{instruction}` tells {tool} what to run, and Lockstep does not evaluate it",
+        "keep only the statements that every node should run, and remove the instruction";
     NoTable { table }: "there is no table {table}", "{CORRECT_NAME}";
     NotUnderstood { detail }: "the planner does not understand this statement ({detail})",
         "accept it as it is {AS_OPAQUE} above it";
@@ -142,7 +148,7 @@ messages! {
     FunctionOfTrigger { trigger, table, name }: "trigger {trigger} of {table} calls {name}",
         "drop it before, by its name, or write CASCADE";
     IndexedOverPartitions { column }:
-        "{column} has keys or indexes over all partitions, which cannot be built online",
+        "{column} is in the partition key of its table, or in a key over its partitions that cannot be moved online",
         "make a new table with partitions of its own, and move the rows";
     InheritedColumn { column, whole }: "{column} comes from {whole}, and has its name and type from there",
         "change the column of {whole}";
@@ -233,7 +239,7 @@ messages! {
     TriggerExists { trigger, table }: "trigger {trigger} of {table} already exists",
         "drop it first, or choose another name";
     TriggerFiresLast { trigger, trigger_sql, table_sql }:
-        "trigger {trigger} fires after those that keep two columns equal, and could change one of them",
+        "trigger {trigger} does not fire between those that keep two columns equal, and could change or miss one of them",
         "give it a name that begins with a letter of ASCII: `ALTER TRIGGER {trigger_sql} ON {table_sql} RENAME TO ...`";
     TriggerMissesNewName { name, column }:
         "trigger {name} uses {column}, and would miss what clients write under the new name", "{RECREATE}";

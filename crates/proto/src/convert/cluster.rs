@@ -225,7 +225,8 @@ impl From<v1::ClusterFormat> for view::ClusterFormat {
 
 impl From<view::Warning> for v1::Warning {
     fn from(warning: view::Warning) -> Self {
-        Self { kind: warning.kind, message: warning.message, remedy: warning.remedy }
+        let remedies = warning.remedies.into_iter().map(Into::into).collect();
+        Self { kind: warning.kind, message: warning.message, remedy: warning.remedy, remedies }
     }
 }
 
@@ -233,7 +234,8 @@ impl TryFrom<v1::Warning> for view::Warning {
     type Error = Error;
 
     fn try_from(warning: v1::Warning) -> Result<Self, Error> {
-        Ok(Self { kind: warning.kind, message: warning.message, remedy: warning.remedy })
+        let remedies = super::gate::remedies(warning.remedies);
+        Ok(Self { kind: warning.kind, message: warning.message, remedy: warning.remedy, remedies })
     }
 }
 

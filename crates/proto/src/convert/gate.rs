@@ -1,10 +1,93 @@
 //! Gates and blockers: what the cluster waits for.
 
-use super::{Error, list, position, present};
+use super::{Error, enumeration, list, position, present, same_variants};
 use crate::v1::blocker::Subject as MessageSubject;
 use crate::{v1, view};
-use lockstep_core::blocker::{Blocker, Gate, Subject};
+use lockstep_core::advice::{RemedyCommand, RemedyKind};
+use lockstep_core::blocker::{Blocker, CauseKind, Gate, Subject};
 use lockstep_core::{ChangeId, NodeId, SessionId, Timestamp, Version};
+
+same_variants!(
+    v1::CauseKind,
+    CauseKind,
+    Approval,
+    Retention,
+    Housekeeping,
+    Paused,
+    Behind,
+    NoActiveNode,
+    Drifted,
+    Quarantined,
+    Replacing,
+    NotReported,
+    NotReady,
+    Soaking,
+    NotExecuted,
+    CannotExecute,
+    NotReplicated,
+    NotReverted,
+    CannotRevert,
+    NotRecorded,
+    CannotRecord,
+    AgentUnreachable,
+    NotConfigured,
+    DatabaseUnavailable,
+    IncompatibleSession,
+    NotAcknowledged,
+    Evicting,
+    SilentSession,
+    IncompatibleRelease,
+    UnknownConnection,
+    NotSubmitted,
+    NotInEffect,
+    BreaksRelease,
+    Unproved
+);
+same_variants!(
+    v1::RemedyKind,
+    RemedyKind,
+    ApproveChange,
+    ApproveEarly,
+    ResumeChange,
+    PauseChange,
+    CancelChange,
+    AcceptChange,
+    RetryChange,
+    RollBackChange,
+    ApplyChange,
+    BaselineChange,
+    ShowChange,
+    ShowNode,
+    ListNodes,
+    RepairNode,
+    AcceptNode,
+    RemoveNode,
+    EvictSession,
+    AddRelease,
+    MarkDeployed,
+    RetireRelease,
+    MapConnection,
+    IgnoreConnection,
+    OverrideConnections,
+    ShowGates,
+    ShowStatus,
+    RepairClock,
+    EndDatabaseSession
+);
+
+impl From<RemedyCommand> for v1::RemedyCommand {
+    fn from(RemedyCommand { kind, target, command }: RemedyCommand) -> Self {
+        Self { kind: v1::RemedyKind::from(kind).into(), target, command }
+    }
+}
+
+/// Leaves out the kinds that only a later release knows: the sentence still has them.
+pub(super) fn remedies(messages: Vec<v1::RemedyCommand>) -> Vec<RemedyCommand> {
+    let known = |v1::RemedyCommand { kind, target, command }| {
+        Some(RemedyCommand { kind: enumeration::<v1::RemedyKind, _>("kind", kind).ok()?, target, command })
+    };
+    messages.into_iter().filter_map(known).collect()
+}
 
 impl From<view::Gate> for v1::Gate {
     fn from(view::Gate { gate, is_blocked, now }: view::Gate) -> Self {
@@ -63,6 +146,8 @@ impl From<Blocker> for v1::Blocker {
             remedy: blocker.remedy,
             is_at_work: blocker.is_at_work,
             since_ms: blocker.since.0,
+            cause: blocker.cause.map_or(v1::CauseKind::Unspecified, Into::into).into(),
+            remedies: blocker.remedies.into_iter().map(Into::into).collect(),
         }
     }
 }
@@ -88,6 +173,8 @@ impl TryFrom<v1::Blocker> for Blocker {
             remedy: blocker.remedy,
             is_at_work: blocker.is_at_work,
             since: Timestamp(blocker.since_ms),
+            cause: enumeration::<v1::CauseKind, _>("cause", blocker.cause).ok(),
+            remedies: remedies(blocker.remedies),
         })
     }
 }

@@ -14,6 +14,7 @@ mod rehearsal;
 mod release;
 mod session;
 mod step;
+mod upgrade;
 mod version;
 
 pub use access::role;
@@ -124,7 +125,7 @@ fn present<T>(field: &str, value: Option<T>) -> Result<T, Error> {
 
 /// Declares the conversions between a message enum and an enum that has the same variants less the unspecified one.
 macro_rules! same_variants {
-    ($message:ty, $core:ty, $($variant:ident),+) => {
+    ($message:ty, $core:ty, $($variant:ident),+ $(,)?) => {
         impl From<$core> for $message {
             fn from(value: $core) -> Self {
                 match value { $(<$core>::$variant => Self::$variant),+ }

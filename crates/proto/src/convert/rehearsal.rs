@@ -1,14 +1,15 @@
 //! What is rehearsed, and what that shows.
 
-use super::{Error, list, required};
+use super::{Error, list, position, required};
 use crate::v1;
 use crate::v1::rehearsal_finding::Problem as Message;
-use lockstep_core::rehearsal::{Change, Finding, Outcome, Predicted, Problem};
+use lockstep_core::rehearsal::{Change, Finding, Outcome, Predicted, Problem, Recording, Script};
 
 impl From<Change> for v1::RehearsedChange {
     fn from(change: Change) -> Self {
         let steps = change.steps.into_iter().map(Into::into).collect();
-        Self { name: change.name, steps, statements: change.statements }
+        let meeting_point = change.meeting_point.map(position);
+        Self { name: change.name, steps, statements: change.statements, meeting_point }
     }
 }
 
@@ -16,7 +17,41 @@ impl TryFrom<v1::RehearsedChange> for Change {
     type Error = Error;
 
     fn try_from(message: v1::RehearsedChange) -> Result<Self, Error> {
-        Ok(Self { name: message.name, steps: list("steps", message.steps)?, statements: message.statements })
+        let (steps, meeting_point) =
+            (list("steps", message.steps)?, message.meeting_point.map(|count| count as usize));
+        Ok(Self { name: message.name, steps, statements: message.statements, meeting_point })
+    }
+}
+
+impl From<Script> for v1::RecordCodeRequest {
+    fn from(Script { statements, code }: Script) -> Self {
+        Self { statements, code: code.into_iter().map(position).collect() }
+    }
+}
+
+impl From<v1::RecordCodeRequest> for Script {
+    fn from(v1::RecordCodeRequest { statements, code }: v1::RecordCodeRequest) -> Self {
+        Self { statements, code: code.into_iter().map(|at| at as usize).collect() }
+    }
+}
+
+impl From<Recording> for v1::Recording {
+    fn from(recording: Recording) -> Self {
+        match recording {
+            Recording::Executed { statements } => Self { statements, ..Self::default() },
+            Recording::UsesRows => Self { uses_rows: true, ..Self::default() },
+            Recording::Failed { reason } => Self { failure: Some(reason), ..Self::default() },
+        }
+    }
+}
+
+impl From<v1::Recording> for Recording {
+    fn from(message: v1::Recording) -> Self {
+        match message.failure {
+            Some(reason) => Self::Failed { reason },
+            None if message.uses_rows => Self::UsesRows,
+            None => Self::Executed { statements: message.statements },
+        }
     }
 }
 
@@ -64,6 +99,9 @@ impl From<Finding> for v1::RehearsalFinding {
                 Message::EndsOtherwise(v1::SchemaDifferences { differences })
             }
             Problem::RightsDiffer { differences } => Message::RightsDiffer(v1::SchemaDifferences { differences }),
+            Problem::MissingAtMeetingPoint { differences } => {
+                Message::MissingAtMeetingPoint(v1::SchemaDifferences { differences })
+            }
             Problem::LeavesTraces { differences } => Message::LeavesTraces(v1::SchemaDifferences { differences }),
         };
         Self { change: finding.change, problem: Some(problem) }
@@ -87,6 +125,9 @@ impl TryFrom<Message> for Problem {
             Message::RevertFails(v1::StepFailure { step, reason }) => Self::RevertFails { step, reason },
             Message::EndsOtherwise(v1::SchemaDifferences { differences }) => Self::EndsOtherwise { differences },
             Message::RightsDiffer(v1::SchemaDifferences { differences }) => Self::RightsDiffer { differences },
+            Message::MissingAtMeetingPoint(v1::SchemaDifferences { differences }) => {
+                Self::MissingAtMeetingPoint { differences }
+            }
             Message::LeavesTraces(v1::SchemaDifferences { differences }) => Self::LeavesTraces { differences },
         })
     }

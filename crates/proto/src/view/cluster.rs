@@ -1,6 +1,7 @@
 //! Views of the cluster and its members.
 
 use super::{Gate, NodeProgress};
+use lockstep_core::advice::{Advice, RemedyCommand};
 use lockstep_core::node::{Agent, Node};
 use lockstep_core::{AgentId, Engine, LogIndex, Position, Timestamp, Version, audit};
 use serde::{Deserialize, Serialize};
@@ -64,6 +65,17 @@ pub struct Warning {
     pub message: String,
     /// What to do.
     pub remedy: String,
+    /// The commands in `remedy`, for programs.
+    #[serde(default)]
+    pub remedies: Vec<RemedyCommand>,
+}
+
+impl Warning {
+    /// A warning with what to do about it.
+    pub fn new(kind: &str, message: impl Into<String>, advice: impl Into<Advice>) -> Self {
+        let Advice { text: remedy, commands: remedies } = advice.into();
+        Self { kind: kind.to_owned(), message: message.into(), remedy, remedies }
+    }
 }
 
 /// A member with what is known of it outside the replicated state.

@@ -9,6 +9,7 @@ mod progress;
 mod release;
 mod session;
 mod step;
+mod upgrade;
 
 pub use catalog::Catalog;
 pub use change::{Change, ChangeSummary, Gate, Unchanged, Version, who};
@@ -18,6 +19,7 @@ pub use progress::NodeProgress;
 pub use release::{ConnectionList, ConnectionRule, Connections, Release, Start};
 pub use session::{Announcement, Session};
 pub use step::StepSql;
+pub use upgrade::{Gap, MigrationFile, Occurrence, PlanProblem, Risk, Upgrade, UpgradePlan};
 
 use crate::convert;
 use serde::de::DeserializeOwned;

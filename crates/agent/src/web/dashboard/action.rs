@@ -227,7 +227,7 @@ fn about_change(scene: &Scene<'_>, action: Action, change: &Change, approved: Op
             },
             (Action::Retry, _) => {
                 p { "The steps that failed or were cancelled run again." }
-                @if let Some(refusal) = scene.state.retry_problem(change) { p.notice.care { (text::remedy(&refusal.to_string())) } }
+                @if let Some(refusal) = scene.state.retry_problem(change) { p.notice.care { (text::prose(&refusal.to_string())) } }
             }
             (Action::Cancel, _) => p { "The step in flight is reverted on every node, and no further step starts. Steps that have settled stay in effect until you roll the change back." },
             (Action::Rollback, _) => {
@@ -236,7 +236,7 @@ fn about_change(scene: &Scene<'_>, action: Action, change: &Change, approved: Op
                     details { summary { (change.steps[index].step.name) } (step::sql(&change.steps[index].step)) }
                 }
                 @if change.is_held() { p.notice.care { "The change is paused. Its rollback starts when you resume it." } }
-                @if let Some(refusal) = scene.state.rollback_problem(change) { p.notice.care { (text::remedy(&refusal.to_string())) } }
+                @if let Some(refusal) = scene.state.rollback_problem(change) { p.notice.care { (text::prose(&refusal.to_string())) } }
             }
             (Action::Evict, _) => {}
         }

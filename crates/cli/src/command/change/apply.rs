@@ -1,8 +1,7 @@
 //! `lockstep change apply`: plans changes, shows them, submits them one after the other, and follows each to its end.
 
-use super::ground::Grouping;
 use super::submission::{Flags, Submission, follow};
-use super::{confirm, files, known, missing, obstacles};
+use super::{confirm, files, grouping, known, missing, plan};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -101,25 +100,22 @@ async fn apply(
         context.output.say("nothing is left to submit");
         return Ok(Exit::Ok);
     }
-    let place = |name: &str| changes.iter().position(|change| change.name == name);
-    let first = &sorted.pending[0].name;
-    if let Some(later) = sorted.known.iter().find(|known| place(&known.name) > place(first)) {
-        context.output.say(&format!("note: {first} runs out of order, after {}", later.name));
-    }
+    sorted.out_of_order.iter().for_each(|note| context.output.say(note));
     if !arguments.as_upgrade {
         check_flags(arguments, context, sorted.pending.len())?;
     }
 
-    let grouping = Grouping::of(arguments.as_upgrade, arguments.until_usable);
+    let grouping = grouping(arguments.as_upgrade, arguments.until_usable);
     let mut plans = submission.plan(&sorted.pending, grouping).await?;
     if submission.make_room(&plans, arguments.yes).await? {
         plans = submission.plan(&sorted.pending, grouping).await?;
     }
     submission.refuse_obstacles(&plans)?;
     submission.rehearse(&mut plans).await?;
-    obstacles::warn_of_gaps(context, &plans);
+    plan::warn_of_gaps(context, &plans);
+    let detail = if context.is_verbose() { Detail::Statements } else { Detail::Short };
     for plan in &plans {
-        context.output.say(&format!("{}\n", render::plan(plan, Detail::Short, stderr_look())));
+        context.output.say(&format!("{}\n", render::plan(plan, detail, stderr_look())));
     }
     arguments.flags.refuse_findings(&plans)?;
 

@@ -1,6 +1,7 @@
 //! Reads changes from the disk.
 
 use crate::failure::Failure;
+use lockstep_client::{decode_migration, is_migration_text};
 use lockstep_planner::script::limits::FILE_BYTES_MAX;
 use lockstep_planner::source::{self, Change, File};
 use std::io::Read as _;
@@ -44,7 +45,7 @@ fn single(path: &Path) -> Result<Change, Failure> {
     source::file(file, parent.as_deref()).map_err(|error| Failure::usage(error.to_string()))
 }
 
-/// The files below a folder. What no layout has is listed, to be refused by name, but not read.
+/// The files below a folder. What no layout has is listed, but not read.
 fn collect(root: &Path, folder: &Path, inside: &str, depth: usize, files: &mut Vec<File>) -> Result<(), Failure> {
     let mut entries = std::fs::read_dir(folder)
         .and_then(|entries| entries.map(|entry| entry.map(|entry| entry.path())).collect::<Result<Vec<_>, _>>())
@@ -61,8 +62,7 @@ fn collect(root: &Path, folder: &Path, inside: &str, depth: usize, files: &mut V
             collect(root, &entry, &path, depth + 1, files)?;
             continue;
         }
-        let is_text = [".sql", ".toml"].iter().any(|ending| name.ends_with(ending));
-        let text = if is_text { content(&entry)? } else { String::new() };
+        let text = if is_migration_text(&entry) { content(&entry)? } else { String::new() };
         files.push(File { path, shown: entry.display().to_string(), text });
     }
     Ok(())
@@ -123,10 +123,7 @@ fn content(path: &Path) -> Result<String, Failure> {
     if bytes.len() > FILE_BYTES_MAX {
         return Err(Failure::usage(source::Error::TooLarge(shown.to_string()).to_string()));
     }
-    String::from_utf8(bytes).map_err(|error| {
-        let at = error.utf8_error().valid_up_to();
-        Failure::usage(format!("{shown} is not UTF-8 text: byte {at} cannot be read; save it as UTF-8"))
-    })
+    decode_migration(bytes).map_err(|error| Failure::usage(format!("{shown} is {error}")))
 }
 
 #[cfg(test)]

@@ -1,13 +1,13 @@
 //! Unfinished changes that a folder has no file for, as after `git revert`: deleting a file does not stop its change.
 
-use super::ground::CHANGES_LOOKED_AT_MAX;
-use super::known::file_names;
-use crate::context::{Context, collect};
+use super::cluster;
+use crate::context::Context;
 use crate::failure::Failure;
 use lockstep_client::Client;
 use lockstep_core::change::{Status, StepRecord};
-use lockstep_planner::source::Change;
+use lockstep_planner::source::{Change, repeatable};
 use lockstep_proto::view::ChangeSummary;
+use lockstep_rollout::known::file_names;
 use std::path::PathBuf;
 
 /// Changes that are reported; each costs a call.
@@ -18,9 +18,10 @@ pub(crate) async fn find(client: &Client, paths: &[PathBuf], files: &[Change]) -
     if !paths.iter().any(|path| path.is_dir()) {
         return Ok(Vec::new());
     }
-    let changes = collect(CHANGES_LOOKED_AT_MAX, |page| async move { client.list_changes(&page).await }).await?;
-    let has_no_file =
-        |change: &&ChangeSummary| file_names(change).any(|name| files.iter().all(|file| file.name != *name));
+    let changes = cluster::changes(client).await?;
+    let has_no_file = |change: &&ChangeSummary| {
+        file_names(change).any(|name| repeatable(name).is_none() && files.iter().all(|file| file.name != *name))
+    };
     let mut names = Vec::new();
     for summary in changes.iter().filter(|change| is_unfinished(change)).filter(has_no_file).take(MISSING_MAX) {
         let change = client.change(&summary.name).await?.change;

@@ -5,14 +5,12 @@ mod apply;
 pub(super) mod approve;
 mod baseline;
 mod cancel;
-mod clients;
+pub(super) mod cluster;
 pub(super) mod files;
-pub(super) mod ground;
 mod housekeeping;
 pub(super) mod known;
 mod list;
 pub(super) mod missing;
-pub(super) mod obstacles;
 mod others;
 mod pause;
 mod plan;
@@ -22,13 +20,13 @@ mod retry;
 mod rollback;
 mod show;
 pub(super) mod submission;
-mod underway;
 mod wait;
 mod watch;
 
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use lockstep_rollout::Grouping;
 use std::io::{BufRead as _, IsTerminal as _};
 
 /// What can be done with changes.
@@ -81,6 +79,15 @@ pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Fai
         Command::Accept(arguments) => accept::run(&arguments, context).await,
         Command::Rollback(arguments) => rollback::run(&arguments, context).await,
         Command::Retry(arguments) => retry::run(&arguments, context).await,
+    }
+}
+
+/// What the flags `--as-upgrade` and `--until-usable` ask for.
+fn grouping(as_upgrade: bool, until_usable: bool) -> Grouping {
+    match (as_upgrade, until_usable) {
+        (true, _) => Grouping::Upgrade,
+        (false, true) => Grouping::UpgradeIfNeeded,
+        (false, false) => Grouping::ByFile,
     }
 }
 

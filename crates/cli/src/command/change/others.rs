@@ -1,12 +1,12 @@
 //! What others submit while `change apply` runs: a colleague, or another pipeline with the same folder. Plans are made before that.
 
-use super::known::file_names;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use lockstep_client::{Client, PageRequest};
 use lockstep_core::change::Spec;
 use lockstep_core::{ChangeId, Footprint};
 use lockstep_proto::view::ChangeSummary;
+use lockstep_rollout::known::file_names;
 
 /// Tells the changes of one run from those of others.
 pub(super) struct Others {

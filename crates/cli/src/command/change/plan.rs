@@ -1,17 +1,16 @@
 //! `lockstep change plan`: what changes would do, and what their statements would have done as they stand.
 
-use super::ground::{Ground, Grouping};
-use super::rehearse::rehearse;
-use super::{files, known, missing, obstacles};
+use super::{files, grouping, known, missing, rehearse};
 use crate::context::Context;
+use crate::engine_version;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::output;
 use crate::render::{self, Detail};
-use crate::view::{Plan, concerns};
 use lockstep_client::{Client, Options};
 use lockstep_core::Engine;
-use lockstep_planner::source::{Change, Language};
+use lockstep_planner::source::Change;
+use lockstep_rollout::{Grouping, Plan, PlanContext, concerns, needs_schema, obstacles};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -41,12 +40,12 @@ pub(crate) struct Arguments {
     /// Do not ask the cluster
     #[arg(long)]
     offline: bool,
-    /// Also show what each step runs, its revert, and why
+    /// Also show what each step runs, its revert, and why. So does --verbose
     #[arg(long)]
     statements: bool,
     /// Also refuse what `change apply --until-usable` would: changes that cannot become usable while the old release runs. Like that
     /// command, plan SQL files as one upgrade if they allow no such moment one by one
-    #[arg(long, conflicts_with_all = ["offline", "engine"])]
+    #[arg(long)]
     until_usable: bool,
     /// Plan all pending files together, as one upgrade. Without a cluster, exit with 4 if the old and the new release cannot both run
     #[arg(long)]
@@ -58,7 +57,7 @@ pub(crate) struct Arguments {
 
 impl Arguments {
     fn grouping(&self) -> Grouping {
-        Grouping::of(self.as_upgrade, self.until_usable)
+        grouping(self.as_upgrade, self.until_usable)
     }
 }
 
@@ -84,14 +83,14 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     // Why the releases cannot overlap comes before the plan.
     match &gap {
         Some(failure) => output::talk(&failure.text()),
-        None => obstacles::warn_of_gaps(context, &plans),
+        None => warn_of_gaps(context, &plans),
     }
     if context.output.is_markdown() {
         output::write(&render::review(&plans, &missing, refusal.as_ref()))?;
     } else if plans.is_empty() && context.output.is_table() {
         context.output.say("nothing is left to submit");
     } else {
-        let detail = if arguments.statements { Detail::Statements } else { Detail::Short };
+        let detail = if arguments.statements || context.is_verbose() { Detail::Statements } else { Detail::Short };
         context.output.print(&plans, |look| {
             plans.iter().map(|plan| render::plan(plan, detail, look)).collect::<Vec<_>>().join("\n\n")
         })?;
@@ -110,14 +109,14 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
 
 /// Fails if the flags ask for releases that overlap, and the plan allows none.
 fn refuse_gap(arguments: &Arguments, plan: &Plan) -> Result<(), Failure> {
-    let must_overlap = if plan.cluster.is_some() { arguments.until_usable } else { arguments.as_upgrade };
-    if must_overlap { obstacles::refuse_gap(plan) } else { Ok(()) }
+    let must_overlap = arguments.until_usable || (arguments.as_upgrade && plan.cluster.is_none());
+    if must_overlap { Ok(obstacles::refuse_gap(plan)?) } else { Ok(()) }
 }
 
 /// Fails if `change apply` would, for another reason than a gap.
 fn refuse(plans: &[Plan], until_usable: bool) -> Result<(), Failure> {
-    verdict(plans)?;
-    refuse_differences(plans)?;
+    obstacles::refuse_unfit(plans)?;
+    obstacles::refuse_differences(plans)?;
     obstacles::refuse_conflicts(plans, false)?;
     if until_usable {
         obstacles::refuse_queue(plans)?;
@@ -135,9 +134,16 @@ async fn plans(arguments: &Arguments, context: &Context) -> Result<Planned, Fail
 }
 
 fn offline(arguments: &Arguments, changes: &[Change]) -> Result<Planned, Failure> {
-    let ground =
-        Ground::offline(arguments.engine, arguments.engine_version.as_deref(), arguments.schema.as_deref())?;
-    Ok((ground.plan_as(changes, arguments.grouping())?, Vec::new()))
+    let version = arguments.engine.zip(arguments.engine_version.as_deref());
+    let version = version.map(|(engine, text)| engine_version::read(engine, text)).transpose()?;
+    let schema = arguments
+        .schema
+        .as_ref()
+        .map(|file| files::text(file).map(|text| (file.display().to_string(), text)))
+        .transpose()?;
+    let plan_context =
+        PlanContext::offline(arguments.engine, version, schema.as_ref().map(|(file, text)| (&**file, &**text)))?;
+    Ok((plan_context.plan(changes, arguments.grouping())?, Vec::new()))
 }
 
 /// Plans what the cluster does not have yet. Steps that were written by hand are shown without a cluster too.
@@ -171,67 +177,28 @@ async fn look(
 ) -> Result<Planned, Failure> {
     let sorted = known::sort(client, changes.to_vec()).await?;
     sorted.known.iter().for_each(|known| context.output.say(&known.text()));
+    sorted.out_of_order.iter().for_each(|note| context.output.say(note));
     // There is a cluster: from here on it gets as much time as for any other command.
     let client = &context.client().await?;
-    let ground = Ground::of_cluster(client, needs_schema(&sorted.pending)).await?;
-    let mut plans = ground.plan_as(&sorted.pending, arguments.grouping())?;
+    let mut plans = rehearse::plan(context, client, &sorted.pending, arguments.grouping()).await?;
     if (arguments.rehearse || arguments.sample > 0) && !plans.is_empty() {
-        rehearse(context, client, &mut plans, arguments.sample).await?;
+        rehearse::rehearse(context, client, &mut plans, arguments.sample).await?;
     }
     Ok((plans, missing::find(client, &arguments.files, changes).await?))
 }
 
-/// False when all steps were written by hand: then the schema is nobody's business.
-pub(super) fn needs_schema(changes: &[Change]) -> bool {
-    changes.iter().any(|change| change.language == Language::Sql)
-}
-
-/// What the process ends with: plans that cannot be submitted as they stand are no success.
-pub(super) fn verdict(plans: &[Plan]) -> Result<Exit, Failure> {
-    for (index, plan) in plans.iter().enumerate() {
-        let change = &plan.planned.change;
-        let name = &change.name;
-        if plans[..index].iter().any(|before| &before.planned.change.name == name) {
-            return Err(Failure::new(Exit::Conflict, format!("two of the plans are named {name}; rename one")));
-        }
-        if plan.fails() {
-            let problem =
-                format!("{name} fails on an empty copy of the schema, as the plan shows; nothing was submitted");
-            return Err(Failure::new(Exit::Failed, problem)
-                .hint("`lockstep change apply --no-rehearsal` submits it anyway"));
-        }
-        let Some(check) = &plan.cluster else { continue };
-        if !check.is_engine_right {
-            return Err(Failure::usage(format!(
-                "{name} is for {}, but cluster {} has {} databases",
-                change.engine, check.cluster_id, check.engine
-            )));
-        }
-        if !check.is_name_free {
-            return Err(Failure::new(Exit::Conflict, format!("the name {name} is taken; choose another one"))
-                .hint(format!("lockstep change show {name} shows the change that has it")));
-        }
+/// Names the gaps of plans that may be submitted all the same.
+pub(super) fn warn_of_gaps(context: &Context, plans: &[Plan]) {
+    for plan in plans.iter().filter(|plan| !plan.planned.gaps.is_empty()) {
+        let (name, gaps) = (&plan.planned.change.name, plan.gap_text());
+        context.output.say(&format!("warning: with {name}, the old and the new release cannot both run: {gaps}"));
     }
-    Ok(Exit::Ok)
-}
-
-/// Fails for a plan that does something else than its statements: it may lose an object, or values.
-pub(super) fn refuse_differences(plans: &[Plan]) -> Result<(), Failure> {
-    let Some(plan) = plans.iter().find(|plan| plan.differs()) else { return Ok(()) };
-    let name = &plan.planned.change.name;
-    let problem =
-        format!("{name} ends with another schema than its statements, as the plan shows; nothing was submitted");
-    Err(Failure::new(Exit::Failed, problem)
-        .hint("if the differences are harmless, `lockstep change apply --accept-differences` submits it"))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{CLUSTER_TIMEOUT, options, refuse_differences, verdict};
-    use crate::exit::Exit;
-    use crate::view::{Rehearsal, sample};
+    use super::{CLUSTER_TIMEOUT, options};
     use lockstep_client::Options;
-    use lockstep_core::rehearsal::Problem;
     use std::time::Duration;
 
     #[test]
@@ -240,40 +207,5 @@ mod tests {
         assert_eq!(options(usual(), None).retry_timeout, CLUSTER_TIMEOUT);
         let minute = Duration::from_secs(60);
         assert_eq!(options(usual(), Some(minute)).retry_timeout, minute);
-    }
-
-    #[test]
-    fn what_would_be_refused_is_no_success() {
-        let fitting = sample::plan();
-        let check = fitting.cluster.clone().unwrap();
-        let with = |check| crate::view::Plan { cluster: Some(check), ..sample::plan() };
-        let wrong_engine = with(crate::view::ClusterCheck { is_engine_right: false, ..check.clone() });
-        let taken = with(crate::view::ClusterCheck { is_name_free: false, ..check });
-        let rehearsed = |problem: Problem| {
-            let rehearsal = Some(Rehearsal::Done { problems: vec![problem] });
-            vec![crate::view::Plan { rehearsal, ..sample::plan() }]
-        };
-        let (step, reason) = ("add".to_owned(), "no".to_owned());
-        for (plans, expected) in [
-            (rehearsed(Problem::StepFails { step, reason }), Exit::Failed),
-            (rehearsed(Problem::LeavesTraces { differences: vec!["a table".to_owned()] }), Exit::Ok),
-            (vec![fitting.clone()], Exit::Ok),
-            (vec![fitting.clone(), fitting.clone()], Exit::Conflict),
-            (vec![wrong_engine], Exit::Usage),
-            (vec![taken], Exit::Conflict),
-        ] {
-            assert_eq!(verdict(&plans).unwrap_or_else(|failure| failure.exit), expected);
-        }
-    }
-
-    #[test]
-    fn another_schema_in_the_end_is_refused() {
-        let differences = vec!["VIEW names is missing".to_owned()];
-        let mut plans = [sample::explained_plan()];
-        let problems = vec![Problem::LeavesTraces { differences: differences.clone() }];
-        plans[0].rehearsal = Some(Rehearsal::Done { problems });
-        assert!(refuse_differences(&plans).is_ok());
-        plans[0].rehearsal = Some(Rehearsal::Done { problems: vec![Problem::EndsOtherwise { differences }] });
-        assert_eq!(refuse_differences(&plans).unwrap_err().exit, Exit::Failed);
     }
 }

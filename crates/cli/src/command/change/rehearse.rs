@@ -1,15 +1,13 @@
-//! Has plans run on an empty copy of the schema, before anything is submitted.
+//! Has plans and code run on an empty copy of the schema, before anything is submitted.
 
+use super::cluster;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::view::{Basis, Plan, Rehearsal};
 use lockstep_client::{Client, Error, Kind, Submitted};
-use lockstep_core::change::Spec;
-use lockstep_core::rehearsal::{Change, Outcome, Problem};
-use lockstep_core::step::Prediction;
+use lockstep_planner::source::Change;
 use lockstep_proto::reason::Reason;
-use std::collections::BTreeMap;
+use lockstep_rollout::{Grouping, Plan, Rehearsal, add_rehearsal, needs_schema};
 use std::time::Duration;
 
 /// Before an agent that is busy with another rehearsal is asked again.
@@ -24,14 +22,10 @@ pub(super) async fn rehearse(
     sample_rows: u64,
 ) -> Result<(), Failure> {
     context.output.say("rehearsing on a copy of the schema");
-    let answer = tokio::select! {
-        answer = ask(client, plans, sample_rows) => answer,
-        () = context.timed_out() => {
-            return Err(Failure::new(Exit::NotYet, "the rehearsal did not end within --timeout; nothing was submitted"));
-        }
-    };
+    let changes = Vec::from_iter(plans.iter().map(Plan::to_rehearse));
+    let answer = in_turn(context, async || client.rehearse(changes.clone(), sample_rows).await).await?;
     match answer {
-        Ok(outcome) => add_outcome(plans, outcome),
+        Ok(outcome) => add_rehearsal(plans, outcome),
         Err(error) if is_not_rehearsed(&error) => {
             for plan in plans {
                 plan.rehearsal = Some(Rehearsal::Impossible { reason: error.problem().message.clone() });
@@ -76,42 +70,36 @@ fn is_not_rehearsed(error: &Error) -> bool {
 }
 
 /// An agent runs one rehearsal at a time: this waits for its turn.
-async fn ask(client: &Client, plans: &[Plan], sample_rows: u64) -> Result<Outcome, Error> {
-    let change = |plan: &Plan| Change {
-        name: plan.planned.change.name.clone(),
-        steps: plan.planned.change.steps.clone(),
-        statements: plan.planned.plain_statements(),
-    };
-    loop {
-        match client.rehearse(plans.iter().map(change).collect(), sample_rows).await {
-            Err(error) if error.kind() == Kind::Overloaded => tokio::time::sleep(BUSY_PAUSE).await,
-            answer => return answer,
+async fn in_turn<T>(
+    context: &Context,
+    ask: impl AsyncFn() -> Result<T, Error>,
+) -> Result<Result<T, Error>, Failure> {
+    let answer = async {
+        loop {
+            match ask().await {
+                Err(error) if error.kind() == Kind::Overloaded => tokio::time::sleep(BUSY_PAUSE).await,
+                answer => return answer,
+            }
         }
+    };
+    tokio::select! {
+        answer = answer => Ok(answer),
+        () = context.timed_out() => Err(Failure::new(Exit::NotYet, "the rehearsal did not end within --timeout; nothing was submitted")),
     }
 }
 
-/// Adds to each plan what its rehearsal showed, and to each step what it will take if rows were copied.
-fn add_outcome(plans: &mut [Plan], Outcome { mut findings, predictions }: Outcome) {
-    let mut predictions: BTreeMap<(String, String), Prediction> =
-        predictions.into_iter().map(|one| ((one.change, one.step), one.prediction)).collect();
-    for plan in plans {
-        let Spec { name, steps, .. } = &mut plan.planned.change;
-        for step in steps {
-            step.prediction = predictions.remove(&(name.clone(), step.name.clone()));
-        }
-        let problems = findings.extract_if(.., |finding| finding.change == *name);
-        let problems: Vec<Problem> = problems.map(|finding| finding.problem).collect();
-        let failure = problems.iter().find(|problem| problem.is_failure()).cloned();
-        plan.rehearsal = Some(match (failure, &plan.basis) {
-            // It may need what they are about to make.
-            (Some(failure), Basis::Database { is_complete: false, .. }) => {
-                Rehearsal::Impossible { reason: format!("{failure}, without the effects of unfinished changes") }
-            }
-            _ => Rehearsal::Done { problems },
-        });
-        if plan.fails() {
-            // Those after it were not rehearsed.
-            return;
-        }
-    }
+/// Plans files. If their code is in the way, an agent runs it on a copy of the schema, and they are planned again.
+pub(super) async fn plan(
+    context: &Context,
+    client: &Client,
+    files: &[Change],
+    grouping: Grouping,
+) -> Result<Vec<Plan>, Failure> {
+    let plan_context = cluster::plan_context(client, needs_schema(files)).await?;
+    let planned = plan_context.plan(files, grouping);
+    let Some(code) = plan_context.code_to_record(files, &planned) else { return Ok(planned?) };
+    context.output.say("running the code of the files on a copy of the schema");
+    let recordings = in_turn(context, async || client.record_code(code.script().clone()).await).await?;
+    let recordings = recordings.map_err(|error| error.problem().message.clone());
+    Ok(plan_context.plan_recorded(files, grouping, (&code, recordings), planned)?)
 }

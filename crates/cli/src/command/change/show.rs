@@ -3,7 +3,7 @@
 use crate::context::{Context, now};
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::render;
+use crate::render::{self, Detail};
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
@@ -14,6 +14,7 @@ pub(crate) struct Arguments {
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     let change = context.client().await?.change(&arguments.name).await?;
-    context.output.print(&change, |look| render::change(&change, look, now()))?;
+    let detail = if context.is_verbose() { Detail::Statements } else { Detail::Short };
+    context.output.print(&change, |look| render::change(&change, detail, look, now()))?;
     Ok(Exit::Ok)
 }

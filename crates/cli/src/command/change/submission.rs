@@ -1,10 +1,7 @@
 //! The way from files to submitted changes, which `change apply` and `release prepare` share.
 
-use super::ground::{Ground, Grouping};
-use super::known::Known;
-use super::obstacles::{postpone, refuse_conflicts, refuse_gap};
 use super::others::Others;
-use super::{housekeeping, plan, rehearse};
+use super::{housekeeping, rehearse};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -15,6 +12,9 @@ use lockstep_core::Footprint;
 use lockstep_core::canary::Canary;
 use lockstep_core::limits::{self, Limits};
 use lockstep_planner::source::Change;
+use lockstep_rollout::known::Known;
+use lockstep_rollout::obstacles::{postpone, refuse_conflicts, refuse_differences, refuse_gap, refuse_unfit};
+use lockstep_rollout::{Grouping, Problem, Rejection};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -82,8 +82,8 @@ impl Flags {
 
     /// Fails for plans whose rehearsal went wrong.
     pub(crate) fn refuse_findings(&self, plans: &[Plan]) -> Result<(), Failure> {
-        plan::verdict(plans)?;
-        if self.accept_differences { Ok(()) } else { plan::refuse_differences(plans) }
+        refuse_unfit(plans)?;
+        if self.accept_differences { Ok(()) } else { Ok(refuse_differences(plans)?) }
     }
 }
 
@@ -154,8 +154,7 @@ impl<'a> Submission<'a> {
 
     /// Plans files against the cluster, and changes nothing.
     pub(crate) async fn plan(&self, files: &[Change], grouping: Grouping) -> Result<Vec<Plan>, Failure> {
-        let ground = Ground::of_cluster(self.client, plan::needs_schema(files)).await?;
-        let mut plans = ground.plan_as(files, grouping)?;
+        let mut plans = rehearse::plan(self.context, self.client, files, grouping).await?;
         self.flags.apply_to(&mut plans)?;
         Ok(plans)
     }
@@ -167,11 +166,11 @@ impl<'a> Submission<'a> {
 
     /// Fails for plans that cannot be submitted now.
     pub(crate) fn refuse_obstacles(&self, plans: &[Plan]) -> Result<(), Failure> {
-        plan::verdict(plans)?;
+        refuse_unfit(plans)?;
         if self.until_usable {
             plans.iter().try_for_each(refuse_gap)?;
         }
-        refuse_conflicts(plans, self.flags.urgent)
+        Ok(refuse_conflicts(plans, self.flags.urgent)?)
     }
 
     /// Adds the results of a rehearsal to the plans, unless the flags forbid one.
@@ -195,7 +194,7 @@ impl<'a> Submission<'a> {
             // The older release would leave only after the new one has started.
             if self.until_usable && awaits_clients(&self.client.change(&before).await?) {
                 let problem = format!("{conflict}, and {before} waits for an older release");
-                return Err(postpone(Failure::new(Exit::Blocked, problem), plan));
+                return Err(postpone(Rejection::new(Problem::UnfinishedChange, problem), plan).into());
             }
             self.context.output.say(&conflict);
             let exit = housekeeping::await_end(self.context, self.client, &before, name).await?;

@@ -1,20 +1,20 @@
 //! `lockstep release add`
 
 use super::Name;
-use crate::command::change::{files, known};
+use crate::command::change::{cluster, files, known};
 use crate::command::took_effect;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use lockstep_client::Client;
 use lockstep_core::connection::Login;
 use lockstep_core::release::Declaration;
 use lockstep_core::session::Compatibility;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::{Change, repeatable};
+use lockstep_rollout::NEEDS_MAX;
+use lockstep_rollout::known::refuse_namesake;
 use std::path::PathBuf;
 use std::time::Duration;
-
-/// Of a folder with more files, the oldest are taken to be in effect.
-const NEEDS_MAX: usize = 150;
 
 /// Adding a release again replaces what was declared before, apart from its users.
 #[derive(clap::Args, Debug)]
@@ -53,57 +53,31 @@ pub(super) struct DeclarationFlags {
 
 impl DeclarationFlags {
     /// The declaration of a release that has these files.
-    pub(super) fn declaration(&self, files: &[Change]) -> Declaration {
-        let names = files.iter().map(|change| change.name.clone());
-        let mut compatibility = of_files(names.filter(|name| !self.understands.contains(name)).collect());
-        compatibility.needs.extend(self.needs.iter().cloned());
-        compatibility.understands.extend(self.understands.iter().cloned());
+    pub(super) async fn declaration(&self, client: &Client, files: &[Change]) -> Result<Declaration, Failure> {
+        let (needs, understands) =
+            (self.needs.iter().cloned().collect(), self.understands.iter().cloned().collect());
+        let compatibility = Compatibility { needs, understands, knows_up_to: None };
         let login = |user: &String| Login { user: user.clone(), application: Login::ANY.to_owned() };
-        Declaration {
+        let declared = Declaration {
             compatibility,
             logins: self.user.iter().map(login).collect(),
             gone_after_ms: self.gone_after.map(|time| u64::try_from(time.as_millis()).unwrap_or(u64::MAX)),
             keeps: self.keep,
             uses: self.uses.iter().cloned().collect(),
-        }
+        };
+        let has_repeatable = files.iter().any(|file| repeatable(&file.name).is_some());
+        let changes = if has_repeatable { cluster::changes(client).await? } else { Vec::new() };
+        Ok(lockstep_rollout::declaration(files, &changes, declared))
     }
 }
 
 pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit, Failure> {
     let (files, client) = (files::read(&arguments.migrations, None)?, context.client().await?);
     for change in files.iter().rev().take(NEEDS_MAX) {
-        known::refuse_namesake(&client, change).await?;
+        refuse_namesake(change, known::namesake(&client, &change.name).await?.as_ref())?;
     }
     let release = arguments.name.release();
-    let revision = client.add_release(&release, arguments.flags.declaration(&files)).await?;
+    let revision = client.add_release(&release, arguments.flags.declaration(&client, &files).await?).await?;
     let next = format!("may it start? lockstep release check {release}");
     took_effect(context, "added", format!("release {release}"), revision, &next)
-}
-
-/// `names` are in the order in which they are applied.
-fn of_files(mut names: Vec<String>) -> Compatibility {
-    let needs = names.split_off(names.len().saturating_sub(NEEDS_MAX));
-    // Without leading zeros, `999_a` sorts after every later name: a bound there would cover changes that the release has never seen.
-    let (covered, listed): (Vec<_>, Vec<_>) = names.into_iter().partition(|old| needs.iter().all(|new| old < new));
-    Compatibility {
-        knows_up_to: covered.into_iter().max(),
-        understands: listed.into_iter().collect(),
-        needs: needs.into_iter().collect(),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{NEEDS_MAX, of_files};
-
-    #[test]
-    fn a_release_knows_all_files_of_a_long_folder_and_no_later_one() {
-        for width in [1, 5] {
-            let name = |number: usize| format!("{number:0width$}_change");
-            let compatibility = of_files((1..=1_100).map(name).collect());
-            assert_eq!(compatibility.needs.len(), NEEDS_MAX);
-            assert!((1..=1_100).all(|number| compatibility.knows(&name(number))));
-            assert!((1_101..2_000).all(|number| !compatibility.knows(&name(number))));
-        }
-    }
 }

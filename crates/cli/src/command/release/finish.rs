@@ -9,6 +9,7 @@ use crate::follow::{Follow, Shows, Target};
 use crate::render;
 use crate::view::{Finished, StepName};
 use lockstep_core::change::Status;
+use lockstep_core::in_flight::{ObstacleKind, Preparation, Stage};
 use lockstep_core::release::Declaration;
 use lockstep_proto::view::ChangeSummary;
 
@@ -23,6 +24,9 @@ pub(crate) struct Arguments {
     /// Reason for `--now`, for the audit log
     #[arg(long, value_name = "TEXT", requires = "now")]
     reason: Option<String>,
+    /// Accepted as by the other commands; this one never asks
+    #[arg(short = 'y', long = "yes")]
+    _yes: bool,
 }
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
@@ -53,18 +57,28 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         client.add_release(&name, Declaration { keeps: 0, ..release.declaration.clone() }).await?;
     }
 
-    let mut waiting = Vec::new();
+    let (mut waiting, mut needs_repair) = (Vec::new(), false);
     for ChangeSummary { name, .. } in &changes {
         let exit =
             Follow { name, target: Target::Parked, is_new: false, shows: Shows::Progress }.run(context).await?;
         if exit != Exit::Ok {
             return Ok(exit);
         }
-        waiting.extend(client.change(name).await?.gate);
+        let change = client.change(name).await?;
+        needs_repair |= change.in_flight.is_some_and(|flight| has_violations(&flight.stage));
+        waiting.extend(change.gate);
     }
     let finished = Finished { release: name, approved, waiting };
     context.output.print(&finished, |look| render::finished(&finished, look, now()))?;
-    Ok(Exit::Ok)
+    Ok(if needs_repair { Exit::Blocked } else { Exit::Ok })
+}
+
+/// True when rows or objects of a node block the step. No waiting repairs them.
+fn has_violations(stage: &Stage) -> bool {
+    let Stage::Preparing { reports, .. } = stage else { return false };
+    reports.values().any(|report| {
+        matches!(report, Preparation::NotReady { obstacles, .. } if obstacles.iter().any(|obstacle| obstacle.kind == ObstacleKind::Violations))
+    })
 }
 
 /// No approval moves a change that has failed, or that is being rolled back.

@@ -8,7 +8,7 @@ mod mark;
 mod prepare;
 mod rollback;
 
-use super::change::ground::CHANGES_LOOKED_AT_MAX;
+use super::change::cluster;
 use crate::context::{Context, collect};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -92,8 +92,7 @@ async fn lineage(client: &Client, name: &ReleaseName) -> Result<(Vec<view::Relea
 
 /// The changes that a release needs, newest first.
 async fn needed_changes(client: &Client, release: &view::Release) -> Result<Vec<view::ChangeSummary>, Failure> {
-    let mut changes =
-        collect(CHANGES_LOOKED_AT_MAX, |page| async move { client.list_changes(&page).await }).await?;
+    let mut changes = cluster::changes(client).await?;
     changes.retain(|change| release.declaration.compatibility.needs_any(&change.name, &change.files));
     Ok(changes)
 }

@@ -4,18 +4,18 @@
 
 use super::add::DeclarationFlags;
 use super::{Name, check, refuse_request_id};
-use crate::command::change::ground::Grouping;
 use crate::command::change::submission::{Flags, Submission, follow};
-use crate::command::change::{confirm, files, is_interactive, known, missing, obstacles};
+use crate::command::change::{confirm, files, is_interactive, known, missing};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::follow::Target;
 use crate::output::{self, stderr_look, stdout_look};
 use crate::render::{self, Detail};
-use crate::view::{Plan, Prepared, Rehearsal, Upgrade};
+use crate::view::{Plan, Prepared, Upgrade};
 use lockstep_client::Client;
 use lockstep_planner::source::Change;
+use lockstep_rollout::{Grouping, obstacles};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -96,6 +96,7 @@ impl Preparation<'_> {
             return self.check_start().await;
         }
 
+        sorted.out_of_order.iter().for_each(|note| self.context.output.say(note));
         let plan = self.decide(submission, &sorted.pending).await?;
         let exit = submission.await_turn(&plan).await?;
         if exit != Exit::Ok {
@@ -126,10 +127,8 @@ impl Preparation<'_> {
         self.show(&upgrade);
         self.report.upgrade = Some(upgrade);
         flags.refuse_findings(std::slice::from_ref(&plan))?;
-        if let Some(Rehearsal::Impossible { reason }) = &plan.rehearsal {
-            let problem = format!("the upgrade cannot be rehearsed: {reason}; nothing was submitted");
-            return Err(Failure::new(Exit::Failed, problem).hint("--no-rehearsal submits it without a rehearsal"));
-        }
+        obstacles::refuse_unrehearsed(&plan)
+            .map_err(|rejection| rejection.hint("--no-rehearsal submits it without a rehearsal"))?;
         confirm(*yes, &format!("prepare {}", self.report.release))?;
         Ok(plan)
     }
@@ -163,7 +162,8 @@ impl Preparation<'_> {
     }
 
     async fn declare(&self) -> Result<(), Failure> {
-        self.client.add_release(&self.report.release, self.arguments.declared.declaration(self.files)).await?;
+        let declaration = self.arguments.declared.declaration(self.client, self.files).await?;
+        self.client.add_release(&self.report.release, declaration).await?;
         Ok(())
     }
 

@@ -1,12 +1,13 @@
 use super::review;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::view::{Basis, Conflict, Plan, Rehearsal, RevertByHand, sample};
+use crate::view::{Basis, Conflict, Plan, Rehearsal, sample};
 use lockstep_core::Engine;
 use lockstep_core::rehearsal::Problem;
 use lockstep_core::step::{Action, Prediction};
 use lockstep_planner::Hazard;
 use lockstep_planner::{Catalog, Target};
+use lockstep_rollout::RevertByHand;
 use pulldown_cmark::{Event, Options, Parser, Tag, TagEnd};
 
 const GITHUB_CHARS_MAX: usize = 65_536;

@@ -1,10 +1,13 @@
 //! What is blocked, by whom, since when, and the remedy.
 
 use super::Lines;
+use crate::render::gate::remedy_lines;
 use crate::render::{Tone, time};
 use crate::view::Status;
 use lockstep_core::Timestamp;
-use lockstep_core::blocker::{Blocker, Subject};
+use lockstep_core::advice::RemedyCommand;
+use lockstep_core::blocker::Blocker;
+use lockstep_presentation::is_queued;
 use lockstep_proto::view::{Gate, who};
 
 const CHANGES_MAX: usize = 5;
@@ -16,23 +19,19 @@ const WARNINGS_MAX: usize = 5;
 
 /// The changes that have waited past their deadline. Those that only wait for another change come last: they are not the cause.
 pub(super) fn blocked(lines: &mut Lines, gates: &[Gate], now: Timestamp) {
-    let mut blocked: Vec<_> = gates.iter().filter(|gate| gate.is_blocked).map(|gate| &gate.gate).collect();
+    let mut blocked: Vec<_> = gates.iter().filter(|gate| gate.is_blocked).collect();
     if blocked.is_empty() {
         return;
     }
-    blocked.sort_by_key(|gate| gate.blockers.iter().all(is_change));
+    blocked.sort_by_key(|gate| is_queued(gate));
     lines.heading(Tone::Bad, "Blocked", blocked.len());
-    for gate in blocked.iter().take(CHANGES_MAX) {
+    for Gate { gate, .. } in blocked.iter().take(CHANGES_MAX) {
         let state = format!("{} for {}", gate.stage.replace('_', " "), time::age(gate.since, now));
         let title = format!("{}, step {} ({}): {state}", gate.change_name, gate.step + 1, gate.step_name);
         lines.paragraph(Tone::Strong, "", &title);
         list(lines, "by", gate.blockers.iter(), now);
     }
     lines.more(blocked.len().saturating_sub(CHANGES_MAX), "lockstep cluster why");
-}
-
-pub(super) fn is_change(blocker: &Blocker) -> bool {
-    matches!(blocker.subject, Subject::Change(_))
 }
 
 /// Blockers with their remedies, the oldest first. Those with the same reason share an entry, with the remedy for the first.
@@ -50,7 +49,7 @@ pub(super) fn list<'a>(
         let others = if alike > 1 { format!(" and {} more", alike - 1) } else { String::new() };
         let age = time::age(first.since, now);
         lines.paragraph(Tone::Care, "  ", &format!("{verb} {}{others} ({age}): {}", who(first), first.reason));
-        remedy(lines, &first.remedy);
+        remedy(lines, &first.remedy, &first.remedies);
     }
     lines.more(blockers.len(), "lockstep cluster why");
 }
@@ -64,20 +63,15 @@ pub(super) fn warnings(lines: &mut Lines, status: &Status) {
     lines.heading(Tone::Care, "Warnings", warnings.len());
     for warning in warnings.iter().take(WARNINGS_MAX) {
         lines.paragraph(Tone::Care, "", &warning.message);
-        remedy(lines, &warning.remedy);
+        remedy(lines, &warning.remedy, &warning.remedies);
     }
     lines.more(warnings.len().saturating_sub(WARNINGS_MAX), "lockstep cluster status");
 }
 
-/// If a remedy needs several lines, its command starts a new one, so that it can be copied whole.
-fn remedy(lines: &mut Lines, remedy: &str) {
-    const ARROW: &str = "    -> ";
-    let fits = ARROW.len() + remedy.chars().count() <= lines.columns();
-    match remedy.split_once(": lockstep ").filter(|_| !fits) {
-        Some((advice, command)) => {
-            lines.paragraph(Tone::Plain, ARROW, &format!("{advice}:"));
-            lines.paragraph(Tone::Plain, &" ".repeat(ARROW.len()), &format!("lockstep {command}"));
-        }
-        None => lines.paragraph(Tone::Plain, ARROW, remedy),
+fn remedy(lines: &mut Lines, remedy: &str, commands: &[RemedyCommand]) {
+    const BEFORE: [&str; 2] = ["    -> ", "       "];
+    let columns = lines.columns().saturating_sub(BEFORE[0].len());
+    for (before, text) in BEFORE.into_iter().zip(remedy_lines(remedy, commands, columns)) {
+        lines.paragraph(Tone::Plain, before, text);
     }
 }

@@ -6,6 +6,7 @@ use crate::render::{Look, Tone, time};
 use crate::view::Overview;
 use lockstep_core::in_flight::{Preparation, Stage};
 use lockstep_core::progress::{Activity, Progress};
+use lockstep_presentation::{is_queued, stretch};
 use lockstep_proto::view::{Change, Gate, NodeProgress};
 use std::cmp::Reverse;
 
@@ -31,13 +32,16 @@ pub(super) fn changes(lines: &mut Lines, overview: &Overview) {
         let gate = gate.by_clock(now);
         let change = overview.changes.iter().find(|view| view.change.id == gate.gate.change);
         let title = title(&gate, change, lines.look);
-        let is_queued = gate.gate.step == 0 && gate.gate.blockers.iter().all(blockers::is_change);
+        let is_queued = gate.gate.step == 0 && is_queued(&gate);
         if let Some(first) = gate.gate.blockers.first().filter(|_| is_queued) {
             lines.push(format!("{title}  behind {}", first.name));
             continue;
         }
         lines.push(title);
         if let Some(change) = change {
+            if let Some(stretch) = stretch(&change.change) {
+                lines.paragraph(Tone::Plain, "  ", &stretch);
+            }
             phases(lines, change, gate.gate.step);
             step(lines, change, &gate, nodes);
             progress(lines, &change.progress);

@@ -5,10 +5,11 @@ mod lanes;
 mod nodes;
 
 use super::look::{Look, Tone};
-use super::text::{count, grouped, hanging, one_line};
+use super::text::{grouped, hanging, one_line};
 use super::{answered, time};
 use crate::view::{Freshness, Overview};
 use lockstep_core::Timestamp;
+use lockstep_presentation::Verdict;
 use lockstep_proto::view::Release;
 
 /// The width where there is no terminal.
@@ -70,23 +71,9 @@ impl Picture {
 
 fn summary(lines: &mut Lines, overview: &Overview, has_outage: bool) {
     let (look, cluster) = (lines.look, &overview.status.status);
-    let blocked = cluster.gates.iter().filter(|gate| gate.is_blocked).count() as u64;
-    let troubled = cluster.members.iter().filter(|member| nodes::is_troubled(member, &overview.status));
-    let warnings = (overview.status.findings.len() + cluster.warnings.len()) as u64;
-    let problems = [
-        (blocked, "change", " BLOCKED"),
-        (troubled.count() as u64, "node", " in trouble"),
-        (warnings, "warning", ""),
-    ];
-    let problems = problems.iter().filter(|(number, ..)| *number > 0);
-    let problems: Vec<String> = problems.map(|(number, what, how)| count(*number, what) + how).collect();
-    let asked_at = time::point(overview.status.asked_at);
-    let verdict = match problems.is_empty() {
-        _ if has_outage => look.paint(Tone::Bad, "no answer from the cluster"),
-        _ if overview.status.freshness == Freshness::Stale => look.paint(Tone::Bad, "the cluster has no quorum"),
-        true => look.paint(Tone::Good, "nothing is blocked"),
-        false => look.paint(Tone::Bad, &problems.join(", ")),
-    };
+    let is_current = !has_outage && overview.status.freshness != Freshness::Stale;
+    let Verdict { tone, text } = Verdict::of(cluster, &overview.status.findings, is_current);
+    let (verdict, asked_at) = (look.paint(tone.into(), &text), time::point(overview.status.asked_at));
     lines.spread(&verdict, &look.paint(Tone::Faint, &asked_at));
     let facts = format!("{}, version {}, cluster {}", cluster.engine, cluster.settled, cluster.cluster_id);
     lines.push(look.paint(Tone::Faint, &facts));

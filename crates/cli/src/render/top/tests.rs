@@ -46,13 +46,13 @@ fn an_old_picture_says_so_in_the_lines_that_stay_in_view() {
 fn a_picture_that_may_be_out_of_date_neither_reassures_nor_offers_an_order() {
     let outage = Outage { reason: "refused", now: sample::NOW };
     assert!(text(&sample::blocked_overview(), 200).contains("--reason"));
-    for (overview, outage, headline) in [
-        (sample::calm_overview(), Some(outage), "no answer from the cluster"),
-        (sample::blocked_overview(), Some(outage), "no answer from the cluster"),
-        (sample::stale_overview(), None, "the cluster has no quorum"),
+    for (overview, outage) in [
+        (sample::calm_overview(), Some(outage)),
+        (sample::blocked_overview(), Some(outage)),
+        (sample::stale_overview(), None),
     ] {
         let text = Picture::of(&overview, outage, Look::PLAIN).text();
-        assert!(text.starts_with(headline) && !text.contains("--reason"), "{text}");
+        assert!(text.starts_with("no contact with the cluster") && !text.contains("--reason"), "{text}");
     }
 }
 

@@ -6,9 +6,10 @@ mod plan;
 
 pub(crate) use change::{change_view, reverted_view};
 pub(crate) use overview::{blocked_overview, calm_overview, large_overview, stale_overview};
-pub(crate) use plan::{conflict, explained_plan, plan, plan_of, safe_plan, upgrade_plan};
+pub(crate) use plan::{conflict, explained_plan, file_plan, plan, plan_of, safe_plan, upgrade_plan};
 
 use super::{Answer, Observation, Status};
+use lockstep_core::advice::RemedyKind;
 use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::change::Spec;
 use lockstep_core::limits::{self, Stop};
@@ -159,13 +160,15 @@ fn blocker(subject: Subject, name: &str, reason: &str, remedy: &str, seconds: u6
         remedy: text(remedy),
         is_at_work: false,
         since: ago(seconds),
+        cause: None,
+        remedies: Vec::new(),
     }
 }
 
 /// Waits for a node and a session.
 pub(crate) fn gate() -> Gate {
     let session_remedy = "see the log of shop/web-1; if it will not move, an administrator can: lockstep session evict 17 --reason ...";
-    let blockers = vec![
+    let mut blockers = vec![
         blocker(
             Subject::Node(NodeId(2)),
             "shard-b",
@@ -181,6 +184,7 @@ pub(crate) fn gate() -> Gate {
             42,
         ),
     ];
+    blockers[1].remedies = vec![RemedyKind::EvictSession.of(17).with_reason()];
     Gate {
         gate: blocker::Gate {
             change: ChangeId(900),
@@ -231,11 +235,7 @@ pub(crate) fn blocked() -> Status {
     status.members[1].node.status = node::Status::Quarantined { reason, since: ago(1_200) };
     status.format = Some(ClusterFormat { current: 10, newest: 11, blocked_by: vec!["shard-b".to_owned()] });
     status.members[2].node.fingerprint = Fingerprint("0ddba11000000000".to_owned());
-    status.warnings.push(Warning {
-        kind: "clock".to_owned(),
-        message: "the clock of shard-c is 4.2 s ahead".to_owned(),
-        remedy: "look at its time service".to_owned(),
-    });
+    status.warnings.push(Warning::new("clock", "the clock of shard-c is 4.2 s ahead", "look at its time service"));
     status_of(status, Vec::new())
 }
 

@@ -4,7 +4,6 @@ use super::PLAN;
 use crate::view::{Basis, ClusterCheck, Conflict, Plan};
 use lockstep_core::change::Spec;
 use lockstep_core::step::{Action, Backfill, Phase, RowWrite, Step};
-use lockstep_core::upgrade::UpgradeFile;
 use lockstep_core::{Engine, Source, Version};
 use lockstep_planner::Hazard;
 use lockstep_planner::draft::{Impact, Lock, Stall};
@@ -12,6 +11,7 @@ use lockstep_planner::plan::{self, Explained, Note};
 use lockstep_planner::script::LeftOut;
 use lockstep_planner::source::{self, File};
 use lockstep_planner::{Catalog, Target, plan_change};
+use lockstep_rollout::{Grouping, PlanContext};
 
 /// Steps written by hand, checked against a cluster.
 pub(crate) fn plan() -> Plan {
@@ -41,20 +41,25 @@ pub(crate) fn plan_of(path: &str, sql: &str) -> Plan {
 
 /// An upgrade for PostgreSQL of files with these names and texts, planned by the real rules.
 pub(crate) fn upgrade_plan(files: &[(&str, &str)]) -> Plan {
-    const SCHEMA: &str =
+    planned(files, Grouping::Upgrade)
+}
+
+/// The same for a single file.
+pub(crate) fn file_plan(sql: &str) -> Plan {
+    planned(&[("0002_email", sql)], Grouping::ByFile)
+}
+
+fn planned(files: &[(&str, &str)], grouping: Grouping) -> Plan {
+    let schema =
         "CREATE TABLE users (id bigint PRIMARY KEY, mail text); CREATE TABLE teams (id bigint PRIMARY KEY);
         CREATE TABLE fax (id bigint PRIMARY KEY);";
-    let target = Target { engine: Engine::Postgres, version: 15 };
-    let mut catalog = Catalog::of(Default::default(), Default::default());
-    lockstep_planner::replay(target, "schema", SCHEMA, &mut catalog).unwrap();
     let change = |(name, text): &(&str, &str)| {
         let (path, shown) = (format!("{name}.sql"), format!("migrations/{name}.sql"));
         source::file(File { path, shown, text: (*text).to_owned() }, None).unwrap()
     };
     let changes: Vec<_> = files.iter().map(change).collect();
-    let planned = lockstep_planner::plan_upgrade(target, "upgrade", &changes, &mut catalog).unwrap();
-    let files = changes.into_iter().map(|change| UpgradeFile::new(change.name, change.source)).collect();
-    Plan { files, cluster: Some(check(Engine::Postgres)), ..Plan::of("migrations".to_owned(), planned) }
+    let context = PlanContext::offline(Some(Engine::Postgres), Some(15), Some(("schema.sql", schema))).unwrap();
+    Plan { cluster: Some(check(Engine::Postgres)), ..context.plan(&changes, grouping).unwrap().remove(0) }
 }
 
 /// With a rename that is half-way.
@@ -169,6 +174,7 @@ fn statements() -> Vec<Explained> {
         as_written,
         prevented: Vec::new(),
         hazards: hazards.to_vec(),
+        code: None,
         notices: Vec::new(),
         messages: Vec::new(),
         renames: Vec::new(),

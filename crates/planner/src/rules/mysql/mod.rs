@@ -17,6 +17,7 @@ mod object;
 pub(super) mod outline;
 mod refused;
 mod revert_clause;
+pub(super) mod rewrite;
 pub(crate) mod schema;
 mod sync;
 mod syntax;

@@ -138,6 +138,13 @@ pub(crate) fn no_trigger_uses(found: &TableInfo, column: &str) -> Assertion {
     catalog_assertion(format!("no trigger uses {}", found.display_name(column)), query)
 }
 
+/// The same while the triggers that keep two columns equal still exist.
+pub(crate) fn no_other_trigger_uses(found: &TableInfo, column: &str) -> Assertion {
+    let mut assertion = no_trigger_uses(found, column);
+    assertion.violations_query += " AND one.tgname !~ '^[!~]lockstep_'";
+    assertion
+}
+
 /// Fails on a node where the new default is not what `using` makes of the old one, as the old type has rounded it.
 pub(crate) fn default_converts(
     found: &TableInfo,
@@ -321,10 +328,10 @@ fn has_table(function: &str, table: &Name) -> bool {
     })
 }
 
-/// Fails on a node where something else needs the column: the catalog does not tell of publications.
-pub(crate) fn column_is_free(found: &TableInfo, column: &str) -> Assertion {
+/// Fails on a node where something else needs the column: the catalog does not tell of publications. `views` may use it.
+pub(crate) fn column_is_free(found: &TableInfo, column: &str, views: &[String]) -> Assertion {
     let (table, name) = (literal(&found.sql()), literal(column));
-    let query = format!(
+    let mut query = format!(
         "SELECT pg_catalog.pg_describe_object(known.classid, known.objid, known.objsubid) AS problem, \
          'drop it before, and create it again after' AS remedy \
          FROM pg_catalog.pg_depend AS known JOIN pg_catalog.pg_attribute AS one ON one.attrelid = known.refobjid AND one.attnum = known.refobjsubid \
@@ -333,6 +340,12 @@ pub(crate) fn column_is_free(found: &TableInfo, column: &str) -> Assertion {
          'pg_catalog.pg_constraint'::pg_catalog.regclass, 'pg_catalog.pg_class'::pg_catalog.regclass, \
          'pg_catalog.pg_statistic_ext'::pg_catalog.regclass)"
     );
+    if !views.is_empty() {
+        let views = joined(views, ", ", |view| format!("pg_catalog.to_regclass({})", literal(view)));
+        query += &format!(
+            " AND NOT EXISTS (SELECT FROM pg_catalog.pg_rewrite WHERE tableoid = known.classid AND oid = known.objid AND ev_class IN ({views}))"
+        );
+    }
     catalog_assertion(
         format!("nothing but keys, indexes and statistics needs {}", found.display_name(column)),
         query,
@@ -374,7 +387,9 @@ pub(crate) fn partitions_are_plain(found: &TableInfo, column: &str) -> Option<As
          AND known.refobjid = part.relid AND known.refobjsubid = one.attnum \
          LEFT JOIN pg_catalog.pg_constraint AS rule ON known.classid = rule.tableoid AND known.objid = rule.oid \
          LEFT JOIN pg_catalog.pg_attrdef AS own ON known.classid = own.tableoid AND known.objid = own.oid \
-         WHERE part.level > 0 AND coalesce(rule.coninhcount, 0) = 0 AND NOT EXISTS (SELECT FROM pg_catalog.pg_attrdef AS shared \
+         LEFT JOIN pg_catalog.pg_class AS built ON known.classid = built.tableoid AND known.objid = built.oid \
+         WHERE part.level > 0 AND coalesce(rule.coninhcount, 0) = 0 \
+         AND (built.relispartition OR built.relname ~ '^lockstep_') IS NOT TRUE AND NOT EXISTS (SELECT FROM pg_catalog.pg_attrdef AS shared \
          WHERE shared.adrelid = part.parentrelid \
          AND pg_catalog.pg_get_expr(shared.adbin, shared.adrelid) = pg_catalog.pg_get_expr(own.adbin, own.adrelid))"
     );

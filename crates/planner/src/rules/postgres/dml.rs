@@ -72,6 +72,19 @@ fn as_it_stands(rule: &RuleContext<'_>, found: &TableInfo, verb: &str, revert: O
     Some(on(found, vec![step]).with_hazard(hazard!(SmallTable { rows })))
 }
 
+/// The statement as written, on a table of any size. Only the rows that it writes are locked.
+fn in_one_transaction(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    verb: &str,
+    revert: Option<Action>,
+    because: &str,
+) -> Drafts {
+    let step = found.dml(format!("{verb} {found}"), Phase::Backfill, together(rule.sql()));
+    let step = step.reverted_by(revert).scans(found.rows).why(format!("It runs at once: {because}."));
+    on(found, vec![step]).with_hazard(hazard!(LocksAllRows { because }))
+}
+
 /// Which rows are meant, where each can also be named by its alias and is looked at beside other tables.
 fn batch_condition(table: &TargetTable, others: &[String], condition: Option<&Expression>) -> Option<String> {
     let sources = sources(table, others);
@@ -194,10 +207,7 @@ pub(crate) fn delete(rule: &mut RuleContext<'_>, delete: &Delete) -> Planned {
     let condition = delete.condition.as_ref().map(ToString::to_string);
     let clauses = RowClauses::of_delete(&delete.using, condition.as_deref());
     if let Some(because) = whole_because(rule, &found, &delete.table, clauses) {
-        // In one transaction: only rows that go are locked.
-        let step = found.dml(format!("delete from {found}"), Phase::Backfill, together(rule.sql()));
-        let step = step.reverted_by(revert).scans(found.rows).why(format!("It runs at once: {because}."));
-        return Ok(on(&found, vec![step]).with_hazard(hazard!(LocksAllRows { because })));
+        return Ok(in_one_transaction(rule, &found, "delete from", revert, &because));
     }
     let only_where = batch_condition(&delete.table, &delete.using, delete.condition.as_ref());
     row_writes::in_batches(&found, RowWrite::Delete, only_where, revert)
@@ -212,9 +222,12 @@ pub(crate) fn truncate(rule: &mut RuleContext<'_>, tables: &[QualifiedName], cas
 
 /// SELECT and WITH.
 pub(crate) fn query(rule: &mut RuleContext<'_>, query: &Query) -> Planned {
-    // Behind WITH, an UPDATE or DELETE runs only where its table is small.
-    let small = |table: &QualifiedName, verb| {
-        as_it_stands(rule, &rule.assumed(Name::of(table)), verb, row_writes::revert(rule, false)).ok_or(Unreadable)
+    let at_once = |table: &QualifiedName, verb| {
+        let (found, revert) = (rule.assumed(written_table(rule, table)?), row_writes::revert(rule, false));
+        let small = as_it_stands(rule, &found, verb, revert.clone());
+        Ok(small.unwrap_or_else(|| {
+            in_one_transaction(rule, &found, verb, revert, "batches would run its WITH again and again")
+        }))
     };
     match query {
         Query::Value(value) => match &value.kind {
@@ -233,8 +246,8 @@ pub(crate) fn query(rule: &mut RuleContext<'_>, query: &Query) -> Planned {
             let steps = row_writes::insert(rule, &found, rule.sql(), 0, None, Vec::new()).steps;
             Ok(anywhere(steps).with_hazard(Hazard::LongTransaction))
         }
-        Query::Update(query) => small(&query.table, "update"),
-        Query::Delete(query) => small(&query.table, "delete from"),
+        Query::Update(query) => at_once(&query.table, "update"),
+        Query::Delete(query) => at_once(&query.table, "delete from"),
         Query::Other => Err(Unreadable),
     }
 }

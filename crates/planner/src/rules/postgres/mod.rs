@@ -14,14 +14,19 @@ pub(super) mod outline;
 mod procedural;
 pub(crate) mod references;
 pub(super) mod rewrite;
+mod swap;
 pub(crate) mod sync;
 pub(crate) mod syntax;
 mod table;
 mod table_name;
+mod temporary;
+mod trigger_functions;
 mod undo_log;
 mod users;
+mod views_around;
 mod volatility;
 
+pub(crate) use procedural::is_self_contained;
 pub(crate) use table::row_security::move_behind_policies as before_row_security;
 pub(crate) use undo_log::set_up_first as set_up_undo_log;
 
@@ -48,9 +53,19 @@ use lockstep_sql::postgres as sql;
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
     let mut rule = RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
-    identity::from_serial(&mut rule, rest).unwrap_or_else(|| match alter_type::merged(rest) {
-        Some((count, statement)) => (count, plan_one(&mut rule, &statement)),
-        None => (1, plan_one(&mut rule, &rest[0])),
+    let together = views_around::plan(&mut rule, rest, plan_next)
+        .or_else(|| trigger_functions::plan(&mut rule, rest, plan_next));
+    match together.or_else(|| temporary::plan(&rule, rest)) {
+        Some((count, drafts)) => (count, Ok(drafts)),
+        None => plan_next(&mut rule, rest),
+    }
+}
+
+fn plan_next(rule: &mut RuleContext<'_>, rest: &[Statement]) -> (usize, Planned) {
+    let rule = &mut RuleContext { statement: &rest[0], later: &rest[1..], catalog: rule.catalog, ..*rule };
+    identity::from_serial(rule, rest).unwrap_or_else(|| match alter_type::merged(rest) {
+        Some((count, statement)) => (count, plan_one(rule, &statement)),
+        None => (1, plan_one(rule, &rest[0])),
     })
 }
 

@@ -1,23 +1,99 @@
 //! Calls of the application's functions, and DO blocks that are more than a wrapping. They run as written, like an opaque statement,
 //! unless they visibly do what would be refused in a file, or would need steps of its own.
 
+use crate::catalog::Catalog;
 use crate::draft::add_missing;
 use crate::name;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::syntax::lex;
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
+use crate::script::Statement;
 use crate::tokens::{Reader, Token, opened};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{refusal, statements};
 use lockstep_core::Engine;
 use lockstep_sql::Kind;
+use lockstep_sql::postgres::{self as sql, Definition, Query};
 
 /// Functions of the server that end sessions or change the server.
 const OF_THE_SERVER: &str = "pg_cancel_backend pg_promote pg_reload_conf pg_terminate_backend";
 
 /// First words of statements that count as unsafe, whatever follows them.
 const ALWAYS_UNSAFE: [&str; 6] = ["CREATE INDEX", "CREATE UNIQUE INDEX", "DROP", "REFRESH", "REINDEX", "REVOKE"];
+
+/// Words by which code depends on its node, or has an effect that is no DDL.
+const BEYOND_THE_SCHEMA: &str = "current_catalog current_database current_role current_setting current_user currval dblink dblink_exec \
+    definer last_value lastval notify pg_auth_members pg_authid pg_available_extensions pg_database pg_notify pg_relation_size pg_roles \
+    pg_sequences pg_settings pg_total_relation_size pg_user relpages reltuples search_path session_user set_config setval truncate";
+
+/// True for code that holds DDL, depends only on the schema and rows, and has no other effect. `earlier` statements may define functions.
+pub(crate) fn is_self_contained(statement: &Statement, earlier: &[Statement], catalog: &Catalog) -> bool {
+    let is_code = matches!(
+        statement.parsed(),
+        Some(sql::Statement::Do { .. } | sql::Statement::Query(Query::Value(_) | Query::Select))
+    );
+    if !is_code || !statement.directives.is_empty() {
+        return false;
+    }
+    let defined = earlier.iter().filter_map(|one| match one.parsed()? {
+        sql::Statement::CreateObject(create) if matches!(create.definition, Definition::Routine { .. }) => {
+            Some((create.object.name.name.as_str(), &one.sql))
+        }
+        _ => None,
+    });
+    let functions =
+        Vec::from_iter(catalog.objects("function").map(|(key, text)| (name::bare(key), text)).chain(defined));
+
+    let (mut texts, mut read, mut holds_ddl) = (vec![&statement.sql], 0, false);
+    while let Some(tokens) = texts.get(read).map(|text| opened(Engine::Postgres, text)) {
+        let is_beyond = |token: &Token| {
+            name::is_listed(BEYOND_THE_SCHEMA, &token.value)
+                || name::is_listed(OF_THE_SERVER, &token.value)
+                || token.value.starts_with("pg_stat")
+        };
+        let takes_number = |pair: &[Token]| pair[1].is_word("nextval") && !pair[0].is_word("default");
+        let is_of_server = |inner: &[Token]| {
+            let words = Reader::new(inner);
+            let grants_role = (words.is_word("GRANT") || words.is_word("REVOKE")) && words.find(&["ON"]).is_none();
+            grants_role
+                || refused_in_file(words).is_some()
+                || ["ALTER USER", "DROP USER", "SET", "RESET"].iter().any(|head| words.is_word(head))
+        };
+        if tokens.iter().any(is_beyond)
+            || tokens.windows(2).any(takes_number)
+            || inner_statements(&tokens).any(is_of_server)
+        {
+            return false;
+        }
+        // A function's own text begins with CREATE.
+        holds_ddl |= tokens
+            .iter()
+            .skip(1)
+            .any(|token| ["alter", "create", "drop", "grant", "revoke"].iter().any(|verb| token.is_word(verb)));
+        add_missing(&mut texts, functions.iter().filter(|(name, _)| calls(&tokens, name)).map(|(_, text)| *text));
+        read += 1;
+    }
+    holds_ddl
+}
+
+/// The tokens from each place where a statement may begin to its end.
+fn inner_statements(tokens: &[Token]) -> impl Iterator<Item = &[Token]> {
+    let leads = |token: &Token| token.kind == Kind::Text || name::is_listed("begin else loop then", &token.value);
+    let pieces = tokens.split(|token| token.is_symbol(";"));
+    pieces.flat_map(move |piece| {
+        (0..piece.len()).filter(move |at| *at == 0 || leads(&piece[at - 1])).map(move |at| &piece[at..])
+    })
+}
+
+fn calls(tokens: &[Token], function: &str) -> bool {
+    tokens.windows(2).any(|call| call[0].names(function) && call[1].is_symbol("("))
+}
+
+fn refused_in_file(words: Reader<'_>) -> Option<Refused> {
+    let is_of_language = |head: &str| name::is_listed("BEGIN DO SELECT WITH", head);
+    statements::refusal(statements::POSTGRES, |head| !is_of_language(head) && words.is_word(head))
+}
 
 /// A query that calls a function of the application.
 pub(crate) fn query(rule: &RuleContext<'_>) -> Planned {
@@ -29,14 +105,7 @@ pub(crate) fn query(rule: &RuleContext<'_>) -> Planned {
 pub(crate) fn plan(rule: &RuleContext<'_>) -> Planned {
     let (mut texts, mut read) = (vec![&rule.statement.sql], 0);
     while let Some(tokens) = texts.get(read).map(|text| opened(Engine::Postgres, text)) {
-        for piece in tokens.split(|token| token.is_symbol(";")) {
-            // Within a piece, statements begin behind these words and in strings.
-            let leads =
-                |token: &Token| token.kind == Kind::Text || name::is_listed("begin else loop then", &token.value);
-            (0..piece.len())
-                .filter(|at| *at == 0 || leads(&piece[at - 1]))
-                .try_for_each(|at| check(rule, &piece[at..]))?;
-        }
+        inner_statements(&tokens).try_for_each(|inner| check(rule, inner))?;
         add_missing(&mut texts, called(rule, &tokens));
         read += 1;
     }
@@ -46,19 +115,17 @@ pub(crate) fn plan(rule: &RuleContext<'_>) -> Planned {
 
 /// The definitions of the application's functions that the tokens call.
 fn called<'a>(rule: &'a RuleContext<'_>, tokens: &[Token]) -> impl Iterator<Item = &'a String> {
-    let is_called =
-        |key: &str| tokens.windows(2).any(|call| call[0].names(name::bare(key)) && call[1].is_symbol("("));
-    rule.catalog.objects("function").filter(move |(key, _)| is_called(key)).map(|(_, definition)| definition)
+    rule.catalog
+        .objects("function")
+        .filter(move |(key, _)| calls(tokens, name::bare(key)))
+        .map(|(_, definition)| definition)
 }
 
 /// Refuses a statement within the code that is refused in a file, or that would break clients or block them.
 fn check(rule: &RuleContext<'_>, statement: &[Token]) -> Result<(), Refused> {
     let words = Reader::new(statement);
     let has = |list: &str| statement.iter().skip(2).any(|token| name::is_listed(list, &token.value));
-    let is_of_language = |head: &str| name::is_listed("BEGIN DO SELECT WITH", head);
-    if let Some(refusal) =
-        statements::refusal(statements::POSTGRES, |head| !is_of_language(head) && words.is_word(head))
-    {
+    if let Some(refusal) = refused_in_file(words) {
         return Err(refusal);
     }
     let written =

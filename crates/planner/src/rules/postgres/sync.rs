@@ -9,6 +9,10 @@ pub(crate) struct Trigger {
     table: Name,
     function: Name,
     body: String,
+    /// True: it fires before the table's own triggers, not after them.
+    fires_first: bool,
+    /// Another one that comes and goes with it.
+    first: Option<Box<Self>>,
 }
 
 impl Trigger {
@@ -18,7 +22,17 @@ impl Trigger {
         let declare = if declarations.is_empty() { String::new() } else { format!("DECLARE\n{declarations}") };
         // Names in a query mean columns, even where a variable of the language is called the same.
         let body = format!("\n#variable_conflict use_column\n{declare}BEGIN\n{body}  RETURN NEW;\nEND ");
-        Self { table: table.clone(), function, body }
+        Self { table: table.clone(), function, body, fires_first: false, first: None }
+    }
+
+    /// With the work of `first` in a trigger that fires before the table's own.
+    pub(crate) fn after(self, first: Self) -> Self {
+        let function = self.table.beside(&self.table.own("first", &self.function.name));
+        Self { first: Some(Box::new(Self { function, fires_first: true, ..first })), ..self }
+    }
+
+    fn of_first(&self, statements: fn(&Self) -> Vec<String>) -> Vec<String> {
+        self.first.as_deref().map(statements).unwrap_or_default()
     }
 
     /// Makes both.
@@ -28,13 +42,13 @@ impl Trigger {
             "CREATE TRIGGER {name} BEFORE INSERT OR UPDATE ON {table} FOR EACH ROW EXECUTE FUNCTION {function}()"
         );
         // Subscriptions and bulk loaders write with `session_replication_role = replica`.
-        [self.function_sql("CREATE"), vec![trigger, self.table.alter(format!("ENABLE ALWAYS TRIGGER {name}"))]]
-            .concat()
+        let enable = self.table.alter(format!("ENABLE ALWAYS TRIGGER {name}"));
+        [self.function_sql("CREATE"), vec![trigger, enable], self.of_first(Self::create)].concat()
     }
 
     /// Replaces the function of a trigger that syncs other columns.
     pub(crate) fn replace(&self) -> Vec<String> {
-        self.function_sql("CREATE OR REPLACE")
+        [self.function_sql("CREATE OR REPLACE"), self.of_first(Self::replace)].concat()
     }
 
     /// A condition that it exists.
@@ -44,10 +58,8 @@ impl Trigger {
 
     /// Takes both away.
     pub(crate) fn drop(&self) -> Vec<String> {
-        vec![
-            format!("DROP TRIGGER {} ON {}", self.name(), self.table.sql()),
-            format!("DROP FUNCTION {}()", self.function.sql()),
-        ]
+        let trigger = format!("DROP TRIGGER {} ON {}", self.name(), self.table.sql());
+        [vec![trigger, format!("DROP FUNCTION {}()", self.function.sql())], self.of_first(Self::drop)].concat()
     }
 
     /// Names mean what they mean to the agent. With its own search path, or temporary types, a client could have its code run in the trigger.
@@ -60,9 +72,10 @@ impl Trigger {
         vec![create, do_block(&format!("BEGIN EXECUTE pg_catalog.concat({alter}, ({path})); END"))]
     }
 
-    /// Triggers fire in the order of their names: this one sees what the others made of the row.
+    /// Triggers fire in the order of their names: the last one sees what the others made of the row.
     fn name(&self) -> String {
-        q(&name::own_last(&self.function.name))
+        let own = if self.fires_first { name::own_first } else { name::own_last };
+        q(&own(&self.function.name))
     }
 }
 

@@ -1,6 +1,6 @@
 //! INSERT, UPDATE and DELETE: at once in a new table, in batches in a table in use.
 
-use crate::draft::{Draft, Drafts, assertion, together};
+use crate::draft::{Draft, Drafts, Role, assertion, together};
 use crate::name::joined;
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{Planned, RuleContext, TableInfo, on};
@@ -43,6 +43,7 @@ pub(crate) fn insert<D: Dialect>(
         false => (Phase::Backfill, rule.statement.directed_revert().or(by_key)),
     };
     let step = found.dml(format!("insert into {found}"), phase, together(sql)).reverted_by(revert.map(together));
+    let step = Draft { inserts_values: rows > 0, ..step };
     on(found, [step.why("New rows stand in nobody's way.")].into_iter().chain(guard).collect())
         .with_hazards((rows > LITERAL_ROWS_MAX).then(|| hazard!(ManyRows { rows })))
 }
@@ -57,7 +58,8 @@ fn unreferenced<D: Dialect>(found: &TableInfo<D>, inserted: &str, cascades: &[Ca
         );
         assertion(format!("no row of {table} refers to the new rows of {found}"), query)
     };
-    Draft::traceless(format!("references to {found}"), Phase::Backfill, Action::Nothing)
+    let role = cascades.iter().all(|cascade| cascade.table != parent).then_some(Role::InsertCheck);
+    Draft { role, ..Draft::traceless(format!("references to {found}"), Phase::Backfill, Action::Nothing) }
         .reverted_by(Action::Assert { assertions: cascades.iter().map(check).collect() })
         .why("Nothing is done; a rollback stops here if it would delete or change other rows.")
 }

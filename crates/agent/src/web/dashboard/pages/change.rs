@@ -7,6 +7,7 @@ use crate::web::dashboard::parts::{chart, gate, lane, step, text};
 use crate::web::dashboard::{Scene, action, samples};
 use lockstep_core::Timestamp;
 use lockstep_core::change::{Change, StepRecord};
+use lockstep_presentation::Nodes;
 use maud::{Markup, html};
 
 const BLOCKERS_MAX: usize = 20;
@@ -16,9 +17,11 @@ pub(crate) fn page(scene: &Scene<'_>, name: &str) -> Option<Page> {
     let change = scene.state.change_named(name)?;
     let (summary, now) = (view::change::summary(scene.state, change), scene.around.now);
     let waiting = view::gate::gate_of(scene.state, change.id, scene.around);
+    let members = view::cluster::members(scene.state, scene.around);
+    let nodes = Nodes::of(&members);
     // The table of nodes shows those that are simply at work.
     let waiting = waiting.filter(|view| {
-        gate::tone(scene, view) != text::Tone::Busy || view.gate.blockers.iter().any(|blocker| !blocker.is_at_work)
+        nodes.tone(view) != text::Tone::Busy || view.gate.blockers.iter().any(|blocker| !blocker.is_at_work)
     });
     let Listing { items: steps, pager } =
         Listing::of(scene, change.steps.iter().enumerate(), |(_, record)| record.step.name.clone());
@@ -33,7 +36,7 @@ pub(crate) fn page(scene: &Scene<'_>, name: &str) -> Option<Page> {
             }
         }
         div #way .card.lane { (lane::phases(change)) (lane::progress(scene, change, NODES_MAX)) }
-        @if let Some(view) = &waiting { section #blocked { h2 { "Waits for" } (gate::panel(scene, view, BLOCKERS_MAX)) } }
+        @if let Some(view) = &waiting { section #blocked { h2 { "Waits for" } (gate::panel(scene, &nodes, view, BLOCKERS_MAX)) } }
         @if change.is_upgrade() {
             section #files {
                 h2 { "Files" }

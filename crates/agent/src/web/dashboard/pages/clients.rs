@@ -20,7 +20,7 @@ pub(crate) fn page(scene: &Scene<'_>) -> Page {
     let mut connections = view::release::connections(scene.state).connections;
     connections.sort_by_key(|seen| !seen.are_unknown());
     let rest = |total: usize, command: &str| {
-        html! { @if total > PAGE_ROWS { p.faint { "And " (total - PAGE_ROWS) " more: " (text::remedy(command)) } } }
+        html! { @if total > PAGE_ROWS { p.faint { "And " (total - PAGE_ROWS) " more: " (text::command(command)) } } }
     };
     let contents = html! {
         header #title { h1 { "Clients" } }

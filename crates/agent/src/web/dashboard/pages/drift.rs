@@ -43,13 +43,14 @@ pub(super) fn card(scene: &Scene<'_>, nodes: &[&Node]) -> Markup {
     let blocked =
         scene.state.unfinished_changes().filter(|change| scene.state.is_blocked_by_drift(change.id, node));
     let blocked: Vec<String> = blocked.map(|change| change.name.clone()).collect();
+    let repair = scene.state.repair(node).advice();
     html! {
         div.card.gate.care {
             p { "Differs in " strong { (listed(drift.objects.keys())) } ", first seen " (text::ago(drift.since, scene.around.now)) "." }
             (table(["Object", "Found", "Expected"], drift.differences.iter().map(row), ""))
             @if drift.left_out > 0 { p.faint { "And " (drift.left_out) " more." } }
             @if !blocked.is_empty() { p { "It holds up:" } (release::changes(&blocked)) }
-            (gate::remedy(scene, &scene.state.repair(node).to_string()))
+            (gate::remedy(scene, &repair.text, &repair.commands))
         }
     }
 }

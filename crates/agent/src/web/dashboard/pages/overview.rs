@@ -5,8 +5,8 @@ use crate::web::dashboard::Scene;
 use crate::web::dashboard::parts::layout::{Page, Tab};
 use crate::web::dashboard::parts::text::{self, Tone};
 use crate::web::dashboard::parts::{gate, lane, node, release};
-use lockstep_core::change::Status;
-use lockstep_proto::view::{ClusterStatus, Gate, Member, Warning, count};
+use lockstep_presentation::{Nodes, Verdict, is_queued};
+use lockstep_proto::view::{ClusterStatus, Gate, Warning};
 use maud::{Markup, html};
 
 const GATES_MAX: usize = 5;
@@ -25,11 +25,13 @@ pub(crate) fn page(scene: &Scene<'_>) -> Page {
             html! { h1 { "This agent is not yet a member of a cluster" } },
         );
     };
-    let toned = status.gates.iter().map(|view| (gate::tone(scene, view), view));
+    let nodes = Nodes::of(&status.members);
+    let toned = status.gates.iter().map(|view| (nodes.tone(view), view));
     let mut waiting: Vec<(Tone, &Gate)> = toned.filter(|(tone, _)| *tone != Tone::Busy).collect();
-    waiting.sort_by_key(|(tone, view)| (gate::is_queued(view), *tone));
+    waiting.sort_by_key(|(tone, view)| (is_queued(view), *tone));
     let members = node::by_urgency(&status.members);
-    let (tone, verdict) = verdict(scene, &status, &waiting, &members);
+    let Verdict { tone, text } = Verdict::of(&status, &[], scene.is_current);
+    let verdict = text::sentence(&text);
     let releases = release::live(scene);
     let finished = scene.state.changes().values().rev();
     let finished = finished.filter(|change| view::change::status(scene.state, change).is_final());
@@ -38,7 +40,7 @@ pub(crate) fn page(scene: &Scene<'_>) -> Page {
         @if !waiting.is_empty() {
             section #blocked {
                 h2.spoken { "What is waiting" }
-                @for (_, view) in waiting.iter().take(GATES_MAX) { (gate::panel(scene, view, BLOCKERS_MAX)) }
+                @for (_, view) in waiting.iter().take(GATES_MAX) { (gate::panel(scene, &nodes, view, BLOCKERS_MAX)) }
                 (more(waiting.len(), GATES_MAX, "/changes"))
             }
         }
@@ -62,42 +64,10 @@ pub(crate) fn page(scene: &Scene<'_>) -> Page {
         @if finished.clone().next().is_some() {
             section #finished { h2 { "Finished lately" } div.card { (super::changes::table(scene, finished.take(ROWS_MAX))) } }
         } @else if status.gates.is_empty() {
-            p #first .empty { "No change has been submitted yet: " (text::remedy("lockstep change apply migrations/")) }
+            p #first .empty { "No change has been submitted yet: " (text::command("lockstep change apply migrations/")) }
         }
     };
     Page::new(Tab::Overview, verdict, contents)
-}
-
-/// The worst that is true.
-fn verdict(
-    scene: &Scene<'_>,
-    status: &ClusterStatus,
-    waiting: &[(Tone, &Gate)],
-    members: &[&Member],
-) -> (Tone, String) {
-    let blocked = waiting.iter().filter(|(tone, _)| *tone == Tone::Bad).count();
-    let troubled: Vec<Tone> =
-        members.iter().map(|member| node::condition(member).0).filter(|tone| *tone < Tone::Busy).collect();
-    let running = scene.state.unfinished_changes().filter(|change| change.status(false) != Status::Housekeeping);
-    let findings = [
-        (Tone::Bad, blocked, "change", ["is blocked", "are blocked"]),
-        (Tone::Care, waiting.len(), "change", ["is waiting", "are waiting"]),
-        (
-            troubled.first().copied().unwrap_or(Tone::Care),
-            troubled.len(),
-            "node",
-            ["needs attention", "need attention"],
-        ),
-        (Tone::Care, status.warnings.len(), "warning", ["needs attention", "need attention"]),
-        (Tone::Busy, running.count(), "change", ["is in progress", "are in progress"]),
-    ];
-    match findings.into_iter().filter(|(_, number, ..)| *number > 0).min_by_key(|(tone, ..)| *tone) {
-        _ if !scene.is_current => (Tone::Bad, "No contact with the cluster".to_owned()),
-        Some((tone, number, what, verbs)) => {
-            (tone, format!("{} {}", count(number as u64, what), verbs[usize::from(number > 1)]))
-        }
-        None => (Tone::Good, "Nothing is waiting".to_owned()),
-    }
 }
 
 fn facts(status: &ClusterStatus) -> Markup {
@@ -118,11 +88,11 @@ fn warnings(scene: &Scene<'_>, warnings: &[Warning]) -> Markup {
             div.card.gate.care {
                 ul {
                     @for warning in warnings.iter().take(WARNINGS_MAX) {
-                        li { div { p { (text::brief(&warning.message)) } (gate::remedy(scene, &warning.remedy)) } }
+                        li { div { p { (text::brief(&warning.message)) } (gate::remedy(scene, &warning.remedy, &warning.remedies)) } }
                     }
                 }
                 @if warnings.len() > WARNINGS_MAX {
-                    p.faint { "And " (warnings.len() - WARNINGS_MAX) " more: " (text::remedy("lockstep cluster status")) }
+                    p.faint { "And " (warnings.len() - WARNINGS_MAX) " more: " (text::command("lockstep cluster status")) }
                 }
             }
         }

@@ -11,6 +11,7 @@ use lockstep_core::in_flight::{InFlight, Stage};
 use lockstep_core::node::Node;
 use lockstep_core::progress::Progress;
 use lockstep_core::step::Phase;
+use lockstep_presentation::stretch;
 use lockstep_proto::view::{Gate, count, duration, who};
 use maud::{Markup, html};
 use std::cmp::Reverse;
@@ -25,6 +26,7 @@ pub(crate) fn lane(scene: &Scene<'_>, change: &Change, gate: &Gate, nodes_max: u
                 @else { (text::status(&view::change::summary(scene.state, change))) }
                 (action::buttons(scene, change))
             }
+            @if let Some(stretch) = stretch(change) { p { (text::sentence(&stretch)) "." } }
             (phases(change))
             (standing(change, gate))
             (progress(scene, change, nodes_max))

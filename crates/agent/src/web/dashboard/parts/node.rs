@@ -1,12 +1,12 @@
 //! How nodes are doing.
 
 use super::table;
-use super::text::{self, Tone};
-use crate::view::gate::is_hindered;
+use super::text;
 use crate::view::member::{SILENT_AFTER, silence};
 use crate::web::dashboard::Scene;
 use lockstep_core::node::{Node, Status};
 use lockstep_core::progress::Activity;
+pub(crate) use lockstep_presentation::condition;
 use lockstep_proto::view::{Health, Member, duration};
 use maud::{Markup, html};
 use std::collections::BTreeMap;
@@ -18,26 +18,6 @@ const STEPS_MAX: usize = 2;
 
 pub(crate) fn is_silent(scene: &Scene<'_>, node: &Node) -> bool {
     silence(node.agent_id, scene.around).is_none_or(|age| age > SILENT_AFTER)
-}
-
-/// True when its work does not advance.
-pub(crate) fn is_stuck(scene: &Scene<'_>, node: &Node) -> bool {
-    let told = scene.around.told_of(node);
-    is_silent(scene, node)
-        || told.is_none_or(|told| told.database_problem.is_some() || told.work.iter().any(is_hindered))
-}
-
-/// The most alarming thing about a node.
-pub(crate) fn condition(member: &Member) -> (Tone, &'static str) {
-    match (&member.node.status, member.health) {
-        (_, Health::Unreachable) => (Tone::Bad, "unreachable"),
-        (Status::Quarantined { .. }, _) => (Tone::Bad, "quarantined"),
-        _ if member.node.drift.is_some() => (Tone::Care, "drifted"),
-        (_, Health::Degraded) => (Tone::Care, "degraded"),
-        (_, Health::Unknown) => (Tone::Care, "not heard from"),
-        (Status::CatchingUp { .. }, _) => (Tone::Busy, "catching up"),
-        (Status::Active, Health::Healthy) => (Tone::Good, "healthy"),
-    }
 }
 
 /// The versions that its database holds.

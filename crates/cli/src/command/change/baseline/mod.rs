@@ -20,8 +20,8 @@ use lockstep_proto::view;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// Mismatches are named up to here.
-const MISMATCHES_SHOWN_MAX: usize = 5;
+/// Items of a list that are named; the others are counted.
+const SHOWN_MAX: usize = 5;
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
@@ -43,7 +43,13 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let changes = up_to(files::read(std::slice::from_ref(&arguments.folder), None)?, arguments.to.as_deref())?;
     let client = context.client().await?;
     if !arguments.no_check {
-        check(&changes, &client.catalog().await?)?;
+        let unchecked = check(&changes, &client.catalog().await?)?;
+        if !unchecked.is_empty() {
+            context.output.say(&format!(
+                "warning: cannot check whether these statements are applied: {}",
+                listed(&unchecked)
+            ));
+        }
     }
     let sorted = known::sort(&client, changes).await?;
     sorted.known.iter().for_each(|known| context.output.say(&known.text()));
@@ -76,11 +82,12 @@ fn up_to(mut changes: Vec<Change>, last: Option<&str>) -> Result<Vec<Change>, Fa
 }
 
 /// Whoever marks a change that is not applied gets a schema that lacks it for good, so the databases must have what the files create.
-fn check(changes: &[Change], found: &view::Catalog) -> Result<(), Failure> {
+/// Returns the places of the statements that cannot be checked.
+fn check(changes: &[Change], found: &view::Catalog) -> Result<Vec<String>, Failure> {
     let target = lockstep_planner::Target { engine: found.engine, version: found.engine_version };
     let files = changes.iter().filter(|change| change.language == Language::Sql).map(|change| &change.file);
     let mut made = Catalog::of(Schema::default(), Default::default());
-    replay_all(target, files.clone(), &mut made).map_err(|error| {
+    let unchecked = replay_all(target, files.clone(), &mut made).map_err(|error| {
         Failure::usage(format!("whether the changes are applied cannot be checked: {error}"))
             .hint("--no-check marks them anyway")
     })?;
@@ -89,15 +96,19 @@ fn check(changes: &[Change], found: &view::Catalog) -> Result<(), Failure> {
     let there = compare::droppable(&found.schema);
     mismatches.extend(dropped(target, files, &made).intersection(&there).cloned().map(Mismatch::Left));
     if mismatches.is_empty() {
-        return Ok(());
+        return Ok(unchecked);
     }
-    let more = mismatches.len().saturating_sub(MISMATCHES_SHOWN_MAX);
-    let shown: Vec<String> = mismatches.iter().take(MISMATCHES_SHOWN_MAX).map(ToString::to_string).collect();
-    let shown = shown.join(", ");
-    let more = if more == 0 { String::new() } else { format!(", and {more} more") };
-    Err(Failure::new(Exit::Conflict, format!("not all changes are applied: {} {shown}{more}", found.node_name))
-        .hint("--to CHANGE marks only those up to one; `lockstep change apply` then runs the others")
-        .hint("--no-check marks them anyway"))
+    Err(Failure::new(
+        Exit::Conflict,
+        format!("not all changes are applied: {} {}", found.node_name, listed(&mismatches)),
+    )
+    .hint("--to CHANGE marks only those up to one; `lockstep change apply` then runs the others")
+    .hint("--no-check marks them anyway"))
+}
+
+fn listed(items: &[impl ToString]) -> String {
+    let more = (items.len() > SHOWN_MAX).then(|| format!("and {} more", items.len() - SHOWN_MAX));
+    Vec::from_iter(items.iter().take(SHOWN_MAX).map(ToString::to_string).chain(more)).join(", ")
 }
 
 /// What one of the files leaves behind, and `made`, their end result, no longer has. Of a table, only the table itself.
@@ -181,7 +192,7 @@ mod tests {
         assert_eq!(failure.message, "not all changes are applied: shard-1 has no column public.a.b");
         let failure = check(&history, &found("")).unwrap_err();
         assert!(failure.message.ends_with("has no table public.a"), "{failure}");
-        let failure = check(&[change("0001_c", "CREATE TABLE a (id int); CLUSTER a")], &found("")).unwrap_err();
+        let failure = check(&[change("0001_c", "CREATE TABLE a (id int); '")], &found("")).unwrap_err();
         assert_eq!((failure.exit, failure.hints.len()), (Exit::Usage, 1), "{failure}");
     }
 
@@ -214,6 +225,16 @@ mod tests {
     }
 
     #[test]
+    fn a_history_that_begins_in_the_middle_is_checked_as_far_as_it_goes() {
+        let history = [change("0040_a", "ALTER TABLE a ADD COLUMN b int;\nALTER TABLE a DROP COLUMN old")];
+        for (engine, version) in [(Engine::Postgres, 15), (Engine::Mariadb, 1011)] {
+            let checked = |schema| check(&history, &found_on(Target { engine, version }, schema));
+            assert_eq!(checked("CREATE TABLE a (id int, b int)").unwrap(), ["0040_a.sql: line 2"]);
+            assert!(checked("CREATE TABLE a (id int)").unwrap_err().message.contains("has no column"));
+        }
+    }
+
+    #[test]
     fn a_rename_in_a_block_is_followed() {
         let (first, renamed) = ("CREATE TABLE a (id int, old int)", "CREATE TABLE a (id int, new int)");
         let rename = "ALTER TABLE a RENAME COLUMN old TO new";
@@ -238,6 +259,9 @@ mod tests {
         let history = [change("0001_a", "CREATE TABLE a (id int PRIMARY KEY); CREATE INDEX try_1 ON a (id)")];
         let renamed = found("CREATE TABLE a (id int CONSTRAINT other PRIMARY KEY)");
         check(&history, &view::Catalog { ignored: vec!["public.a.try_*".to_owned()], ..renamed }).unwrap();
+
+        let history = [change("0001_a", "CREATE TABLE a (id int UNIQUE, PRIMARY KEY (id))")];
+        check(&history, &found("CREATE TABLE a (id int PRIMARY KEY)")).unwrap();
 
         let history = [change("0001_a", "CREATE TABLE a (id int PRIMARY KEY, b text)")];
         let mariadb = Target { engine: Engine::Mariadb, version: 1011 };

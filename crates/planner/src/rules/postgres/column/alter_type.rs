@@ -3,7 +3,7 @@
 use crate::catalog::Catalog;
 use crate::catalog::column::{Attributes, set_collation};
 use crate::catalog::postgres::is_same_sql;
-use crate::draft::{Draft, Drafts};
+use crate::draft::{Draft, Drafts, Swap};
 use crate::name::{joined, quote};
 use crate::rules::postgres::column::conversion::{self, is_assignable, is_widening, is_zoned};
 use crate::rules::postgres::column::replace_column::{self, Replacement, Ways};
@@ -14,7 +14,7 @@ use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, syntax};
 use crate::rules::rule::{nothing, on};
 use crate::script::Statement;
-use crate::wording::{Refused, hazard, notice, refusal};
+use crate::wording::{Hazard, Refused, hazard, notice, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::postgres::ColumnChange::{DropDefault, SetDefault, SetType};
@@ -76,7 +76,7 @@ pub(crate) fn merged(rest: &[Statement]) -> Option<(usize, Statement)> {
     let more = joined(&group[1..], "", |alter| format!("\n, {}", alter.actions_sql));
     let directives = rest[..group.len()].iter().flat_map(|statement| statement.directives.clone()).collect();
     let statement = syntax::statement(&format!("{}{more}", rest[0].sql))?;
-    Some((group.len(), Statement { line: rest[0].line.clone(), directives, ..statement }))
+    Some((group.len(), Statement { sql: statement.sql, kind: statement.kind, directives, ..rest[0].clone() }))
 }
 
 /// A column and the type that it gets.
@@ -158,7 +158,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Result<(
         NewDefault::Dropped => None,
         NewDefault::Set(value) => types::kept_default(value, to),
     };
-    let planned = ways(rule, change).and_then(|(name, ways)| {
+    let in_zone = in_zone_of_file(rule, change);
+    let planned = ways(rule, Retyping { using: in_zone.as_ref().or(using), ..change }).and_then(|(name, ways)| {
         let mut wanted = Column { name, data_type: to.to_owned(), default: default_after, ..existing.clone() };
         set_collation(&mut wanted, None);
         let keeps_default = matches!(default, NewDefault::Kept);
@@ -172,7 +173,19 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Result<(
         *rule.catalog = before;
         return Ok((while_empty(rule, change), false));
     }
-    planned.map(|drafts| (drafts, true))
+    let can_wait = rule.statement.is_of_upgrade() || in_zone.is_some();
+    let only_moves_zone = can_wait && moves_zone(&existing.data_type, to) && rule.statement.conversion().is_none();
+    planned.map(|drafts| (if only_moves_zone { after_deployment(drafts) } else { drafts }, true))
+}
+
+/// Statements over `timestamp` work with `timestamptz`, and the other way round, so the new release need not wait for the swap.
+fn after_deployment(mut drafts: Drafts) -> Drafts {
+    for hazard in &mut drafts.hazards {
+        if let Hazard::TypeChangesAtSwap { column, from, to } = hazard {
+            *hazard = hazard!(ZoneChangesLater { column, from, to });
+        }
+    }
+    drafts.can_follow_release_if(true)
 }
 
 /// Where there is no row, none is rewritten.
@@ -211,7 +224,8 @@ fn widened(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
     let step = change
         .step(rule, &[Some(change.forward())], &revert)
         .why("Every value is valid in the new type: the server only changes its catalog.")
-        .awaits_approval(format!("statements that clients have prepared over {shown} may fail"));
+        .awaits_approval(format!("statements that clients have prepared over {shown} may fail"))
+        .swaps(Swap::InPlace);
     let again = format!("({}::{})::{to}", quote(&existing.name), existing.data_type);
     // Nobody wrote the parts of a second that the server itself puts in.
     let is_moment = |default: &String| {
@@ -232,7 +246,7 @@ fn ways(rule: &RuleContext<'_>, change: Retyping<'_>) -> Result<(String, Ways), 
     let Retyping { found, existing, to, using, .. } = change;
     if let Some((column, directed, _)) = rule.statement.conversion()
         && let Some(written) =
-            using.filter(|using| !is_cast(existing, using) && !is_same_expression(using, directed))
+            using.filter(|using| !is_cast(&existing.name, using) && !is_same_expression(using, directed))
     {
         return Err(refusal!(TwoConversions {
             column: found.display_name(&existing.name),
@@ -242,8 +256,11 @@ fn ways(rule: &RuleContext<'_>, change: Retyping<'_>) -> Result<(String, Ways), 
         }));
     }
     if let Some((column, using, back)) = rule.statement.conversion() {
-        if syntax::expression(using).is_some_and(|using| is_cast(existing, &using)) {
-            conversion::check(rule.catalog, found, existing, to)?;
+        if syntax::expression(using).is_some_and(|using| is_cast(&existing.name, &using)) {
+            // A text that is no value of the new type gives an error, which the trigger catches. Other casts round or cut silently.
+            if !conversion::is_text(&existing.data_type) || conversion::is_text(to) || conversion::is_of_time(to) {
+                conversion::check(rule.catalog, found, existing, to)?;
+            }
         } else if let Some(user) = dependents::relying_on_values(rule, found, &existing.name) {
             return Err(refusal!(AboutOldValues { name: user, column: found.display_name(&existing.name) }));
         }
@@ -256,7 +273,7 @@ fn ways(rule: &RuleContext<'_>, change: Retyping<'_>) -> Result<(String, Ways), 
     }
     let (shown, name, plain) =
         (found.display_name(&existing.name), quote_if_needed(&existing.name), quote(&existing.name));
-    if using.is_none_or(|using| is_cast(existing, using)) {
+    if using.is_none_or(|using| is_cast(&existing.name, using)) {
         conversion::check(rule.catalog, found, existing, to)?;
     }
     let (using, back) = match using {
@@ -279,7 +296,7 @@ pub(crate) fn only_widens(
     to: &DataType,
     using: Option<&Expression>,
 ) -> bool {
-    using.is_none_or(|using| is_cast(existing, using))
+    using.is_none_or(|using| is_cast(&existing.name, using))
         && conversion::widens_within_family(&existing.data_type, &types::printed(catalog, to))
 }
 
@@ -296,14 +313,27 @@ fn is_same_expression(written: &Expression, directed: &str) -> bool {
 }
 
 /// True for the column itself, and for casts of it.
-fn is_cast(existing: &Column, using: &Expression) -> bool {
+pub(crate) fn is_cast(column: &str, using: &Expression) -> bool {
     match &using.kind {
-        ExpressionKind::Parenthesized(operand) | ExpressionKind::Cast { operand, .. } => {
-            is_cast(existing, operand)
-        }
-        ExpressionKind::Name(name) => *name == existing.name,
+        ExpressionKind::Parenthesized(operand) | ExpressionKind::Cast { operand, .. } => is_cast(column, operand),
+        ExpressionKind::Name(name) => name == column,
         _ => false,
     }
+}
+
+/// True between `timestamp` and `timestamptz`.
+fn moves_zone(from: &str, to: &str) -> bool {
+    from.starts_with("timestamp") && to.starts_with("timestamp") && is_zoned(from) != is_zoned(to)
+}
+
+/// What a plain conversion means in the time zone that the file has set.
+fn in_zone_of_file(
+    rule: &RuleContext<'_>,
+    Retyping { existing, to, using, .. }: Retyping<'_>,
+) -> Option<Expression> {
+    let is_plain = using.is_none_or(|using| is_cast(&existing.name, using)) && moves_zone(&existing.data_type, to);
+    let zone = rule.statement.time_zone.as_ref().filter(|_| is_plain)?;
+    syntax::expression(&format!("{} AT TIME ZONE {zone}", quote(&existing.name)))
 }
 
 /// Both ways, where USING is a plain cast or a change of the time zone.
@@ -328,10 +358,8 @@ fn evident(rule: &RuleContext<'_>, existing: &Column, to: &str, using: &Expressi
         ExpressionKind::AtTimeZone { moment, zone }
             if is_column(moment) && matches!(zone.kind, ExpressionKind::Literal(_)) =>
         {
-            let is_moment = |data_type: &str| data_type.starts_with("timestamp");
-            let is_other = is_zoned(&existing.data_type) != is_zoned(to);
             let moved = format!("{plain} AT TIME ZONE {zone}");
-            (is_moment(&existing.data_type) && is_moment(to) && is_other).then(|| (moved.clone(), moved))
+            moves_zone(&existing.data_type, to).then(|| (moved.clone(), moved))
         }
         _ => None,
     }

@@ -165,7 +165,9 @@ fn steps(
     }
     steps.push(leave);
     // The primary key goes in a step of its own, so that it can be restored online.
-    steps.extend(found.primary_key_over(column).map(|(name, key)| drop_constraint::dropped(found, name, key)));
+    steps.extend(
+        found.primary_key_over(column).map(|(name, key)| drop_constraint::dropped(rule.catalog, found, name, key)),
+    );
     let nullable = known.nullable || needs_value(known);
     let hidden = Column { name: hidden_name(found, column), nullable, ..known.clone() };
     let statements = removal::DropColumn {

@@ -4,25 +4,52 @@
 //! Everything that takes long is built before: a unique index on the new form, foreign keys that point at it, and a unique index on
 //! the old form for the way back. A foreign key keeps the index by which it was made, so those that point at the primary key have to
 //! go in the very transaction that exchanges it; at no moment is a child without one.
+//!
+//! A partitioned table has these indexes on each partition. Its new key then adopts those of the partitions, and builds nothing.
 
 use crate::catalog::postgres::Checking;
-use crate::draft::{Draft, one_by_one, statements_of, together};
+use crate::draft::{Draft, Swap, one_by_one, statements_of, together};
 use crate::name::quote;
 use crate::rules::postgres::column::conversion::family;
 use crate::rules::postgres::column::move_sequence;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
-use crate::rules::postgres::constraint::{self, drop_constraint};
+use crate::rules::postgres::constraint::{self, drop_constraint, partitioned};
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, literal, regclass};
-use crate::rules::postgres::index::build;
+use crate::rules::postgres::index::{build, partition_index};
+use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, references, sync};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::Column;
+
+/// Leaves out the constraints of partitioned tables, which a revert adds only after its exchange.
+const OF_PLAIN_TABLES: &str = " AND conrelid NOT IN (SELECT partrelid FROM pg_catalog.pg_partitioned_table)";
 
 /// A primary key over the column, and the foreign keys that point at it.
 pub(crate) struct Key {
     name: String,
     pub(crate) definition: String,
     pub(crate) pointing: Vec<IncomingKey>,
+    /// The table, or its partitions, each with the name of its key.
+    holders: Vec<(TableInfo, String)>,
+}
+
+/// A unique index that can become a primary key.
+#[derive(Clone, Debug)]
+pub(crate) struct KeyIndex {
+    table: Name,
+    name: String,
+    /// The statement that builds it.
+    build: String,
+}
+
+impl KeyIndex {
+    pub(crate) fn step(&self) -> Draft {
+        build::build(&self.table, self.build.clone(), &self.table.beside(&self.name))
+    }
+
+    fn regclass(&self) -> String {
+        regclass(&TableInfo::unknown(self.table.clone()), &self.name)
+    }
 }
 
 /// The primary key, if the column is part of it.
@@ -31,7 +58,19 @@ pub(crate) fn key(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Op
     let pointing = foreign_key::pointing_at(rule.catalog, &found.name, |columns| {
         columns == constraint::list(&known.columns) && references::mentions(columns, column)
     });
-    Some(Key { name: name.clone(), definition: known.definition.clone(), pointing })
+    let tables = if found.table.is_partitioned() {
+        partition_index::partitions(rule, found).unwrap_or_default()
+    } else {
+        vec![found.clone()]
+    };
+    let with_key = |table: TableInfo| Some((table.clone(), table.primary_key_over(column)?.0.clone()));
+    let holders = tables.into_iter().map(with_key).collect::<Option<_>>().unwrap_or_default();
+    Some(Key {
+        name: name.clone(),
+        definition: known.definition.clone(),
+        pointing: foreign_key::without_parts(pointing),
+        holders,
+    })
 }
 
 impl Key {
@@ -41,6 +80,15 @@ impl Key {
             (found.name.own(purpose, &self.name), references::with_column(&self.definition, column, other));
         let [build, _] = constraint::key_statements(found, &name, &name, &definition);
         (name, build)
+    }
+
+    /// The same for each table that holds rows.
+    pub(crate) fn indexes(&self, purpose: &str, column: &str, other: &str) -> Vec<KeyIndex> {
+        let of_holder = |(table, _): &(TableInfo, String)| {
+            let (name, build) = self.index(table, purpose, column, other);
+            KeyIndex { table: table.name.clone(), name, build }
+        };
+        self.holders.iter().map(of_holder).collect()
     }
 }
 
@@ -61,41 +109,76 @@ pub(crate) fn steps(
         (also.step.forward, also.step.revert) = (together(forward), Some(together(revert)));
         return Vec::from_iter(is_needed.then_some(also));
     };
-    let (going, build_going) = key.index(found, "old_key", &old.name, &old.name);
-    let (coming, build_coming) = key.index(found, "new_key", &old.name, &new.name);
-    let spare = build::build(&found.name, build_going.clone(), &found.name.beside(&going))
-        .why("A unique index on the old form, by which a rollback makes it the primary key again.")
-        .in_contract();
+    let (going, coming) =
+        (key.indexes("old_key", &old.name, &old.name), key.indexes("new_key", &old.name, &new.name));
+    let why = "A unique index on the old form, by which a rollback makes it the primary key again.";
+    let spares = going.iter().map(|index| index.step().why(why).in_contract());
 
     // Each way is one statement, and so one transaction. Run again, it finds no index to exchange and does nothing.
-    let (is_coming, is_going) = (regclass(found, &coming), regclass(found, &going));
+    let (is_coming, is_going) = (coming[0].regclass(), going[0].regclass());
     let dropped: Vec<String> = key.pointing.iter().map(|key| key.of.drop_constraint(&key.name)).collect();
-    let renamed = key.pointing.iter().map(|key| key.of.rename_constraint(&key.own(), &key.name)).collect();
-    let [note, restore] = attributes(found, key).map(|statement| vec![statement]);
-    let exchange = vec![taken_over(found, key, &coming)];
-    let forward = [note.clone(), dropped.clone(), exchange, renamed, restore.clone(), forward].concat();
+    let renamed = key
+        .pointing
+        .iter()
+        .flat_map(|key| key.with_parts().map(|part| part.table.rename_constraint(&key.own(), &part.name)))
+        .collect();
+    let [note, restore] = attributes(found, key, "").map(|statement| vec![statement]);
+    let exchange = taken_over(found, key, &coming, [&old.name, &new.name]);
+    let forward = [note, dropped.clone(), exchange, renamed, restore.clone(), forward].concat();
     also.step.forward = one_by_one(sync::unless(&format!("{is_coming} IS NULL"), &forward));
     let unproven = |key: &IncomingKey| format!("{} NOT VALID", Checking::of(&key.constraint.definition).validated);
-    let added = key.pointing.iter().map(|key| key.of.add_constraint(&key.name, unproven(key)));
-    let back = [note, dropped, revert, vec![taken_over(found, key, &going)], added.collect(), restore].concat();
-    let mut revert = vec![sync::unless(&format!("{is_coming} IS NOT NULL OR {is_going} IS NULL"), &back)];
-    let or_there = |build: String| build.replacen("INDEX CONCURRENTLY ", "INDEX CONCURRENTLY IF NOT EXISTS ", 1);
-    revert.extend([build_coming, build_going].map(or_there));
+    // A partitioned table cannot have a foreign key that is NOT VALID, but its partitions can.
+    let is_whole = |key: &IncomingKey, table: &Name| partitioned::has_parts(rule.catalog, table, &key.constraint);
+    let leaves = |key: &IncomingKey| Vec::from_iter(key.with_parts().filter(|part| !is_whole(key, &part.table)));
+    let added = key
+        .pointing
+        .iter()
+        .flat_map(|key| leaves(key).into_iter().map(|part| part.table.add_constraint(&part.name, unproven(key))));
+    let has_whole = key.pointing.iter().any(|key| is_whole(key, &key.of));
+    let [note, _] =
+        attributes(found, key, if has_whole { OF_PLAIN_TABLES } else { "" }).map(|statement| vec![statement]);
+    let back =
+        [note, dropped, revert, taken_over(found, key, &going, [&old.name; 2]), added.collect(), restore].concat();
+    let is_reverted = format!("{is_coming} IS NOT NULL OR {is_going} IS NULL");
+    let mut revert = vec![sync::unless(&is_reverted, &back)];
+    also.swap = also.swap.map(|_| Swap::WithKey { is_reverted });
+    let or_there =
+        |index: &KeyIndex| index.build.replacen("INDEX CONCURRENTLY ", "INDEX CONCURRENTLY IF NOT EXISTS ", 1);
+    revert.extend(coming.iter().chain(&going).map(or_there));
     for pointing in &key.pointing {
         let twin = pointing.at(&found.name, &old.name, &new.name, &pointing.own());
         // Left by work that stopped half-way.
-        revert.push(twin.of.alter_part("DROP CONSTRAINT IF EXISTS", &twin.name));
-        revert.extend(drop_constraint::back(&TableInfo::unknown(twin.of), &twin.name, &twin.constraint));
+        revert
+            .extend(twin.with_parts().map(|part| part.table.alter_part("DROP CONSTRAINT IF EXISTS", &twin.name)));
+        revert.extend(drop_constraint::back(
+            rule.catalog,
+            &TableInfo::unknown(twin.of),
+            &twin.name,
+            &twin.constraint,
+        ));
         if Checking::of(&pointing.constraint.definition).is_valid {
-            revert.push(pointing.of.alter_part("VALIDATE CONSTRAINT", &pointing.name));
+            revert.extend(
+                leaves(pointing).iter().map(|part| part.table.alter_part("VALIDATE CONSTRAINT", &part.name)),
+            );
+        }
+        if is_whole(pointing, &pointing.of) {
+            let [table, name] = [&pointing.of.sql(), &pointing.name].map(|text| literal(text));
+            let exists = format!(
+                "EXISTS (SELECT FROM pg_catalog.pg_constraint WHERE conrelid = {table}::pg_catalog.regclass AND conname = {name})"
+            );
+            revert.push(sync::unless(
+                &exists,
+                &[pointing.of.add_constraint(&pointing.name, &pointing.constraint.definition)],
+            ));
         }
     }
     let others = key.pointing.iter().map(|pointing| &pointing.of).filter(|table| **table != found.name);
-    vec![spare, also.reverted_by(one_by_one(revert)).holds_all(others, ACCESS_EXCLUSIVE)]
+    spares.chain([also.reverted_by(one_by_one(revert)).holds_all(others, ACCESS_EXCLUSIVE)]).collect()
 }
 
 /// Two PL/pgSQL statements around the exchange: one notes CLUSTER ON and the comments of all that is dropped, one restores them.
-fn attributes(found: &TableInfo, key: &Key) -> [String; 2] {
+/// `filter` narrows the constraints.
+fn attributes(found: &TableInfo, key: &Key, filter: &str) -> [String; 2] {
     let note = format!(
         "PERFORM pg_catalog.set_config('lockstep.restore', pg_catalog.concat(pg_catalog.string_agg(command, ';')), true) \
          FROM pg_catalog.pg_index AS known, LATERAL (\n    \
@@ -103,7 +186,7 @@ fn attributes(found: &TableInfo, key: &Key) -> [String; 2] {
          UNION ALL SELECT pg_catalog.format('COMMENT ON INDEX %s IS %L', known.indexrelid::pg_catalog.regclass, \
          pg_catalog.obj_description(known.indexrelid, 'pg_class'))\n    \
          UNION ALL SELECT pg_catalog.format('COMMENT ON CONSTRAINT %I ON %s IS %L', conname, conrelid::pg_catalog.regclass, \
-         pg_catalog.obj_description(oid, 'pg_constraint')) FROM pg_catalog.pg_constraint WHERE conindid = known.indexrelid\n  \
+         pg_catalog.obj_description(oid, 'pg_constraint')) FROM pg_catalog.pg_constraint WHERE conindid = known.indexrelid{filter}\n  \
          ) AS commands (command) WHERE known.indexrelid = {}",
         literal(&key.name),
         regclass(found, &key.name)
@@ -111,9 +194,31 @@ fn attributes(found: &TableInfo, key: &Key) -> [String; 2] {
     [note, "EXECUTE pg_catalog.current_setting('lockstep.restore')".to_owned()]
 }
 
-fn taken_over(found: &TableInfo, key: &Key, index: &str) -> String {
-    let (key, index) = (quote(&key.name), quote(index));
-    found.name.alter(format!("DROP CONSTRAINT {key}, ADD CONSTRAINT {key} PRIMARY KEY USING INDEX {index}"))
+/// Makes the `indexes` the primary key, which then has the column `other` in the place of `column`.
+fn taken_over(found: &TableInfo, key: &Key, indexes: &[KeyIndex], [column, other]: [&str; 2]) -> Vec<String> {
+    let add = |name: &str, index: &KeyIndex| {
+        format!("ADD CONSTRAINT {} PRIMARY KEY USING INDEX {}", quote(name), quote(&index.name))
+    };
+    if !found.table.is_partitioned() {
+        return vec![found.name.alter(format!(
+            "DROP CONSTRAINT {}, {}",
+            quote(&key.name),
+            add(&key.name, &indexes[0])
+        ))];
+    }
+    let of_partitions =
+        key.holders.iter().zip(indexes).map(|((table, name), index)| table.name.alter(add(name, index)));
+    let whole = found.name.add_constraint(&key.name, references::with_column(&key.definition, column, other));
+    [found.name.drop_constraint(&key.name)].into_iter().chain(of_partitions).chain([whole]).collect()
+}
+
+/// Refuses the primary key of a partitioned table unless the keys of its partitions are known.
+pub(crate) fn check_partitions(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Result<(), Refused> {
+    if key(rule, found, column).is_some_and(|key| key.holders.is_empty()) {
+        partition_index::partitions(rule, found)?;
+        return Err(refusal!(IndexedOverPartitions { column: found.display_name(column) }));
+    }
+    Ok(())
 }
 
 /// Refuses a primary key that cannot be exchanged, and foreign keys that cannot point at both forms of the column.
@@ -126,7 +231,9 @@ pub(crate) fn check(rule: &RuleContext<'_>, found: &TableInfo, column: &Column, 
     }
     for key in foreign_key::pointing_at_column(rule.catalog, &found.name, &column.name) {
         let shown = format!("foreign key {} of {}", key.name, key.of);
-        if rule.assumed(key.of.clone()).table.is_partitioned() {
+        let child = rule.assumed(key.of.clone());
+        partition_index::partitions(rule, &child)?;
+        if child.table.is_partitioned() && !Checking::of(&key.constraint.definition).is_valid {
             return Err(refusal!(PartitionedChild { key: shown }));
         }
         if key.of == found.name && key.constraint.columns.contains(&column.name) {

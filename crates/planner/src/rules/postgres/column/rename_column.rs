@@ -5,7 +5,7 @@ use crate::catalog::column::Attributes;
 use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::PARTITION_BY;
 use crate::draft::{Draft, Finish, Role};
-use crate::name::quote;
+use crate::name::{self, quote};
 use crate::rules::postgres::column::shadow::{self, Carried, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, order, second_key};
 use crate::rules::postgres::constraint::{self, foreign_key};
@@ -46,6 +46,7 @@ fn in_place(rule: &RuleContext<'_>, found: &TableInfo, there: &Column, to: &str)
     check(rule, found, there)?;
     let second = |name: &str| Column {
         name: name.to_owned(),
+        data_type: without_domain(rule.catalog, &there.data_type),
         nullable: true,
         default: there.default.clone().filter(|default| can_be_on_both(Some(default))),
         options: Vec::from_iter(Attributes::of(there).collation.map(|name| format!("collate {name}"))),
@@ -55,28 +56,35 @@ fn in_place(rule: &RuleContext<'_>, found: &TableInfo, there: &Column, to: &str)
     let (coming, going, hidden) = (second(to), second(from), second(&spare));
     let first = |name: &str| Column { name: name.to_owned(), nullable: true, ..there.clone() };
     let (before, after) = (first(from), first(to));
-    let trigger =
-        shadow::trigger(found, [&before, &coming], [&quote(from), &quote(to)], from, Flow::Both(Misfit::Fails));
-    let exchanged =
-        shadow::trigger(found, [&after, &going], [&quote(to), &quote(from)], from, Flow::Both(Misfit::Fails));
-    let following = shadow::trigger(
-        found,
-        [&after, &hidden],
-        [&quote(to), &quote(&spare)],
-        from,
-        Flow::Forward(Misfit::Fails),
-    );
+    let syncs_first = rule.catalog.exchanges_triggers;
+    let sync = |columns: [&Column; 2], flow| {
+        let [own, other] = columns.map(|column| quote(&column.name));
+        shadow::trigger(found, columns, [&own, &other], from, flow)
+    };
+    let forward = |columns| sync(columns, Flow::Forward(Misfit::Fails));
+    // The table's own triggers read and write the column itself, between two of ours.
+    let both = |columns| match (sync(columns, Flow::Both(Misfit::Fails)), syncs_first) {
+        (both, true) => forward(columns).after(both),
+        (both, false) => both,
+    };
+    let (trigger, exchanged) = (both([&before, &coming]), both([&after, &going]));
+    let following = match forward([&after, &hidden]) {
+        following if syncs_first => following.after(sync::Trigger::new(&found.name, "sync", from, "", "")),
+        following => following,
+    };
     let (shown, carried) = (found.display_name(to), &lookups(rule, found, from, to)?);
     let second =
         Shadow { original: from, there: &before, new: &coming, using: &quote(from), trigger: &trigger, carried };
     let mut built = shadow::build(rule, found, &shown, second)?;
-    built.add.require([dependents::no_trigger_uses(found, from)]);
+    built.add.require((!syncs_first).then(|| dependents::no_trigger_uses(found, from)));
     second_key::await_decision(&mut built, second_key::likely_racing_upserts(found, found.column(from)?));
-    let compare = shadow::proof(found, &shown, [to, from], &sync::differs(&quote(to), &quote(from)));
+    let cast = if coming.data_type == there.data_type { String::new() } else { format!("::{}", coming.data_type) };
+    let compare = shadow::proof(found, &shown, [to, from], &sync::differs(&quote(to), &(quote(from) + &cast)));
     let mut steps = built.introduce(compare, &shown);
     steps.push(names_exchanged(found, [from, to], [trigger.replace(), exchanged.replace()]));
     let mut hide = shadow::hide(found, [from, &spare], [&exchanged, &following]);
     shadow::guard_unknown(rule, found, [from, from], &mut hide);
+    hide.require(syncs_first.then(|| dependents::no_other_trigger_uses(found, from)));
     steps.push(hide);
     let carried = &lookups(rule, found, from, &spare)?;
     let hidden =
@@ -95,6 +103,14 @@ fn in_place(rule: &RuleContext<'_>, found: &TableInfo, there: &Column, to: &str)
         .of_columns(&[from, to]))
 }
 
+/// The type of the second column. Adding one of a checked domain would rewrite the table; the trigger checks the values instead.
+fn without_domain(catalog: &Catalog, data_type: &str) -> String {
+    catalog
+        .domain(data_type)
+        .filter(|domain| domain.is_checked)
+        .map_or_else(|| data_type.to_owned(), |domain| domain.base)
+}
+
 /// Refuses columns that cannot have a second one beside them.
 fn check(rule: &RuleContext<'_>, found: &TableInfo, there: &Column) -> Result<(), Refused> {
     let shown = found.display_name(&there.name);
@@ -104,8 +120,20 @@ fn check(rule: &RuleContext<'_>, found: &TableInfo, there: &Column) -> Result<()
     if let Some(name) = users::trigger_on(rule.catalog, found, &there.name) {
         return Err(refusal!(TriggerMissesNewName { name, column: shown }));
     }
+    // Triggers fire in the order of their names, byte by byte.
+    let is_early = |name: &&String| rule.catalog.exchanges_triggers && name.trim_matches('"') < "!m";
+    if let Some(early) = found.table.triggers.keys().filter(|name| !name::is_helper(name)).find(is_early) {
+        return Err(refusal!(TriggerFiresLast {
+            trigger: early,
+            trigger_sql: quote(early),
+            table_sql: found.sql()
+        }));
+    }
     shadow::refuse_within_partitions(rule, found, &there.name)?;
-    dependents::refuse_domain(rule, found, there, &there.data_type)?;
+    // The server rejects a row without the column before a trigger can fill it.
+    if rule.catalog.domain(&there.data_type).is_some_and(|domain| domain.not_null || domain.has_default) {
+        dependents::refuse_domain(rule, found, there, &there.data_type)?;
+    }
     dependents::refuse_whole_rows(rule, found)
 }
 

@@ -1,7 +1,7 @@
 //! A column gets another type by way of a second column, which a trigger keeps in sync. The second one takes the name over, or has
 //! a name of its own; then both work until every client uses the new one.
 
-use crate::draft::{Draft, Drafts, add_missing, assertion, step};
+use crate::draft::{Draft, Drafts, Swap, add_missing, assertion, step};
 use crate::name::quote;
 use crate::rules::postgres::column::conversion::Kind::{Number, Time};
 use crate::rules::postgres::column::conversion::{self, family, is_citext, is_zoned, kind};
@@ -42,13 +42,15 @@ pub(crate) struct Replacement<'a> {
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_>) -> Planned {
     let Replacement { there, wanted, ways, keeps_default } = change;
     shadow::check(rule, found, there, &wanted.data_type)?;
+    shadow::refuse_keys_over_partitions(rule, found, &there.name)?;
     let by_position = order::check(rule, found, &there.name)?;
     let mut deferred = shadow::deferred_by_name(rule, found, &there.name);
     add_missing(&mut deferred, second_key::undeferred(found, &there.name, wanted));
     let all_known = shadow::all_known(rule, found, &there.name, &there.name);
     let (keeps_name, is_directed) = (wanted.name == there.name, ways.again.is_none());
     let mut drafts = if keeps_name { swapped(rule, found, change)? } else { renamed(rule, found, change)? };
-    drafts.steps[0].require([dependents::column_is_free(found, &there.name), all_known]);
+    drafts.steps[0]
+        .require([dependents::column_is_free(found, &there.name, &rule.catalog.exchanged_views), all_known]);
     drafts.steps[0].require(dependents::partitions_are_plain(found, &there.name));
     let may_round =
         matches!([there, wanted].map(|column| kind(&column.data_type)), [Number, Number] | [Time, Time]);
@@ -238,6 +240,8 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         Shadow { original: name, there: &after, new: &old, using: &ways.back, trigger: &last, carried: &kept };
     let mut retired = retire(rule, found, &format!("the old form of {shown}"), go)?;
     if holds_more {
+        // A foreign key can point at the old column only while that has every value.
+        steps.extend(retired.detach.drain(..kept.pointing.len()).map(Draft::restored_at_once));
         // Clients need not wait for the rest, which takes longer to restore.
         steps.extend(retired.release.drain(..).map(Draft::restored_at_once));
         // A rollback compares the columns after this step's revert, and must miss no open transaction.
@@ -307,7 +311,10 @@ fn swap(found: &TableInfo, [old, new]: [&Column; 2], going: &str, [before, after
     forward.extend(after.replace().into_iter().chain([shadow::copy_of_grants(found, going, name)]));
     revert.extend(before.replace().into_iter().chain([shadow::copy_of_grants(found, coming, name)]));
     let why = "Names move in the server's catalog only; the trigger goes on keeping the old form in step, for a way back.";
-    found.ddl(format!("swap the forms of {}", found.display_name(name)), Phase::Contract, forward, revert).why(why)
+    found
+        .ddl(format!("swap the forms of {}", found.display_name(name)), Phase::Contract, forward, revert)
+        .swaps(Swap::Names)
+        .why(why)
 }
 
 /// Asserts, for each unique key on the column, that distinct values stay distinct in the new type.

@@ -6,16 +6,19 @@ use crate::catalog::table::{Identity, Options};
 use crate::draft::{Draft, one_by_one, step, together};
 use crate::name::quote;
 use crate::rules::postgres::column::conversion::kind;
+use crate::rules::postgres::column::key_swap::KeyIndex;
 use crate::rules::postgres::column::{key_swap, misfits, not_null, second_key};
 use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
+use crate::rules::postgres::constraint::partitioned::{self, Part};
 use crate::rules::postgres::dialect::{
     ACCESS_EXCLUSIVE, Postgres, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, children, clause, is_key, literal,
     regclass,
 };
-use crate::rules::postgres::index::build;
+use crate::rules::postgres::index::{build, partition_index};
 use crate::rules::postgres::object::statistics::{self, Statistics};
 use crate::rules::postgres::sync::{self, Trigger};
+use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, references, users};
 use crate::rules::strategy::shadow_column::{self, ShadowColumn};
 use crate::rules::strategy::unknown_objects::{self, KnownObjects};
@@ -48,7 +51,11 @@ pub(crate) struct Carried {
     /// Name, and what it is.
     pub(crate) constraints: Vec<(String, Constraint)>,
     /// Unique indexes that stand in for a primary key.
-    pub(crate) keys: Vec<(String, String)>,
+    pub(crate) keys: Vec<KeyIndex>,
+    /// The indexes of partitions that belong to those in `indexes`.
+    pub(crate) parts: Vec<Name>,
+    /// The same for those in `constraints`.
+    pub(crate) constraint_parts: Vec<Part>,
     /// Foreign keys that point at it.
     pub(crate) pointing: Vec<IncomingKey>,
     /// Extended statistics.
@@ -84,7 +91,8 @@ pub(crate) fn both(rule: &RuleContext<'_>, found: &TableInfo, names: [&str; 3]) 
     let key = key_swap::key(rule, found, column);
     let mut come = carried(found, column, new, true)?;
     let mut kept = carried(found, column, old, false)?;
-    for pointing in foreign_key::pointing_at_column(rule.catalog, &found.name, column) {
+    for pointing in foreign_key::without_parts(foreign_key::pointing_at_column(rule.catalog, &found.name, column))
+    {
         come.pointing.push(pointing.at(&found.name, column, new, &pointing.own()));
         if !key.as_ref().is_some_and(|key| key.pointing.contains(&pointing)) {
             kept.pointing.push(pointing.at(&found.name, column, old, &pointing.name));
@@ -95,8 +103,19 @@ pub(crate) fn both(rule: &RuleContext<'_>, found: &TableInfo, names: [&str; 3]) 
         kept.statistics.push(going);
     }
     if let Some(key) = key {
-        come.keys.push(key.index(found, "new_key", column, new));
-        kept.keys.push(key.index(found, "old_key", column, old));
+        come.keys = key.indexes("new_key", column, new);
+        kept.keys = key.indexes("old_key", column, old);
+    }
+    let partitions = partition_index::partitions(rule, found)?;
+    for carried in [&mut come, &mut kept] {
+        let of_index = |(name, _): &(String, _)| {
+            Vec::from_iter(partitions.iter().map(|partition| partition_index::name_in(partition, found, name)))
+        };
+        carried.parts = carried.indexes.iter().flat_map(of_index).collect();
+        let of_constraint = |(name, constraint): &(String, Constraint)| {
+            partitioned::parts(rule.catalog, &found.name, name, constraint)
+        };
+        carried.constraint_parts = carried.constraints.iter().flat_map(of_constraint).collect();
     }
     Ok([come, kept])
 }
@@ -174,8 +193,17 @@ fn refuse_own_of_partitions(
     column: &Column,
 ) -> Result<(), Refused> {
     for (partition, table) in children(rule.catalog, name) {
-        let indexes = table.indexes.iter().map(|(own, index)| (own, &index.definition));
-        let constraints = table.constraints.iter().filter(|(own, _)| !whole.constraints.contains_key(*own));
+        let is_shared = |index| whole.indexes.values().any(|over| IndexDefinition::are_alike(index, over));
+        let indexes = table
+            .indexes
+            .iter()
+            .filter(|(_, index)| !is_shared(index))
+            .map(|(own, index)| (own, &index.definition));
+        let is_inherited = |own: &String, constraint: &Constraint| {
+            whole.constraints.contains_key(own)
+                || (is_key(constraint) && whole.constraints.values().any(|over| over == constraint))
+        };
+        let constraints = table.constraints.iter().filter(|(own, constraint)| !is_inherited(own, constraint));
         let mut parts = indexes.chain(constraints.map(|(own, constraint)| (own, &constraint.definition)));
         if let Some((own, _)) = parts.find(|(_, definition)| references::mentions(definition, &column.name)) {
             return Err(refusal!(OwnOfPartition { what: own, partition }));
@@ -207,7 +235,7 @@ pub(crate) fn refuse_used(rule: &RuleContext<'_>, found: &TableInfo, column: &st
         .map_or(Ok(()), |what| Err(refusal!(ChangeUsed { user: what, name: shown })))
 }
 
-/// What belongs to a whole of several tables cannot be built online, and a trigger of one does not work for the others.
+/// A trigger cannot move a row to another partition, and that of a table does not fire for the tables that inherit from it.
 pub(crate) fn refuse_within_partitions(
     rule: &RuleContext<'_>,
     found: &TableInfo,
@@ -217,19 +245,29 @@ pub(crate) fn refuse_within_partitions(
     if let Some(whole) = found.table.parents().next() {
         return Err(refusal!(InheritedColumn { column: shown, whole }));
     }
-    let carried = carried(found, column, column, false)?;
-    let is_indexed = found.primary_key_over(column).is_some()
-        || !carried.indexes.is_empty()
-        || !foreign_key::pointing_at_column(rule.catalog, &found.name, column).is_empty()
-        || carried.constraints.iter().any(|(_, constraint)| constraint.kind != ConstraintKind::Check);
     let by = Options::of(&found.table).partitioning.map(|by| by.text);
-    if by.is_some_and(|by| is_indexed || references::mentions(by, column)) {
+    if by.is_some_and(|by| references::mentions(by, column)) {
         return Err(refusal!(IndexedOverPartitions { column: shown }));
     }
     if by.is_none() && !children(rule.catalog, &found.name.key()).is_empty() {
         return Err(refusal!(ColumnHasHeirs { column: shown }));
     }
     Ok(())
+}
+
+/// A foreign key that points at a partitioned table needs an index of the whole table, which its primary key cannot take over.
+pub(crate) fn refuse_keys_over_partitions(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    column: &str,
+) -> Result<(), Refused> {
+    let constraints = carried(found, column, column, false)?.constraints;
+    let has_key = constraints.iter().any(|(_, constraint)| constraint.kind == ConstraintKind::Exclusion)
+        || !foreign_key::pointing_at_column(rule.catalog, &found.name, column).is_empty();
+    if found.table.is_partitioned() && has_key {
+        return Err(refusal!(IndexedOverPartitions { column: found.display_name(column) }));
+    }
+    key_swap::check_partitions(rule, found, column)
 }
 
 /// The steps that add the second column, fill it, and build everything on it. `shown` stands for it in messages.
@@ -263,7 +301,7 @@ pub(crate) fn build(
     } else {
         // Nothing writes the column until these keys are deferred.
         let empty = sync::unless(&sync::has_column(table, &new.name), &[vec![column], attributes].concat());
-        let keys = first_keys.iter().flat_map(|(name, key)| drop_constraint::back(found, name, key));
+        let keys = first_keys.iter().flat_map(|(name, key)| drop_constraint::back(rule.catalog, found, name, key));
         one_by_one([vec![empty], keys.collect(), vec![sync::unless(&trigger.exists(), &writers)]].concat())
     };
     let mut unmake = trigger.drop();
@@ -277,13 +315,16 @@ pub(crate) fn build(
     not_null.step.name = format!("not null {shown}");
     let not_null = (!there.nullable).then_some(not_null);
     let Carried { indexes, keys, pointing, .. } = carried;
-    let index = |(name, sql): &(String, String)| {
-        let step = build::build(table, sql.clone(), &table.beside(name));
-        step.scans(found.rows).why("What the old form has, the new one has too; built online.")
+    let partitions = if indexes.is_empty() { Vec::new() } else { partition_index::partitions(rule, found)? };
+    let index = |(name, sql): &(String, String)| match found.table.is_partitioned() {
+        true => partition_index::like(found, &partitions, name, sql),
+        false => build::build(table, sql.clone(), &table.beside(name)).scans(found.rows),
     };
-    let mut attach: Vec<Draft> = indexes.iter().chain(keys).map(index).collect();
+    let online = |step: Draft| step.why("What the old form has, the new one has too; built online.");
+    let keys = keys.iter().map(|key| key.step().scans(found.rows));
+    let mut attach: Vec<Draft> = indexes.iter().map(index).chain(keys).map(online).collect();
     let constrained = |table: &TableInfo, name: &str, constraint: &Constraint| {
-        drop_constraint::added_online(table, name, constraint)
+        drop_constraint::added_online(rule.catalog, table, name, constraint)
             .why("What holds of the old form holds of the new one; proven online.")
     };
     attach.extend(constraints.iter().map(|(name, constraint)| constrained(found, name, constraint)));
@@ -384,8 +425,16 @@ pub(crate) fn renamed(found: &TableInfo, own: &Carried, wanted: &Carried) -> Opt
     };
     let both_ways = |(own, wanted, is_index)| (rename(own, wanted, is_index), rename(wanted, own, is_index));
     let (mut forward, mut revert): (Vec<_>, Vec<_>) = pairs(own, wanted).into_iter().map(both_ways).unzip();
-    forward.extend(wanted.pointing.iter().map(|key| key.of.rename_constraint(&key.own(), &key.name)));
-    revert.extend(wanted.pointing.iter().map(|key| key.of.rename_constraint(&key.name, &key.own())));
+    for (own, wanted) in own.parts.iter().zip(&wanted.parts) {
+        forward.push(own.rename_index(&wanted.name));
+        revert.push(wanted.rename_index(&own.name));
+    }
+    let parts = own.constraint_parts.iter().map(|own| own.name.clone()).zip(wanted.constraint_parts.clone());
+    let incoming = wanted.pointing.iter().flat_map(|key| key.with_parts().map(|part| (key.own(), part)));
+    for (own, wanted) in parts.chain(incoming) {
+        forward.push(wanted.table.rename_constraint(&own, &wanted.name));
+        revert.push(wanted.table.rename_constraint(&wanted.name, &own));
+    }
     forward.extend(own.statistics.iter().zip(&wanted.statistics).map(|(own, wanted)| own.renamed(wanted)));
     revert.extend(own.statistics.iter().zip(&wanted.statistics).map(|(own, wanted)| wanted.renamed(own)));
     if forward.is_empty() {

@@ -8,7 +8,7 @@ use crate::rules::postgres::column::not_null;
 use crate::rules::postgres::constraint::foreign_key::ForeignKey;
 use crate::rules::postgres::constraint::replace_key::{self, Incoming, Key};
 use crate::rules::postgres::constraint::{
-    self, NewConstraint, add_not_null, columns_of, drop_constraint, not_null_constraint,
+    self, NewConstraint, add_not_null, columns_of, drop_constraint, not_null_constraint, partitioned,
 };
 use crate::rules::postgres::dialect::{
     self, ACCESS_EXCLUSIVE, RuleContext, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, TableInfo, clause,
@@ -59,7 +59,10 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, written: &sql:
             let holds = found.no_row(format!("every row of {found} fulfils {}", new.name), broken);
             validated_later(found, &new, ACCESS_EXCLUSIVE, holds)
         }
-        ConstraintKind::ForeignKey => foreign_key(found, &new)?,
+        ConstraintKind::ForeignKey if found.table.is_partitioned() => {
+            partitioned_foreign_key(rule, found, &new, written)?
+        }
+        ConstraintKind::ForeignKey => validated_later(found, &new, SHARE_ROW_EXCLUSIVE, no_orphans(found, &new)?),
         ConstraintKind::Unique | ConstraintKind::PrimaryKey if !new.is_temporal => {
             key(rule, found, &new, outgoing)?
         }
@@ -77,6 +80,11 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, written: &sql:
         new.definition.push_str(not_valid);
     }
     constraint::put(rule.table_mut(found), &new.name, new.in_catalog());
+    if new.kind == ConstraintKind::ForeignKey {
+        for part in partitioned::all_parts(rule.catalog, &found.name, &new.name, &new.in_catalog()) {
+            constraint::put(rule.table_mut(part.table), &part.name, new.in_catalog());
+        }
+    }
     Ok(drafts)
 }
 
@@ -109,11 +117,29 @@ fn validated_later(found: &TableInfo, new: &NewConstraint, lock: Mode, holds: As
     drafts.instead_of(lock.scanning(found, found.rows)).with_hazard(hazard!(ViolationsFail { name: new.name }))
 }
 
-fn foreign_key(found: &TableInfo, new: &NewConstraint) -> Planned {
-    if found.table.is_partitioned() {
+fn partitioned_foreign_key(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    new: &NewConstraint,
+    written: &sql::Constraint,
+) -> Planned {
+    let (key, partitions) = (new.in_catalog(), partition_index::partitions(rule, found)?);
+    // The server would adopt a partition's own key, and a revert would drop it.
+    let mut existing = partitions.iter().flat_map(|partition| &partition.table.constraints);
+    if written.not_valid
+        || existing.any(|(name, own)| *name == new.name || (own.kind == key.kind && own.columns == key.columns))
+    {
         return Err(refusal!(ForeignKeyOverPartitions { table: found }));
     }
-    Ok(validated_later(found, new, SHARE_ROW_EXCLUSIVE, no_orphans(found, new)?))
+    let step = drop_constraint::added_online(rule.catalog, found, &new.name, &key)
+        .with_precondition(no_orphans(found, new)?)
+        .can_follow_release()
+        .why("It is validated online for each partition; then the table adopts these keys, which reads no row.");
+    Ok(on(found, vec![step])
+        .touching(new.refers_to.iter().map(|(parent, _)| parent))
+        .touching(partitions)
+        .instead_of(SHARE_ROW_EXCLUSIVE.scanning(found, found.rows))
+        .with_hazard(hazard!(ViolationsFail { name: new.name })))
 }
 
 /// Asserts that every row has its parent. A period may be covered by several rows of the parent together.
@@ -188,7 +214,8 @@ fn key(rule: &RuleContext<'_>, found: &TableInfo, new: &NewConstraint, outgoing:
         [] => {
             // One step, so that its revert leaves what was there before: the constraint takes its index along.
             let why = "The index is built concurrently; then the constraint takes it over, which looks at no row.";
-            let mut step = drop_constraint::added_online(found, &new.name, &new.in_catalog()).why(why);
+            let mut step =
+                drop_constraint::added_online(rule.catalog, found, &new.name, &new.in_catalog()).why(why);
             step.step.forward = one_by_one(new.key_statements(found, &new.name, &new.name).to_vec());
             (step.makes("constraint", &new.name, Some(&found.name.key())), None)
         }

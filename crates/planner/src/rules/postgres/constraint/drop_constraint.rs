@@ -1,8 +1,10 @@
 //! DROP CONSTRAINT: quick, and it asks nothing of anybody; taking it back goes the careful way.
 
+use crate::catalog::Catalog;
 use crate::catalog::postgres::{Checking, is_temporal_key};
 use crate::draft::{Draft, one_by_one};
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, target_of};
+use crate::rules::postgres::constraint::partitioned::{self, Part};
 use crate::rules::postgres::constraint::{self, not_null_constraint, replace_key};
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, is_key};
@@ -34,8 +36,12 @@ pub(crate) fn plan(
     let steps = if replace_key::postpone(rule, found, &(name.to_owned(), known.clone())) {
         Vec::new()
     } else {
+        let step = dropped(rule.catalog, found, name, &known);
+        for part in partitioned::all_parts(rule.catalog, &found.name, name, &known) {
+            rule.table_mut(part.table).constraints.remove(&part.name);
+        }
         rule.table_mut(found).constraints.remove(name);
-        vec![dropped(found, name, &known)]
+        vec![step]
     };
 
     // A foreign key needs this key, unless another one has the same columns.
@@ -53,7 +59,7 @@ pub(crate) fn plan(
 }
 
 /// The step that drops it.
-pub(crate) fn dropped(found: &TableInfo, name: &str, known: &Constraint) -> Draft {
+pub(crate) fn dropped(catalog: &Catalog, found: &TableInfo, name: &str, known: &Constraint) -> Draft {
     let forward = vec![found.name.drop_constraint(name)];
     let phase = if is_key(known) { Phase::Contract } else { Phase::Expand };
     let mut step = found
@@ -64,7 +70,7 @@ pub(crate) fn dropped(found: &TableInfo, name: &str, known: &Constraint) -> Draf
     if known.kind == ConstraintKind::PrimaryKey && !found.is_new {
         step.require([dependents::key_is_unpublished(found)]);
     }
-    step.reverted_by(one_by_one(back(found, name, known))).holds_all(target_of(known), ACCESS_EXCLUSIVE)
+    step.reverted_by(one_by_one(back(catalog, found, name, known))).holds_all(target_of(known), ACCESS_EXCLUSIVE)
 }
 
 /// See [`removal::detach`]. What a rollback could not restore online stays.
@@ -77,7 +83,7 @@ pub(crate) fn before_hiding(rule: &RuleContext<'_>, found: &mut TableInfo, colum
         if let Some(known) = found.table.constraints.get(name) {
             let has_target = target_of(known).is_none_or(|target| rule.has_table(target));
             let is_built_online = known.kind != ConstraintKind::Exclusion && !is_temporal_key(&known.definition);
-            return (has_target && is_built_online).then(|| dropped(found, name, known));
+            return (has_target && is_built_online).then(|| dropped(rule.catalog, found, name, known));
         }
         let drop = format!("DROP INDEX CONCURRENTLY {}", found.name.beside(name).sql());
         let build = concurrently(&found.table.indexes.get(name)?.definition);
@@ -86,11 +92,18 @@ pub(crate) fn before_hiding(rule: &RuleContext<'_>, found: &mut TableInfo, colum
 }
 
 /// The step that adds a constraint by [`back`].
-pub(crate) fn added_online(found: &TableInfo, name: &str, constraint: &Constraint) -> Draft {
-    let (add, mut revert) = (back(found, name, constraint), vec![found.name.drop_constraint(name)]);
+pub(crate) fn added_online(catalog: &Catalog, found: &TableInfo, name: &str, constraint: &Constraint) -> Draft {
+    let (add, mut revert) = (back(catalog, found, name, constraint), vec![found.name.drop_constraint(name)]);
+    // Left by work that stopped half-way.
+    let mut parts = partitioned::all_parts(catalog, &found.name, name, constraint);
+    revert.extend(parts.iter().map(|part| part.table.alter_part("DROP CONSTRAINT IF EXISTS", &part.name)));
     if is_key(constraint) {
-        // Left by work that stopped half-way.
-        revert.push(format!("DROP INDEX CONCURRENTLY IF EXISTS {}", found.name.beside(name).sql()));
+        parts.push(Part { table: found.name.clone(), name: name.to_owned() });
+        revert.extend(
+            parts
+                .iter()
+                .map(|part| format!("DROP INDEX CONCURRENTLY IF EXISTS {}", part.table.beside(&part.name).sql())),
+        );
     }
     let step = Draft::autocommit(format!("add {name} of {found}"), Phase::Validate, add, revert);
     // Made or dropped, a foreign key comes and goes with triggers on the table that it points at.
@@ -98,8 +111,14 @@ pub(crate) fn added_online(found: &TableInfo, name: &str, constraint: &Constrain
 }
 
 /// The statements that bring a constraint back without a lock across a scan.
-pub(crate) fn back(found: &TableInfo, name: &str, known: &Constraint) -> Vec<String> {
+pub(crate) fn back(catalog: &Catalog, found: &TableInfo, name: &str, known: &Constraint) -> Vec<String> {
     match known.kind {
+        _ if partitioned::has_parts(catalog, &found.name, known) && Checking::of(&known.definition).is_valid => {
+            let parts = partitioned::parts(catalog, &found.name, name, known).into_iter();
+            let of_parts =
+                parts.flat_map(|part| back(catalog, &TableInfo::unknown(part.table), &part.name, known));
+            of_parts.chain([found.name.add_constraint(name, &known.definition)]).collect()
+        }
         ConstraintKind::Check | ConstraintKind::ForeignKey if Checking::of(&known.definition).is_valid => vec![
             found.name.add_constraint(name, format!("{} NOT VALID", known.definition)),
             found.name.alter_part("VALIDATE CONSTRAINT", name),

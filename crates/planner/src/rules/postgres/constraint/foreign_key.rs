@@ -3,6 +3,7 @@
 use crate::catalog::Catalog;
 use crate::catalog::postgres::outside_quotes;
 use crate::rules::postgres::constraint::list;
+use crate::rules::postgres::constraint::partitioned::{self, Part};
 use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::postgres::references;
 use crate::rules::postgres::table_name::Name;
@@ -66,6 +67,8 @@ pub(crate) struct IncomingKey {
     pub(crate) of: Name,
     pub(crate) name: String,
     pub(crate) constraint: Constraint,
+    /// Empty unless the table is partitioned.
+    pub(crate) parts: Vec<Part>,
 }
 
 impl IncomingKey {
@@ -73,13 +76,25 @@ impl IncomingKey {
     pub(crate) fn at(&self, target: &Name, column: &str, other: &str, name: &str) -> Self {
         let definition = with_target(&self.constraint, target, column, other);
         let constraint = Constraint { definition, ..self.constraint.clone() };
-        Self { of: self.of.clone(), name: name.to_owned(), constraint }
+        Self { of: self.of.clone(), name: name.to_owned(), constraint, parts: self.parts.clone() }
     }
 
     /// A name of our own for the one that takes its place.
     pub(crate) fn own(&self) -> String {
         self.of.own("twin", &self.name)
     }
+
+    /// The key itself, and its parts.
+    pub(crate) fn with_parts(&self) -> impl Iterator<Item = Part> {
+        [Part { table: self.of.clone(), name: self.name.clone() }].into_iter().chain(self.parts.clone())
+    }
+}
+
+/// Leaves out the keys that are parts of others, since they come and go with those.
+pub(crate) fn without_parts(mut keys: Vec<IncomingKey>) -> Vec<IncomingKey> {
+    let parts = Vec::from_iter(keys.iter().flat_map(|key| key.parts.clone()));
+    keys.retain(|key| !parts.iter().any(|part| part.table == key.of && part.name == key.name));
+    keys
 }
 
 /// The foreign keys that point at `target`, in the order of their tables. `is_meant` gets the columns that each points at.
@@ -88,7 +103,12 @@ pub(crate) fn pointing_at(catalog: &Catalog, target: &Name, is_meant: impl Fn(&s
     for (table, known) in &catalog.schema.tables {
         for (name, constraint) in &known.constraints {
             if ForeignKey::of(constraint).is_some_and(|key| key.target == target.key() && is_meant(key.columns)) {
-                let key = |of| IncomingKey { of, name: name.clone(), constraint: constraint.clone() };
+                let key = |of| IncomingKey {
+                    parts: partitioned::all_parts(catalog, &of, name, constraint),
+                    of,
+                    name: name.clone(),
+                    constraint: constraint.clone(),
+                };
                 keys.extend(Name::from_key(table).map(key));
             }
         }

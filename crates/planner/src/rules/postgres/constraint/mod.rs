@@ -6,6 +6,7 @@ pub(crate) mod alter_constraint;
 pub(crate) mod drop_constraint;
 pub(crate) mod foreign_key;
 pub(crate) mod not_null_constraint;
+pub(crate) mod partitioned;
 pub(crate) mod replace_key;
 
 use crate::catalog::Catalog;

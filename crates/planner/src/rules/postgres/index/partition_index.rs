@@ -145,6 +145,30 @@ pub(crate) fn create(
     )
 }
 
+/// The name of a partition's part of an index. It is a name of our own unless the partition has that part.
+pub(crate) fn name_in(partition: &TableInfo, whole: &TableInfo, index: &str) -> Name {
+    let existing = whole.table.indexes.get(index).and_then(|over| part_of(partition, over));
+    partition.name.beside(&existing.map_or_else(|| partition.name.own("part", index), |(name, _)| name.clone()))
+}
+
+/// The index that `concurrent_build` would make of a plain table.
+pub(crate) fn like(whole: &TableInfo, partitions: &[TableInfo], name: &str, concurrent_build: &str) -> Draft {
+    let target = format!("CONCURRENTLY {} ON {}", quote(name), whole.sql());
+    let part = |partition: &TableInfo| {
+        let index = name_in(partition, whole, name);
+        let make = concurrent_build.replacen(
+            &target,
+            &format!("CONCURRENTLY {} ON {}", quote(&index.name), partition.sql()),
+            1,
+        );
+        Part { table: partition.name.clone(), index, make: vec![make], kept: None }
+    };
+    let head = concurrent_build.replacen(&target, &format!("{} ON ONLY {}", quote(name), whole.sql()), 1);
+    let step = built(whole, &whole.name.beside(name), false, head, &Vec::from_iter(partitions.iter().map(part)));
+    // Its reverse is a step too, and the drop takes these locks for a moment.
+    step.holds(whole, ACCESS_EXCLUSIVE).holds_all(partitions, ACCESS_EXCLUSIVE)
+}
+
 /// `CREATE INDEX ... ON ONLY`: the file goes on with the partitions by itself.
 pub(crate) fn create_only(whole: &TableInfo, index: &Name, written: &CreateIndex) -> Drafts {
     let revert = vec![format!("DROP INDEX {}", index.sql())];

@@ -109,7 +109,7 @@ fn rename_in_catalog(rule: &mut RuleContext<'_>, old: &Object, new: &Object) {
     }
 }
 
-fn rename_in_schema(catalog: &mut Catalog, old: &Object, new: &Object) {
+pub(super) fn rename_in_schema(catalog: &mut Catalog, old: &Object, new: &Object) {
     let (from, to) = (&old.key(), &new.key());
     if let Some(definition) = catalog.drop_object(old.catalog_kind(), from) {
         catalog.put_object(old.catalog_kind(), to, definition);

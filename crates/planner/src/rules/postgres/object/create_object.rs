@@ -7,7 +7,7 @@ use crate::draft::{Draft, Drafts, together};
 use crate::name::joined;
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::dialect::{RuleContext, clause};
-use crate::rules::postgres::object::{self, Object, function, statistics, view};
+use crate::rules::postgres::object::{self, Object, enum_labels, function, statistics, view};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{Hazard, notice, refusal};
@@ -30,6 +30,9 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateObject) -> Planned
         Definition::Routine { .. } => return function::create(rule, new, create),
         Definition::View { is_recursive: true, .. } => return Err(Unreadable),
         Definition::View { query, .. } => return view::create(rule, new, create, query),
+        Definition::Enum(labels) if create.or_replace => {
+            return enum_labels::replace(rule, new, &Vec::from_iter(labels.iter().map(ToString::to_string)));
+        }
         // What was there before is not known.
         _ if create.or_replace => return Err(Unreadable),
         _ if exists && new.is_optional => {

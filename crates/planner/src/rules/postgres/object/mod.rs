@@ -5,6 +5,7 @@ mod cascade;
 pub(crate) mod comment;
 pub(crate) mod create_object;
 pub(crate) mod drop_object;
+mod enum_labels;
 pub(crate) mod function;
 pub(crate) mod owner;
 pub(crate) mod policy;

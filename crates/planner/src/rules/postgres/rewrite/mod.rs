@@ -1,5 +1,7 @@
 //! Statements with the same effect as those that were written. The rehearsal compares the two.
 
+mod enums;
+mod fills;
 mod net_effect;
 mod renames;
 
@@ -21,7 +23,7 @@ pub(crate) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Sta
         simplified.extend(key_drops(statement, statements, catalog));
         simplified.extend(split(statement).unwrap_or_else(|| vec![statement.clone()]));
     }
-    net_effect::of(simplified)
+    fills::merged(net_effect::of(enums::simplified(&simplified, catalog)), catalog)
 }
 
 /// See [`crate::rules::rewrite::unblocked`].

@@ -67,7 +67,7 @@ fn passing_column(statements: &[Statement]) -> Option<Vec<usize>> {
 }
 
 /// True for DDL that runs no code, and after which tables have the names that they had.
-fn is_plain_definition(statement: &Statement) -> bool {
+pub(super) fn is_plain_definition(statement: &Statement) -> bool {
     let moves = |action: &TableAction| matches!(action, TableAction::Rename(_) | TableAction::SetSchema(_));
     let is_plain = match statement.parsed() {
         Some(sql::Statement::AlterTable(alter)) => !alter.actions.iter().any(moves),

@@ -3,6 +3,7 @@
 //! A statement stays in the way if the server would derive a name from the old one, as it does for an index without a name.
 
 use super::{alter_table, replaced, single_action};
+use crate::name::quote;
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::references;
 use crate::rules::postgres::syntax::lex;
@@ -12,18 +13,33 @@ use crate::tokens::{Reader, Token, opened};
 use lockstep_core::Engine;
 use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, TableAction};
 
-/// When the last statement renames a table: it comes first.
+/// When the last statement renames a table: it comes first, or joins a rename there.
 pub(super) fn table_first(statements: &[Statement]) -> Option<Vec<Statement>> {
     let (rename, passed) = statements.split_last()?;
     let (table, TableAction::Rename(to)) = single_action(rename)? else { return None };
-    let passed = passed.iter().map(|statement| with_table(statement, &table, to));
-    std::iter::once(Some(rename.clone())).chain(passed).collect()
+    let (rename, passed) = match single_action(passed.first()?) {
+        Some((first, TableAction::Rename(between))) if first.beside(between) == table => {
+            let joined = (first.name != *to).then(|| first.alter(format!("RENAME TO {}", quote(to))));
+            (joined.and_then(|text| replaced(&passed[0], &text)), &passed[1..])
+        }
+        _ => (Some(rename.clone()), passed),
+    };
+    rename.into_iter().map(Some).chain(passed.iter().map(|statement| with_table(statement, &table, to))).collect()
 }
 
-/// When the last statement renames a column: it comes first, or the column is added under its new name.
+/// When the last statement renames a column: it comes first, joins a rename there, or the column is added under its new name.
 pub(super) fn column_first(statements: &[Statement]) -> Option<Vec<Statement>> {
     let (rename, passed) = statements.split_last()?;
     let (table, TableAction::RenameColumn { from, to }) = single_action(rename)? else { return None };
+    if let Some((other, TableAction::RenameColumn { from: first, to: between })) = single_action(passed.first()?)
+        && (&other, between) == (&table, from)
+    {
+        let joined = (first != to).then(|| replaced(&passed[0], &table.rename_column(first, to)));
+        return joined
+            .into_iter()
+            .chain(passed[1..].iter().map(|statement| with_column(statement, &table, from, to)))
+            .collect();
+    }
     let adds_it = |statement: &Statement| {
         let alter = alter_table(statement).filter(|alter| Name::of(&alter.table) == table);
         let is_it =

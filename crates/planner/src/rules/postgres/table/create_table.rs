@@ -138,6 +138,7 @@ fn in_catalog(
         ConstraintRule::ForeignKey(_) => 2,
         _ => 1,
     });
+    all.retain(|written| !constraints(create).any(|primary| repeats_primary_key(written, primary)));
     for written in all {
         if let ConstraintRule::NotNull { column } = &written.rule {
             own_column(&mut table, name, column)?.nullable = false;
@@ -158,6 +159,17 @@ fn in_catalog(
     ];
     table.options.extend(options.into_iter().filter_map(|(option, value)| Some((option.to_owned(), value?))));
     Ok(table)
+}
+
+/// True for a unique constraint that the server leaves out. One with a name would pass that name on to the primary key.
+fn repeats_primary_key(unique: &sql::Constraint, primary: &sql::Constraint) -> bool {
+    let (ConstraintRule::Key(own), ConstraintRule::Key(other)) = (&unique.rule, &primary.rule) else {
+        return false;
+    };
+    !own.is_primary
+        && *other == (sql::Key { is_primary: true, ..own.clone() })
+        && unique.deferral == primary.deferral
+        && (unique.name.is_none() || primary.name.is_some())
 }
 
 /// Columns and constraints of the parents, named as the server names them here.

@@ -146,6 +146,8 @@ fn around(catalog: &Catalog, table: &str) -> Vec<String> {
     let postponed = catalog.outgoing.iter().chain(&catalog.outgoing_keys).chain(&catalog.kept);
     let postponed = postponed.filter(|(of, _)| of == table).map(|(_, name)| name.as_str());
     let mut names: Vec<String> = rules.chain(postponed).map(str::to_owned).collect();
+    // PostgreSQL's name for the rule behind every view.
+    names.extend((!catalog.exchanged_views.is_empty()).then(|| "_RETURN".to_owned()));
     for (key, child) in catalog.schema.tables.iter().filter(|(_, child)| child.parents().any(|of| of == table)) {
         names.push(key.clone());
         names.extend(parts(child).chain(around(catalog, key)));

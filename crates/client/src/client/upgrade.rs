@@ -1,0 +1,68 @@
+//! Calls of UpgradeService, and the wait for a release.
+
+use super::{Client, read, send};
+use crate::call::Call;
+use crate::{Error, view};
+use lockstep_core::release::ReleaseName;
+use lockstep_proto::{limits, v1};
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// Between two checks of a release.
+const CHECK_INTERVAL: Duration = Duration::from_millis(250);
+
+const PLANNING_TIMEOUT: Duration = limits::PLANNING_TIMEOUT.saturating_add(limits::CALL_TIMEOUT);
+
+impl Client {
+    /// Has an agent plan and rehearse the files that the cluster does not have yet. Changes nothing. What is wrong with the files is
+    /// in [`view::UpgradePlan::problems`].
+    ///
+    /// # Errors
+    ///
+    /// [`crate::Kind::Unsupported`] from an agent that cannot plan.
+    pub async fn plan_upgrade(&self, upgrade: &view::Upgrade) -> Result<view::UpgradePlan, Error> {
+        const OPERATION: &str = "plan upgrade";
+        let call = Call { timeout: PLANNING_TIMEOUT, ..self.reading(OPERATION) };
+        let message = v1::PlanUpgradeRequest { upgrade: Some(upgrade.clone().into()) };
+        read(OPERATION, "plan", self.call(call, message, send!(upgrades, plan_upgrade)).await?.message.plan)
+    }
+
+    /// Declares the release and submits its plan, which the cluster then runs by itself. `allow` has the codes of the decisions that
+    /// are accepted. Returns the name of the change. Repeating the call is safe.
+    ///
+    /// # Errors
+    ///
+    /// [`crate::Kind::NotNow`] when the plan is outdated, has problems, or needs a decision that is not allowed.
+    pub async fn submit_plan(
+        &self,
+        upgrade: &view::Upgrade,
+        plan_id: &str,
+        allow: &[&str],
+    ) -> Result<String, Error> {
+        let request_id = self.next_request_id();
+        let call = Call { timeout: PLANNING_TIMEOUT, ..self.writing("submit plan", &request_id) };
+        let message = v1::SubmitPlanRequest {
+            request_id,
+            plan_id: plan_id.to_owned(),
+            upgrade: Some(upgrade.clone().into()),
+            allow: allow.iter().map(|code| (*code).to_owned()).collect(),
+        };
+        Ok(self.call(call, message, send!(upgrades, submit_plan)).await?.message.change_name)
+    }
+
+    /// Waits until a release may start, or `timeout` has passed. Returns the last answer, which has no blockers in the first case.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::start_blockers`].
+    pub async fn wait_for_release(&self, release: &ReleaseName, timeout: Duration) -> Result<view::Start, Error> {
+        let begun = Instant::now();
+        loop {
+            let start = self.start_blockers(release).await?;
+            if start.blockers.is_empty() || begun.elapsed() >= timeout {
+                return Ok(start);
+            }
+            tokio::time::sleep(CHECK_INTERVAL).await;
+        }
+    }
+}

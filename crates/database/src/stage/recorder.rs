@@ -1,0 +1,75 @@
+//! A copy on PostgreSQL that reports the DDL which a `DO` block or a function executes.
+
+use super::{Stage, postgres};
+use crate::error::Error;
+use crate::plain::{self, Connection};
+use lockstep_core::Engine;
+use lockstep_core::rehearsal::Recording;
+
+/// An empty copy, with event triggers that note its DDL.
+#[derive(Debug)]
+pub struct Recorder(Connection);
+
+impl Recorder {
+    /// Makes the next copy of a stage of PostgreSQL.
+    ///
+    /// # Errors
+    ///
+    /// As the server says. Only a superuser may create event triggers.
+    pub async fn of(stage: &mut Stage) -> Result<Self, Error> {
+        let dsn = stage.copy(None).await?.dsn;
+        let name = postgres::name_of_copy(stage);
+        let administrator = stage.administrator(&name).await?;
+        // The statements are read from the server's call stack, which it translates.
+        administrator.batch(&format!("ALTER DATABASE {name} SET lc_messages = 'C'")).await?;
+        administrator.batch(include_str!("recorder.sql")).await?;
+        Ok(Self(plain::connect_confined(Engine::Postgres, &dsn).await?))
+    }
+
+    /// Runs a statement without recording it.
+    ///
+    /// # Errors
+    ///
+    /// As the server says.
+    pub async fn run(&self, statement: &str) -> Result<(), Error> {
+        self.0.batch(statement).await
+    }
+
+    /// Runs code in one transaction.
+    ///
+    /// # Errors
+    ///
+    /// As the server says. The recorder is unusable afterwards.
+    pub async fn record(&self, code: &str) -> Result<Recording, Error> {
+        self.0.batch("BEGIN; SET LOCAL lockstep.recording = on; DELETE FROM lockstep.recorded").await?;
+        let before = self.uses_outside_of_ddl().await?;
+        self.0.batch(code).await?;
+        let uses_rows = self.uses_outside_of_ddl().await? != before;
+        let contexts = self.0.query("SELECT context FROM lockstep.recorded ORDER BY number", &[]).await?;
+        self.0.batch("COMMIT").await?;
+        if uses_rows {
+            return Ok(Recording::UsesRows);
+        }
+
+        let statements = contexts.iter().map(|row| Some(innermost_statement(row.first()?.as_text()?)?.to_owned()));
+        let Some(mut statements) = statements.collect::<Option<Vec<_>>>() else {
+            return Ok(Recording::Failed {
+                reason: "the server reports the statements of PL/pgSQL only".to_owned(),
+            });
+        };
+        // Several statements in one EXECUTE each report the whole text, and so do those of an extension's script.
+        statements.dedup();
+        Ok(Recording::Executed { statements })
+    }
+
+    async fn uses_outside_of_ddl(&self) -> Result<Option<i64>, Error> {
+        let query = "SELECT (lockstep.uses_of_rows() - coalesce(sum(uses), 0))::bigint FROM lockstep.recorded";
+        Ok(self.0.query(query, &[]).await?.first().and_then(|row| row.first()?.as_integer()))
+    }
+}
+
+/// The statement that has fired the event trigger, from the trigger's call stack.
+fn innermost_statement(context: &str) -> Option<&str> {
+    let (_, callers) = context.split_once('\n')?;
+    Some(callers.strip_prefix("SQL statement \"")?.split_once("\"\nPL/pgSQL function ")?.0)
+}

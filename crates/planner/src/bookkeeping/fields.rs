@@ -1,0 +1,77 @@
+//! The values that tools derive from a file.
+
+use crate::name::joined;
+use crate::source::{Change, layout};
+use lockstep_core::{Engine, Source};
+use sha2::{Digest as _, Sha384};
+
+/// A value in a tool's table.
+#[derive(Clone, Copy)]
+pub(super) enum Field {
+    /// The same for every file.
+    Sql(&'static str),
+    /// Within the folder of migrations.
+    Path,
+    /// The name of the migration's own folder.
+    Folder,
+    /// The digits that its name begins with, as text.
+    Digits,
+    /// The same as a number.
+    Number,
+    /// Flyway's version, with dots. NULL for a repeatable migration.
+    Version,
+    /// The rest of its name, with spaces.
+    Description,
+    /// Of its bytes, as hexadecimal text.
+    Sha256,
+    /// Of its bytes, as bytes.
+    Sha384,
+    /// Of its text without line endings and byte order mark, as a signed number.
+    Crc32,
+    /// Derived from its path, so that the same files give the same plan.
+    Uuid,
+    /// Its time in Drizzle's journal.
+    JournalTime,
+    /// One more than Flyway's highest `installed_rank`.
+    NextRank,
+}
+
+impl Field {
+    /// `None` if the file has no such value.
+    pub(super) fn sql(self, engine: Engine, table: &str, change: &Change) -> Option<String> {
+        let (path, text) = (&change.file.path, |text: &str| lockstep_sql::literal(engine, text));
+        let (stem, _) = layout::kind(layout::file_name(path))?;
+        let separator = if layout::is_of_flyway(path) { "__" } else { "_" };
+        let (version, description) = stem.split_once(separator).unwrap_or((stem, ""));
+        Some(match self {
+            Self::Sql(sql) => sql.to_owned(),
+            Self::Path => text(path),
+            Self::Folder => text(path.split_once('/')?.0),
+            Self::Digits => text(&layout::digits(path)?),
+            Self::Number => layout::digits(path)?.parse::<i64>().ok()?.to_string(),
+            Self::Version => version
+                .strip_prefix('V')
+                .map_or_else(|| "NULL".to_owned(), |version| text(&version.replace('_', "."))),
+            Self::Description => text(&description.replace('_', " ")),
+            Self::Sha256 => text(&change.source.sha256),
+            Self::Sha384 => {
+                let hex = joined(Sha384::digest(change.content.as_bytes()), "", |byte| format!("{byte:02x}"));
+                if engine == Engine::Postgres {
+                    format!("pg_catalog.decode('{hex}', 'hex')")
+                } else {
+                    format!("X'{hex}'")
+                }
+            }
+            Self::Crc32 => {
+                let lines = change.content.trim_start_matches('\u{feff}').replace(['\r', '\n'], "");
+                crc32fast::hash(lines.as_bytes()).cast_signed().to_string()
+            }
+            Self::Uuid => {
+                let hash = Source::of("", path.as_bytes()).sha256;
+                text(&[0..8, 8..12, 12..16, 16..20, 20..32].map(|group| &hash[group]).join("-"))
+            }
+            Self::JournalTime => change.in_folder.journal_time?.to_string(),
+            Self::NextRank => format!("(SELECT COALESCE(MAX(installed_rank), 0) + 1 FROM {table})"),
+        })
+    }
+}

@@ -1,0 +1,142 @@
+//! Keeps a migration tool's own table true, so that the tool finds nothing pending.
+//!
+//! All rows of a change are written in one step, the last one that the new release waits for. The step is deliberately absent from the
+//! footprint: every change would otherwise wait for the one before it.
+
+mod fields;
+mod tools;
+mod written;
+
+use crate::catalog::Catalog;
+use crate::draft::{Drafts, Impact, add_missing, assertion, together};
+use crate::plan::{Explained, Note, Plan};
+use crate::script::{Line, Statement};
+use crate::source::Change;
+use crate::tokens::plain_words;
+use crate::wording::hazard;
+use lockstep_core::Engine;
+use lockstep_core::step::{Assertion, Phase, Step};
+use lockstep_core::upgrade::steps_before_deployment;
+use tools::TOOLS;
+use written::WRITTEN_TABLES;
+
+/// One write to a tool's table.
+struct Entry {
+    /// As the catalog names it.
+    table: String,
+    forward: String,
+    revert: String,
+    /// A condition for the row that it adds, and for the row that it removes.
+    adds: Option<String>,
+    removes: Option<String>,
+    line: Line,
+    /// True: the statement stands in a file.
+    is_written: bool,
+}
+
+/// The writes of one change, in order.
+#[derive(Default)]
+pub(crate) struct Bookkeeping {
+    entries: Vec<Entry>,
+    /// What the tables must say before the change begins.
+    preconditions: Vec<Assertion>,
+    /// The statements that were taken out of the files.
+    explained: Vec<Explained>,
+}
+
+impl Bookkeeping {
+    /// Takes the writes to a tool's table out of the statements. They stay in place if another statement may depend on them.
+    pub(crate) fn take_from(&mut self, engine: Engine, statements: &mut Vec<Statement>, catalog: &Catalog) {
+        for table in &WRITTEN_TABLES {
+            let uses_rows = |statement: &Statement| uses_rows_of(engine, statement, table.name);
+            let writes = statements
+                .iter()
+                .filter(|statement| uses_rows(statement))
+                .map(|statement| table.read(engine, statement));
+            let Some(entries) = writes.collect::<Option<Vec<_>>>() else { continue };
+
+            entries.into_iter().for_each(|entry| self.add(entry, catalog));
+            for (number, statement) in statements.extract_if(.., |statement| uses_rows(statement)).enumerate() {
+                let hazard =
+                    (table.has_only_heads && number == 0).then(|| hazard!(VersionReplaced { table: table.name }));
+                self.explained.push(Explained::of(&statement, Drafts::default().with_hazards(hazard)));
+            }
+        }
+    }
+
+    /// Adds the row that a tool would write for a file, unless the file's `statements` write that table themselves.
+    pub(crate) fn add_file(
+        &mut self,
+        engine: Engine,
+        change: &Change,
+        line: &Line,
+        statements: &[Statement],
+        catalog: &Catalog,
+    ) {
+        // Not every node has a table that is ignored as drift.
+        let schema = catalog.observed.as_deref().unwrap_or(&catalog.schema);
+        for tool in &TOOLS {
+            let Some(table) = tool.table_in(engine, schema) else { continue };
+            if statements.iter().any(|statement| uses_rows_of(engine, statement, tool.table)) {
+                continue;
+            }
+            if let Some(entry) = tool.entry(engine, table, change, line) {
+                self.add(entry, catalog);
+            }
+        }
+    }
+
+    /// The change waits on a node where the tool has run the file itself, or has not run the one before it.
+    fn add(&mut self, entry: Entry, catalog: &Catalog) {
+        let table = &entry.table;
+        let is_own = |row: &&String| self.entries.iter().any(|earlier| earlier.adds.as_ref() == Some(*row));
+        let is_absent = entry.adds.as_ref().map(|row| assertion(
+            format!("{table} has no row with {row} (if the tool has run that file: cancel this change, and use `lockstep change baseline`)"),
+            format!("SELECT * FROM {table} WHERE {row}"),
+        ));
+        let is_present = entry.removes.as_ref().filter(|row| !is_own(row)).map(|row| assertion(
+            format!("{table} has a row with {row} (apply the earlier migrations first, or correct that table)"),
+            format!("SELECT * FROM (SELECT count(*) AS found FROM {table} WHERE {row}) AS lockstep_count WHERE found = 0"),
+        ));
+        if catalog.schema.tables.contains_key(table) {
+            self.preconditions.extend(is_absent.into_iter().chain(is_present));
+        }
+        self.entries.push(entry);
+    }
+
+    /// Gives the plan its step. `after` is the catalog after the plan, which may have dropped a tool's table.
+    pub(crate) fn complete(mut self, plan: &mut Plan, after: &Catalog) {
+        plan.statements.extend(self.explained);
+        self.entries.retain(|entry| entry.is_written || after.schema.tables.contains_key(&entry.table));
+        let (mut tables, mut lines) = (Vec::new(), Vec::new());
+        for entry in &self.entries {
+            add_missing(&mut tables, [entry.table.clone()]);
+            add_missing(&mut lines, [entry.line.clone()]);
+        }
+        let Some(table) = tables.first() else { return };
+
+        let steps = &mut plan.change.steps;
+        let at = steps_before_deployment(steps);
+        let phase = steps[..at].last().map_or(Phase::Expand, |last| last.phase.min(Phase::Validate));
+        let (forward, mut revert): (Vec<_>, Vec<_>) =
+            self.entries.into_iter().map(|entry| (entry.forward, entry.revert)).unzip();
+        revert.reverse();
+        let step = Step::new(format!("record in {table}"), phase, together(forward), Some(together(revert)));
+        steps.insert(at, Step { targets: tables, ..step });
+        steps[0].preconditions.extend(self.preconditions);
+
+        let files = lines.iter().filter_map(|line| line.file.as_deref().map(str::to_owned)).collect();
+        let why = "The migration tool counts the files as applied from here on.".to_owned();
+        plan.notes.insert(at, Note { lines, files, why, impact: Impact::default(), is_opaque: false });
+    }
+}
+
+/// True for a statement that names the table, other than its creation.
+fn uses_rows_of(engine: Engine, statement: &Statement, table: &str) -> bool {
+    if !statement.sql.to_ascii_lowercase().contains(table) {
+        return false;
+    }
+    let words = plain_words(engine, &statement.sql);
+    let says = |word: &str| words.iter().any(|said| said == word);
+    says(table) && (words[0] != "create" || says("select"))
+}

@@ -1,0 +1,94 @@
+//! Tools whose migrations are code. Their writes to their own table stand in the SQL that they print or log.
+
+use super::Entry;
+use crate::name::{self, joined};
+use crate::rules::outline::Outline;
+use crate::script::Statement;
+use crate::tokens::{Reader, tokens};
+use lockstep_core::Engine;
+
+/// The table of such a tool.
+pub(super) struct WrittenTable {
+    pub(super) name: &'static str,
+    /// The columns that identify a migration.
+    key: &'static [&'static str],
+    /// True: it has the newest version of each branch, and no history.
+    pub(super) has_only_heads: bool,
+}
+
+pub(super) const WRITTEN_TABLES: [WrittenTable; 4] = [
+    WrittenTable { name: "alembic_version", key: &["version_num"], has_only_heads: true },
+    WrittenTable { name: "django_migrations", key: &["app", "name"], has_only_heads: false },
+    WrittenTable { name: "knex_migrations", key: &["name"], has_only_heads: false },
+    WrittenTable { name: "schema_migrations", key: &["version"], has_only_heads: false },
+];
+
+impl WrittenTable {
+    /// `None` unless the statement writes this table as the tool does.
+    pub(super) fn read(&self, engine: Engine, statement: &Statement) -> Option<Entry> {
+        let [write] = &Outline::of(engine, statement).writes[..] else { return None };
+        if name::bare(&write.table) != self.name || !statement.directives.is_empty() {
+            return None;
+        }
+        let (tokens, table, key) = (tokens(engine, &statement.sql), &write.table, self.key[0]);
+        let mut rest = Reader::new(&tokens).take_until(&["returning"]);
+        let forward = rest.text();
+
+        let verb = rest.one_of(&["insert into", "update", "delete from"])?;
+        last_name(&mut rest)?;
+        let row = |value: &str| Some(format!("{key} = {value}"));
+        let (revert, adds, removes) = match verb {
+            "insert into" => {
+                let rows = self.inserted_rows(&mut rest)?;
+                (format!("DELETE FROM {table} WHERE {rows}"), Some(rows), None)
+            }
+            _ if !self.has_only_heads => return None,
+            "update" => {
+                let (new, old) = (value_after("set", key, &mut rest)?, value_after("where", key, &mut rest)?);
+                (format!("UPDATE {table} SET {key} = {old} WHERE {key} = {new}"), row(&new), row(&old))
+            }
+            _ => {
+                let old = value_after("where", key, &mut rest)?;
+                (format!("INSERT INTO {table} ({key}) VALUES ({old})"), None, row(&old))
+            }
+        };
+        rest.is_empty().then(|| Entry {
+            table: table.clone(),
+            forward,
+            revert,
+            adds,
+            removes,
+            line: statement.line.clone(),
+            is_written: true,
+        })
+    }
+
+    /// Takes `(columns) VALUES rows`, and returns a condition for these rows.
+    fn inserted_rows(&self, rest: &mut Reader<'_>) -> Option<String> {
+        let (columns, mut rows) = (rest.group()?.items(), Vec::new());
+        while rest.word("values") || rest.symbol(",") {
+            let values = rest.group()?.items();
+            let equals = |key: &&str| {
+                let at = columns.iter().position(|column| matches!(column.rest, [name] if name.names(key)))?;
+                let mut value = *values.get(at)?;
+                Some(format!("{key} = {}", value.literal().filter(|_| value.is_empty())?))
+            };
+            rows.push(self.key.iter().map(equals).collect::<Option<Vec<_>>>()?);
+        }
+        (!rows.is_empty()).then(|| joined(rows, " OR ", |row| row.join(" AND ")))
+    }
+}
+
+/// Takes a name with its qualifiers.
+fn last_name(rest: &mut Reader<'_>) -> Option<String> {
+    let mut name = rest.name()?;
+    while rest.symbol(".") {
+        name = rest.name()?;
+    }
+    Some(name)
+}
+
+/// Takes `KEYWORD column = 'value'`, and returns the value with its quotes.
+fn value_after(keyword: &str, column: &str, rest: &mut Reader<'_>) -> Option<String> {
+    (rest.word(keyword) && last_name(rest)? == column && rest.symbol("=")).then(|| rest.literal())?
+}

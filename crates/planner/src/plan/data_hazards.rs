@@ -1,0 +1,42 @@
+//! Hazards that depend on what the UPDATEs of a change mean for the old release.
+
+use super::drafting::Drafted;
+use crate::catalog::Catalog;
+use crate::draft::{Drafts, Finish};
+use crate::rules::outline::Outline;
+use crate::script::Statement;
+use crate::wording::{Hazard, hazard};
+use lockstep_core::Engine;
+use lockstep_sql::Write;
+use lockstep_sql::postgres::quote_if_needed;
+
+/// Names an UPDATE of a column that the old release has. It never runs a second time: that would overwrite the new release's values.
+pub(super) fn warn_of_update(engine: Engine, statement: &Statement, catalog: &Catalog, drafts: &mut Drafts) {
+    if !statement.is_of_upgrade() {
+        return;
+    }
+    for written in Outline::of(engine, statement).writes {
+        let Write::Update { columns } = &written.write else { continue };
+        let table =
+            catalog.schema.tables.keys().find(|table| written.is_of(engine, table)).unwrap_or(&written.table);
+        let is_new = |column: &String| {
+            [column, &column.to_lowercase()].iter().any(|name| catalog.is_column_created_here(table, name))
+        };
+        if let Some(column) = columns.iter().find(|column| !catalog.is_created_here(table) && !is_new(column)) {
+            drafts.warn(hazard!(UpdateOfColumnInUse { column: format!("{table}.{column}") }));
+        }
+    }
+}
+
+/// NOT NULL needs no decision for a column that an earlier UPDATE keeps filled for the old release.
+pub(super) fn trust_fills(earlier: &Drafted<'_>, drafts: &mut Drafts) {
+    let is_filled = |shown: &str| {
+        earlier.iter().flat_map(|(_, drafts)| &drafts.steps).any(|draft| match &draft.finish {
+            Some(Finish::Fill { table, columns }) => {
+                columns.iter().any(|column| format!("{table}.{}", quote_if_needed(column)) == shown)
+            }
+            _ => false,
+        })
+    };
+    drafts.hazards.retain(|hazard| !matches!(hazard, Hazard::NullStopsChange { column, .. } if is_filled(column)));
+}

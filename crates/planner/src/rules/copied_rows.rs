@@ -1,0 +1,198 @@
+//! Notices what clients write to columns after a statement has copied them elsewhere.
+//!
+//! A helper table keeps a digest of each row from just before the copy. The copy itself cannot be compared with its source: the new
+//! release writes to it. Emptying the helper table accepts the loss.
+
+use crate::draft::{Draft, Role, assertion, one_by_one, step, together};
+use crate::name::{self, joined};
+use lockstep_core::Engine;
+use lockstep_core::schema::{Column, ConstraintKind, Table};
+use lockstep_core::step::{Action, Assertion, Phase};
+use std::collections::BTreeMap;
+
+/// Copied columns of one table.
+#[derive(Clone)]
+pub(crate) struct CopiedRows<'a> {
+    pub(crate) engine: Engine,
+    /// Makes the helper's name unique within the change.
+    pub(crate) number: usize,
+    /// The table's name at the copy, and at the check.
+    pub(crate) names: [&'a str; 2],
+    /// The table that was written, if it is known.
+    pub(crate) destination: Option<&'a str>,
+    /// At the copy.
+    pub(crate) table: &'a Table,
+    /// The columns that have another name at the check.
+    pub(crate) renamed: &'a BTreeMap<String, String>,
+    pub(crate) columns: Vec<&'a Column>,
+    /// True when the new release cannot write the table at all.
+    pub(crate) is_whole_table: bool,
+    /// False when another step copies the rows that are inserted later.
+    pub(crate) misses_inserts: bool,
+    /// True when the files themselves delete rows of the table after they were noted.
+    pub(crate) has_own_deletes: bool,
+}
+
+impl CopiedRows<'_> {
+    /// The steps before the copy.
+    pub(crate) fn note(&self, phase: Phase) -> [Draft; 2] {
+        let name = self.names[0];
+        let why = "A digest of each row shows later what clients have written since the copy.";
+        let create = self.ddl(format!("digests of {name}"), phase, self.create(), self.drop());
+        let at_copy = CopiedRows { renamed: &BTreeMap::new(), ..self.clone() };
+        let fill = Draft::traceless(format!("note the rows of {name}"), phase, together(at_copy.fill(name)));
+        [create, fill.scans(None)].map(|draft| draft.role(Role::RowWrite).why(why))
+    }
+
+    /// The steps before the columns are hidden. The first waits while a row has changed.
+    pub(crate) fn check(&self) -> [Draft; 2] {
+        let (name, helper) = (self.names[1], self.helper());
+        let (key, value) = self.digests();
+        let noted = |condition: String| format!("EXISTS (SELECT 1 FROM {helper} AS lockstep_noted{condition})");
+        let is_new_write = self.is_given().unwrap_or_else(|| noted(format!(" WHERE lockstep_key = {key}")));
+        let query = format!(
+            "SELECT * FROM {} WHERE {} AND {is_new_write} AND NOT {}",
+            self.table_sql(name),
+            noted(String::new()),
+            noted(format!(" WHERE lockstep_key = {key} AND lockstep_value = {value}"))
+        );
+        let to = self.destination.map(|table| format!(" to {table}")).unwrap_or_default();
+        let claim = format!(
+            "no row of {name} was written after it was copied{to} (carry such rows over, then: DELETE FROM {helper})"
+        );
+
+        let compare = Draft::new(
+            format!("compare {name} with its copy"),
+            Phase::Contract,
+            Action::Nothing,
+            Some(together(self.fill(name))),
+        );
+        let mut compare = compare
+            .with_precondition(assertion(claim, query))
+            .why("What older releases wrote after the copy would be lost.");
+        compare.require((self.is_whole_table && !self.has_own_deletes).then(|| self.none_deleted(&to)));
+        let mut drop =
+            self.ddl(format!("drop the digests of {name}"), Phase::Contract, self.drop(), self.create());
+        drop.step.needs_approval = false;
+        [compare, drop.why("The comparison is done.")].map(|draft| draft.role(Role::Hiding))
+    }
+
+    /// A row that an older release has deleted, such as a revoked permission, would live on in the copy.
+    fn none_deleted(&self, to: &str) -> Assertion {
+        let (name, helper, (key, value)) = (self.names[1], self.helper(), self.digests());
+        let present = format!(
+            "SELECT DISTINCT {key} AS lockstep_key, {value} AS lockstep_value FROM {}",
+            self.table_sql(name)
+        );
+        let deleted = format!(
+            "(SELECT count(*) - 1 FROM {helper}) - (SELECT count(*) FROM ({present}) AS lockstep_present)"
+        );
+        assertion(
+            format!(
+                "no row of {name} was deleted after it was copied{to} (delete such rows from the copy, then: DELETE FROM {helper})"
+            ),
+            format!(
+                "SELECT deleted_rows FROM (SELECT {deleted} AS deleted_rows) AS lockstep_count WHERE deleted_rows > 0"
+            ),
+        )
+    }
+
+    fn ddl(&self, name: String, phase: Phase, forward: String, revert: String) -> Draft {
+        match lockstep_sql::is_mysql(self.engine) {
+            true => Draft::new(name, phase, one_by_one(forward), Some(one_by_one(revert))),
+            false => step(name, phase, forward, revert),
+        }
+    }
+
+    /// On PostgreSQL it is in the agents' own schema, where no grant for all tables reaches it.
+    fn helper(&self) -> String {
+        let own = name::own("copied", &[name::bare(self.names[0]), &self.number.to_string()]);
+        let own = lockstep_sql::quote(self.engine, &own);
+        if self.engine == Engine::Postgres { format!("lockstep.{own}") } else { own }
+    }
+
+    fn create(&self) -> String {
+        let digest = if lockstep_sql::is_mysql(self.engine) { "binary(16)" } else { "text" };
+        format!(
+            "CREATE TABLE {} (lockstep_key {digest} NOT NULL, lockstep_value {digest} NOT NULL, PRIMARY KEY (lockstep_key, lockstep_value))",
+            self.helper()
+        )
+    }
+
+    fn drop(&self) -> String {
+        format!("DROP TABLE {}", self.helper())
+    }
+
+    /// One more row keeps the helper of an empty table from being empty.
+    fn fill(&self, table: &str) -> Vec<String> {
+        let (helper, (key, value)) = (self.helper(), self.digests());
+        let rows = format!("SELECT {key}, {value} FROM {} UNION SELECT '', ''", self.table_sql(table));
+        vec![format!("DELETE FROM {helper}"), format!("INSERT INTO {helper} {rows}")]
+    }
+
+    fn table_sql(&self, name: &str) -> String {
+        if self.engine == Engine::Postgres { name.to_owned() } else { lockstep_sql::quote(self.engine, name) }
+    }
+
+    fn column_sql(&self, name: &str) -> String {
+        lockstep_sql::quote(self.engine, self.renamed.get(name).map_or(name, String::as_str))
+    }
+
+    fn key(&self) -> &[String] {
+        let key = self.table.constraints.values().find(|known| known.kind == ConstraintKind::PrimaryKey);
+        key.map_or(&[], |key| &key.columns)
+    }
+
+    /// Of the row's key, and of its copied values.
+    fn digests(&self) -> (String, String) {
+        (self.digest(self.key().iter()), self.digest(self.columns.iter().map(|column| &column.name)))
+    }
+
+    fn digest<'c>(&self, columns: impl Iterator<Item = &'c String>) -> String {
+        let columns = Vec::from_iter(columns.map(|column| self.column_sql(column)));
+        match self.engine {
+            _ if columns.is_empty() => "'-'".to_owned(),
+            Engine::Postgres => format!("pg_catalog.md5(ROW({})::text)", columns.join(", ")),
+            Engine::Sqlite => joined(&columns, " || ',' || ", |column| format!("quote({column})")),
+            Engine::Mariadb | Engine::Mysql => {
+                let values = joined(&columns, ", ", |column| format!("IFNULL(SHA2({column}, 224), '-')"));
+                format!("UNHEX(LEFT(SHA2(CONCAT({values}), 224), 32))")
+            }
+        }
+    }
+
+    /// A condition for the rows that count: those that were noted, and those that the new release cannot have inserted, since it leaves
+    /// the columns at their defaults. A computed default cannot be told from a client's value. `None`: only the former.
+    fn is_given(&self) -> Option<String> {
+        if self.is_whole_table {
+            return Some("1 = 1".to_owned());
+        }
+        let has_key = !self.key().is_empty();
+        let is_constant = |default: &str| !default.contains('(') && !default.to_lowercase().contains("current_");
+        let is_given = |column: &&Column| {
+            let name = self.column_sql(&column.name);
+            match column
+                .default
+                .as_deref()
+                .filter(|default| is_constant(default) && !default.eq_ignore_ascii_case("null"))
+            {
+                Some(default) if self.engine == Engine::Postgres => {
+                    format!("{name}::text <> ({default})::{}::text", column.data_type)
+                }
+                Some(default) => format!("{name} <> {default}"),
+                None => format!("{name} IS NOT NULL"),
+            }
+        };
+        let mut conditions = Vec::from_iter(self.columns.iter().map(is_given));
+        if has_key && (!self.misses_inserts || conditions.is_empty()) {
+            return None;
+        }
+        let was_noted = format!(
+            "EXISTS (SELECT 1 FROM {} AS lockstep_noted WHERE lockstep_key = {})",
+            self.helper(),
+            self.digests().0
+        );
+        conditions.extend(has_key.then_some(was_noted));
+        Some(format!("({})", conditions.join(" OR ")))
+    }
+}

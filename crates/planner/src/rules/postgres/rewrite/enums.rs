@@ -1,0 +1,205 @@
+//! ORMs change the labels of an enum by replacing it: a second type, `ALTER COLUMN ... TYPE` for each column, renames and a drop.
+//!
+//! Here the new labels are added to the old type in that place. If labels go or move, the type is replaced after all other statements.
+
+use super::{replaced, single_action};
+use crate::catalog::Catalog;
+use crate::rules::postgres::column::alter_type;
+use crate::rules::postgres::syntax::lex;
+use crate::rules::postgres::table_name::Name;
+use crate::script::{Kind, Statement};
+use lockstep_sql::postgres::{self as sql, ColumnChange, Definition, ObjectChange, ObjectKind, TableAction};
+use std::collections::BTreeMap;
+
+/// An enum of the schema while the statements are read. Labels are quoted.
+struct Enum {
+    name: Name,
+    /// As the rewritten statements leave them so far.
+    present: Vec<String>,
+    /// As the written statements do, and the statement that has set them.
+    wanted: Option<(Vec<String>, Statement)>,
+}
+
+/// Statements that together replace an enum.
+struct Replacement {
+    name: Name,
+    labels: Vec<String>,
+    /// How many statements it takes.
+    length: usize,
+    /// The last statement about the default of each column.
+    defaults: Vec<Statement>,
+}
+
+/// The statements without replacements of enums. An enum that any other statement renames, drops or reorders is left alone from there on.
+pub(super) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
+    let known = |(key, _): (&String, _)| {
+        let present = Vec::from_iter(catalog.labels(key)?.into_iter().map(str::to_owned));
+        let is_readable =
+            present.iter().all(|label| label.len() > 1 && label.starts_with('\'') && label.ends_with('\''));
+        let name = Name::from_key(key).filter(|_| is_readable)?;
+        Some((key.clone(), Enum { name, present, wanted: None }))
+    };
+    let mut enums: BTreeMap<String, Enum> = catalog.objects("type").filter_map(known).collect();
+
+    let (mut simplified, mut rest) = (Vec::new(), statements);
+    while let Some(statement) = rest.first() {
+        let found = Replacement::read(rest).and_then(|found| Some((enums.get_mut(&found.name.key())?, found)));
+        if let Some((known, found)) = found {
+            simplified.extend(known.add_labels(&found.labels, statement));
+            simplified.extend(found.defaults);
+            known.wanted = Some((found.labels, statement.clone()));
+            rest = &rest[found.length..];
+            continue;
+        }
+        for key in altered_types(statement) {
+            if !enums.get_mut(&key).is_some_and(|known| known.append(statement)) {
+                simplified.extend(enums.remove(&key).and_then(Enum::replacement));
+            }
+        }
+        simplified.push(statement.clone());
+        rest = &rest[1..];
+    }
+    simplified.extend(enums.into_values().filter_map(Enum::replacement));
+    simplified
+}
+
+fn altered_types(statement: &Statement) -> Vec<String> {
+    let objects = match statement.parsed() {
+        Some(sql::Statement::AlterObject(alter)) => std::slice::from_ref(&alter.object),
+        Some(sql::Statement::DropObjects(drop)) => &drop.objects[..],
+        _ => &[],
+    };
+    objects
+        .iter()
+        .filter(|object| object.kind == ObjectKind::Type)
+        .map(|object| Name::of(&object.name).key())
+        .collect()
+}
+
+impl Enum {
+    /// Statements that add the labels which it lacks, each in front of the next one that it has.
+    fn add_labels(&mut self, labels: &[String], origin: &Statement) -> Vec<Statement> {
+        let mut statements = Vec::new();
+        for (at, label) in labels.iter().enumerate() {
+            if self.present.contains(label) {
+                continue;
+            }
+            let next = labels[at..].iter().find_map(|next| self.present.iter().position(|known| known == next));
+            let place = next.map(|next| format!(" BEFORE {}", self.present[next])).unwrap_or_default();
+            statements
+                .extend(replaced(origin, &format!("ALTER TYPE {} ADD VALUE {label}{place}", self.name.sql())));
+            self.present.insert(next.unwrap_or(self.present.len()), label.clone());
+        }
+        statements
+    }
+
+    /// Follows an ADD VALUE that puts a new label last. False for any other statement.
+    fn append(&mut self, statement: &Statement) -> bool {
+        let Some(sql::Statement::AlterObject(alter)) = statement.parsed() else { return false };
+        let ObjectChange::AddValue { value, .. } = &alter.change else { return false };
+        let is_placed =
+            lex(&alter.change_sql).iter().any(|token| token.is_word("before") || token.is_word("after"));
+        if is_placed || self.present.contains(value) {
+            return false;
+        }
+        self.present.push(value.clone());
+        self.wanted.iter_mut().for_each(|(labels, _)| labels.push(value.clone()));
+        true
+    }
+
+    /// A CREATE OR REPLACE TYPE, which no file can have. `None` if the labels are as wanted.
+    fn replacement(self) -> Option<Statement> {
+        let (labels, origin) = self.wanted.filter(|(labels, _)| *labels != self.present)?;
+        let mut statement =
+            replaced(&origin, &format!("CREATE TYPE {} AS ENUM ({})", self.name.sql(), labels.join(", ")))?;
+        let Kind::Parsed(parsed) = &mut statement.kind else { return None };
+        let sql::Statement::CreateObject(create) = &mut **parsed else { return None };
+        create.or_replace = true;
+        Some(statement)
+    }
+}
+
+impl Replacement {
+    /// The replacement that begins with the first statement.
+    fn read(statements: &[Statement]) -> Option<Self> {
+        // The first and the present name of the old type, and the present name of the new one.
+        let (mut old, mut new): (Option<[Name; 2]>, Option<Name>) = (None, None);
+        let (mut labels, mut defaults, mut is_dropped) = (Vec::new(), BTreeMap::new(), false);
+        for (at, statement) in statements.iter().enumerate() {
+            match statement.parsed().filter(|_| statement.directives.is_empty())? {
+                sql::Statement::CreateObject(create) if new.is_none() => {
+                    let Definition::Enum(written) = &create.definition else { return None };
+                    (new, labels) =
+                        (Some(Name::of(&create.object.name)), written.iter().map(ToString::to_string).collect());
+                }
+                sql::Statement::AlterObject(alter) if alter.object.kind == ObjectKind::Type => {
+                    let (name, ObjectChange::Rename(to)) = (Name::of(&alter.object.name), &alter.change) else {
+                        return None;
+                    };
+                    match &old {
+                        _ if new.as_ref() == Some(&name) => new = Some(name.beside(to)),
+                        None => old = Some([name.clone(), name.beside(to)]),
+                        Some(_) => return None,
+                    }
+                }
+                sql::Statement::DropObjects(drop)
+                    if drop.kind == ObjectKind::Type && !drop.cascade && !is_dropped =>
+                {
+                    let [dropped] = &drop.objects[..] else { return None };
+                    let name = Name::of(&dropped.name);
+                    is_dropped = old.get_or_insert_with(|| [name.clone(), name.clone()])[1] == name;
+                    is_dropped.then_some(())?;
+                }
+                _ if at == 0 => return None,
+                _ => match default_of(statement) {
+                    Some(column) => _ = defaults.insert(column, statement),
+                    None => converts_to(statement, new.as_ref()?).then_some(())?,
+                },
+            }
+
+            let Some([name, _]) = old.clone().filter(|[name, _]| is_dropped && new.as_ref() == Some(name)) else {
+                continue;
+            };
+            let mut length = at + 1;
+            while let Some((next, column)) =
+                statements.get(length).and_then(|next| Some((next, default_of(next)?)))
+            {
+                defaults.insert(column, next);
+                length += 1;
+            }
+            // Until the end, the type has only its first name.
+            let names_other_type = |statement: &Statement| {
+                let tokens = lex(&statement.sql);
+                tokens.iter().any(|token| token.is_symbol(":"))
+                    && !tokens.iter().any(|token| token.names(&name.name))
+            };
+            let defaults = Vec::from_iter(defaults.into_values().cloned());
+            return (!defaults.iter().any(names_other_type)).then_some(Self { name, labels, length, defaults });
+        }
+        None
+    }
+}
+
+/// The table and the column whose default a statement sets or drops.
+fn default_of(statement: &Statement) -> Option<(String, &String)> {
+    match single_action(statement)? {
+        (
+            table,
+            TableAction::AlterColumn { column, change: ColumnChange::DropDefault | ColumnChange::SetDefault(_) },
+        ) => Some((table.key(), column)),
+        _ => None,
+    }
+}
+
+/// True when a statement only casts a column to this type, or to its array.
+fn converts_to(statement: &Statement, to: &Name) -> bool {
+    let Some((_, TableAction::AlterColumn { column, change: ColumnChange::SetType { using: Some(using), .. } })) =
+        single_action(statement)
+    else {
+        return false;
+    };
+    let tokens = lex(&statement.sql);
+    let mut data_type =
+        tokens.iter().rev().skip_while(|token| !token.is_word("using")).skip(1).filter(|token| token.is_name());
+    data_type.next().is_some_and(|name| name.names(&to.name)) && alter_type::is_cast(column, using)
+}

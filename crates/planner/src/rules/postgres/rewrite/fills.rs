@@ -1,0 +1,130 @@
+//! Merges the UPDATEs of one new column, so that a trigger can repeat them for the old release's rows.
+
+use super::net_effect::is_plain_definition;
+use super::{alter_table, replaced};
+use crate::catalog::Catalog;
+use crate::name::quote;
+use crate::rules::postgres::column::types;
+use crate::rules::postgres::dialect::clause;
+use crate::rules::postgres::references::mentions;
+use crate::rules::postgres::syntax::lex;
+use crate::rules::postgres::table_name::Name;
+use crate::script::Statement;
+use lockstep_sql::postgres::{self as sql, Assignment, ColumnChange, ExpressionKind, TableAction};
+
+/// An UPDATE that sets one column from its own row.
+struct Fill<'a> {
+    table: Name,
+    column: &'a str,
+    value: String,
+    condition: Option<String>,
+}
+
+/// The statements, with each merged UPDATE in the place of its first part.
+pub(super) fn merged(statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+    let mut merged: Vec<Statement> = Vec::new();
+    for statement in statements {
+        match Fill::of(&statement).and_then(|fill| fill.merge_into(&merged, catalog)) {
+            Some((at, both)) => merged[at] = both,
+            None => merged.push(statement),
+        }
+    }
+    merged
+}
+
+impl<'a> Fill<'a> {
+    fn of(statement: &'a Statement) -> Option<Self> {
+        let sql::Statement::Update(update) = statement.parsed()? else { return None };
+        let [Assignment { columns, value: Some(value), .. }] = &update.assignments[..] else { return None };
+        let is_plain = update.from.is_empty()
+            && update.table.alias.is_none()
+            && !update.table.is_only
+            && update.returning.is_none()
+            && statement.directives.is_empty()
+            && !matches!(value.kind, ExpressionKind::Default)
+            && !lex(&statement.sql).iter().any(|token| token.is_word("select") || token.names("nextval"));
+        let (column, condition) = (columns.first()?, update.condition.as_ref().map(ToString::to_string));
+        is_plain.then(|| Self { table: Name::of(&update.table.name), column, value: value.to_string(), condition })
+    }
+
+    /// The position of an earlier UPDATE of the same column, and the statement that does both.
+    fn merge_into(&self, earlier: &[Statement], catalog: &Catalog) -> Option<(usize, Statement)> {
+        // A trigger would fire once instead of twice.
+        let creates_trigger =
+            earlier.iter().any(|statement| matches!(statement.parsed(), Some(sql::Statement::CreateTrigger(_))));
+        catalog
+            .schema
+            .tables
+            .get(&self.table.key())
+            .filter(|table| table.triggers.is_empty() && !creates_trigger)?;
+        let at = earlier.iter().rposition(|statement| !self.can_precede(statement))?;
+        let first =
+            Fill::of(&earlier[at]).filter(|first| first.table == self.table && first.column == self.column)?;
+        let (data_type, column) = (self.type_of_new_column(&earlier[..at], catalog)?, quote(self.column));
+
+        let before = first.value_or(&data_type, &column);
+        let value = match &self.condition {
+            _ if mentions(&self.value, self.column) => return None,
+            Some(condition) if self.tests_for_null(condition) => {
+                format!("COALESCE({before}, ({})::{data_type})", self.value)
+            }
+            Some(condition) if mentions(condition, self.column) => return None,
+            _ => self.value_or(&data_type, &before),
+        };
+        let either =
+            first.condition.zip(self.condition.as_ref()).map(|(one, other)| format!("({one}) OR ({other})"));
+        let both = format!("UPDATE {} SET {column} = {value}{}", self.table.sql(), clause("WHERE", either));
+        Some((at, replaced(&earlier[at], &both)?))
+    }
+
+    fn value_or(&self, data_type: &str, otherwise: &str) -> String {
+        let value = format!("({})::{data_type}", self.value);
+        self.condition
+            .as_ref()
+            .map_or(value.clone(), |condition| format!("CASE WHEN {condition} THEN {value} ELSE {otherwise} END"))
+    }
+
+    fn tests_for_null(&self, condition: &str) -> bool {
+        matches!(&lex(condition)[..], [name, is, null] if name.names(self.column) && is.is_word("is") && null.is_word("null"))
+    }
+
+    fn actions_of<'s>(&self, statement: &'s Statement) -> &'s [TableAction] {
+        alter_table(statement)
+            .filter(|alter| Name::of(&alter.table) == self.table)
+            .map_or(&[], |alter| &alter.actions)
+    }
+
+    /// True for a statement that changes nothing which this one reads.
+    fn can_precede(&self, statement: &Statement) -> bool {
+        let is_harmless = |action: &TableAction| {
+            matches!(
+                action,
+                TableAction::DropColumn { .. }
+                    | TableAction::AlterColumn {
+                        change: ColumnChange::SetDefault(_) | ColumnChange::SetNotNull,
+                        ..
+                    }
+            )
+        };
+        is_plain_definition(statement) && self.actions_of(statement).iter().all(is_harmless)
+    }
+
+    /// Text has no length here: a cast would cut a value that the assignment rejects.
+    fn type_of_new_column(&self, earlier: &[Statement], catalog: &Catalog) -> Option<String> {
+        let mut naming = earlier
+            .iter()
+            .filter(|statement| mentions(&statement.sql, self.column))
+            .map(|statement| self.actions_of(statement));
+        let [TableAction::AddColumn { column, if_not_exists: false, .. }] =
+            naming.rfind(|actions| !actions.is_empty())?
+        else {
+            return None;
+        };
+        let data_type = types::printed(
+            catalog,
+            column.data_type.as_ref().filter(|one| column.name == self.column && !types::is_serial(one))?,
+        );
+        let brackets = if data_type.ends_with("[]") { "[]" } else { "" };
+        Some(if data_type.starts_with("character") { format!("text{brackets}") } else { data_type })
+    }
+}

@@ -1,0 +1,118 @@
+//! Comments and placeholders that mean something to a migration tool, and nothing to a server.
+
+use super::{Error, File, layout};
+use crate::name::is_of_word;
+use crate::wording::{Refused, refusal};
+use lockstep_core::Engine;
+
+/// Attributes of a Liquibase changeset that decide whether it runs, or where its statements end.
+const DECIDING_ATTRIBUTES: [&str; 8] =
+    ["context", "contextfilter", "contexts", "enddelimiter", "ignore", "labels", "runalways", "runwith"];
+
+/// The text of a line that is a comment, in lower case and with single spaces.
+fn comment(line: &str) -> Option<String> {
+    let text = line.trim_start_matches('\u{feff}').trim().strip_prefix("--")?;
+    Some(Vec::from_iter(text.split_whitespace()).join(" ").to_ascii_lowercase())
+}
+
+/// True for a comment that begins with one of these phrases.
+fn says(line: &str, phrases: &[&str]) -> bool {
+    let comment = comment(line).unwrap_or_default();
+    phrases
+        .iter()
+        .filter_map(|phrase| comment.strip_prefix(phrase))
+        .any(|rest| rest.is_empty() || rest.starts_with(' '))
+}
+
+/// True when a line is a comment that begins with this phrase, in any case.
+pub(crate) fn has_line(file: &File, phrase: &str) -> bool {
+    file.text.lines().any(|line| says(line, &[phrase]))
+}
+
+/// Where the down section begins, in a file of goose, sql-migrate, dbmate or tern. Run as one script, such a file would undo itself.
+pub(super) fn down_section(file: &File) -> Result<Option<usize>, Error> {
+    let (mut down, mut at, mut line) = (None, 0, 1);
+    for text in file.text.split_inclusive(['\n', '\r']) {
+        let misplaced = |problem| Err(Error::Sections { file: file.shown.clone(), line, problem });
+        if says(text, &["+goose down", "+migrate down", "migrate:down", "-- create above / drop below"])
+            && down.replace(at).is_some()
+        {
+            return misplaced("a second section undoes the change: keep one");
+        }
+        if says(text, &["+goose up", "+migrate up", "migrate:up"]) && down.is_some() {
+            return misplaced("what the change does stands below what undoes it: put it above");
+        }
+        at += text.len();
+        line += usize::from(text.ends_with('\n'));
+    }
+    Ok(down)
+}
+
+/// True for Liquibase's formatted SQL.
+pub(super) fn is_of_liquibase(file: &File) -> bool {
+    has_line(file, "liquibase formatted sql")
+}
+
+/// True for a file of Atlas that repeats the whole schema of the files before it.
+pub(super) fn is_checkpoint(file: &File) -> bool {
+    file.text.lines().take_while(|line| comment(line).is_some()).any(|line| says(line, &["atlas:checkpoint"]))
+}
+
+/// The first line because of which the file's own tool would run something else than its SQL.
+pub(crate) fn unsupported(engine: Engine, file: &File) -> Option<(usize, Refused)> {
+    let (is_of_liquibase, mut expands_variables) = (is_of_liquibase(file), false);
+    let has_placeholders = is_of_liquibase || layout::is_of_flyway(&file.path);
+    (1..).zip(file.text.lines()).find_map(|(number, line)| {
+        let refused = match comment(line).as_deref() {
+            None if expands_variables => {
+                let mut names = line
+                    .split('$')
+                    .skip(1)
+                    .filter_map(|rest| rest.trim_start_matches('{').split(|one| !is_of_word(one)).next());
+                refusal!(Placeholder { name: names.find(|name| !name.is_empty())? })
+            }
+            None if has_placeholders => {
+                refusal!(Placeholder { name: line.split_once("${")?.1.split_once('}')?.0 })
+            }
+            Some(switch @ ("+goose envsub on" | "+goose envsub off")) => {
+                expands_variables = switch.ends_with("on");
+                return None;
+            }
+            Some(comment) if is_django_code(comment) => Refused::OperationWithoutSql,
+            Some(comment @ "atlas:txtar") => refusal!(ToolInstruction { instruction: comment, tool: "Atlas" }),
+            Some(comment) if is_of_liquibase => {
+                refusal!(ToolInstruction {
+                    instruction: liquibase_instruction(engine, comment)?,
+                    tool: "Liquibase"
+                })
+            }
+            _ => return None,
+        };
+        Some((number, refused))
+    })
+}
+
+/// Django has used the second wording up to 4.0.
+fn is_django_code(comment: &str) -> bool {
+    ["this operation cannot be written as sql", "migration now performs operation that cannot be written as sql:"]
+        .contains(&comment)
+}
+
+fn liquibase_instruction(engine: Engine, comment: &str) -> Option<String> {
+    let comment = comment.replace(": ", ":").replace(", ", ",");
+    let mut words = comment.split(' ');
+    let first = words.next()?;
+    if first.starts_with("precondition")
+        || first.starts_with("ignorelines:")
+        || (first.starts_with("include") && comment.contains(':'))
+    {
+        return Some(first.to_owned());
+    }
+    let dbms = if engine == Engine::Postgres { "postgresql" } else { engine.name() };
+    let decides = |attribute: &&str| match attribute.split_once(':').unwrap_or_default() {
+        ("dbms", list) => !list.trim_matches('"').split(',').any(|one| one == dbms),
+        ("ignore" | "runalways", "false") | ("enddelimiter", ";") => false,
+        (name, _) => DECIDING_ATTRIBUTES.contains(&name),
+    };
+    words.skip(1).find(decides).filter(|_| first == "changeset").map(str::to_owned)
+}

@@ -1,0 +1,7 @@
+CREATE TABLE users (id int PRIMARY KEY, mail text);
+CREATE FUNCTION no_root() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF NEW.mail = 'root' THEN RAISE 'no'; END IF; RETURN NEW; END $$;
+CREATE TRIGGER no_root BEFORE INSERT OR UPDATE ON users FOR EACH ROW EXECUTE FUNCTION no_root();
+INSERT INTO users VALUES (1, 'a'), (2, NULL);
+-- change
+ALTER TABLE users RENAME COLUMN mail TO email;
+CREATE OR REPLACE FUNCTION no_root() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN IF NEW.email = 'root' THEN RAISE 'no'; END IF; RETURN NEW; END $$;

@@ -1,0 +1,12 @@
+//! What the terminal, the dashboard and chat messages say alike. Views in, words out.
+//!
+//! Deliberately absent: colours, markup and decisions. The sentences of blockers and refusals are in `lockstep_core::message`, because
+//! agents send them to clients that do not know their types.
+
+mod change;
+mod remedy;
+mod verdict;
+
+pub use change::{file_range, replace_file, status_words, stretch};
+pub use remedy::{Part, parts};
+pub use verdict::{Nodes, Tone, Verdict, condition, is_advancing, is_hindered, is_queued};

@@ -1,0 +1,398 @@
+//! What changes are planned against: nothing, a file with the schema, or the cluster.
+
+use crate::obstacles::can_overlap;
+use crate::unfinished::Unfinished;
+use crate::{Basis, ClusterCheck, Conflict, Plan, Problem, Rejection, RevertByHand};
+use lockstep_core::Engine;
+use lockstep_core::change::{NAME_BYTES_MAX, Spec, Status};
+use lockstep_core::footprint::{Footprint, Object};
+use lockstep_core::rehearsal::Recording;
+use lockstep_core::step::ClientRequirement;
+use lockstep_core::upgrade::UpgradeFile;
+use lockstep_planner::source::{Change, Language};
+use lockstep_planner::{Catalog, Code, Target};
+use lockstep_proto::view::{self, ChangeSummary};
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+/// How pending files become changes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Grouping {
+    /// One change for each file.
+    ByFile,
+    /// The same, unless a file is then refused or the releases cannot overlap: pipelines depend on one change for each file.
+    UpgradeIfNeeded,
+    /// One upgrade for all files.
+    Upgrade,
+}
+
+/// What a cluster has, as far as plans depend on it.
+#[derive(Clone, Debug)]
+pub struct Cluster {
+    /// Its id.
+    pub id: String,
+    /// The engine of its databases.
+    pub engine: Engine,
+    /// From its status.
+    pub warnings: Vec<view::Warning>,
+    /// Its newest changes, newest first.
+    pub changes: Vec<ChangeSummary>,
+    /// The names of the changes that only keep a hidden copy, which may be dropped to make room.
+    pub giving_way: BTreeSet<String>,
+    /// Its releases.
+    pub releases: Vec<view::Release>,
+    /// The connections that its nodes have seen lately.
+    pub connections: Vec<view::Connections>,
+    /// The schema of one node. `None` unless the files [need it](needs_schema).
+    pub catalog: Option<view::Catalog>,
+}
+
+impl Cluster {
+    /// The releases and unknown connections that a change will wait for.
+    fn awaited_by(&self, change: &Spec, files: &[UpgradeFile]) -> Vec<String> {
+        if change.steps.iter().all(|step| step.requires == ClientRequirement::Nothing) {
+            return Vec::new();
+        }
+        let is_older = |release: &&view::Release| {
+            !release.declaration.tolerates(&change.name, files, change.footprint.as_ref())
+        };
+        let releases = self
+            .releases
+            .iter()
+            .filter(is_older)
+            .filter_map(|release| Some(format!("release {} ({})", release.name, release.liveness?)));
+        let unknown = self.connections.iter().filter(|connections| connections.are_unknown());
+        releases
+            .chain(unknown.map(|connections| format!("unknown connections of {}", connections.login)))
+            .collect()
+    }
+}
+
+/// The plans of some files, or why there are none.
+pub type Planned = Result<Vec<Plan>, Rejection>;
+
+/// False when all steps were written by hand: then the schema is nobody's business.
+pub fn needs_schema(changes: &[Change]) -> bool {
+    changes.iter().any(|change| change.language == Language::Sql)
+}
+
+/// What changes are planned against.
+#[derive(Clone, Debug)]
+pub struct PlanContext {
+    /// `None`: only plan files with their own engine can be planned.
+    target: Option<Target>,
+    catalog: Catalog,
+    basis: Basis,
+    cluster: Option<Cluster>,
+    /// Changes that have not ended or have left something half-made, oldest first; then those that were planned here.
+    before: Vec<Before>,
+}
+
+#[derive(Clone, Debug)]
+struct Before {
+    name: String,
+    footprint: Option<Footprint>,
+    has_begun: bool,
+    has_stopped: bool,
+    gives_way: bool,
+    /// True: what is planned after it is planned on what it makes.
+    is_planned_here: bool,
+}
+
+impl Before {
+    fn of(change: &ChangeSummary) -> Self {
+        Self {
+            name: change.name.clone(),
+            footprint: change.footprint.clone(),
+            has_begun: change.steps_settled > 0 || change.status == Status::Running,
+            has_stopped: change.status.is_final(),
+            gives_way: false,
+            is_planned_here: false,
+        }
+    }
+
+    fn conflict(&self, footprint: &Footprint) -> Option<Conflict> {
+        let object = self.footprint.as_ref().filter(|_| !self.is_planned_here)?.meets(footprint)?;
+        Some(Conflict {
+            change: self.name.clone(),
+            object: object.to_string(),
+            has_begun: self.has_begun,
+            has_stopped: self.has_stopped,
+            gives_way: self.gives_way,
+        })
+    }
+}
+
+/// The version for which every rule works that this program has.
+fn oldest(engine: Engine) -> u32 {
+    match engine {
+        Engine::Postgres => 13,
+        Engine::Sqlite => 3,
+        Engine::Mariadb => 1005,
+        Engine::Mysql => 800,
+    }
+}
+
+impl PlanContext {
+    /// Without a cluster. Nothing is known of the database but `schema`, the name and the text of an SQL file. `version` is as in
+    /// [`Target`]; by default, the oldest that Lockstep supports.
+    pub fn offline(
+        engine: Option<Engine>,
+        version: Option<u32>,
+        schema: Option<(&str, &str)>,
+    ) -> Result<Self, Rejection> {
+        let target = engine.map(|engine| Target { engine, version: version.unwrap_or(oldest(engine)) });
+        let (mut catalog, mut basis) = (Catalog::unknown(), Basis::Nothing);
+        if let (Some(target), Some((file, text))) = (target, schema) {
+            catalog = Catalog::of(Default::default(), Default::default());
+            lockstep_planner::replay(target, file, text, &mut catalog)
+                .map_err(|error| Rejection::new(Problem::InvalidFiles, format!("--schema {error}")))?;
+            basis = Basis::SchemaFile { file: file.to_owned() };
+        }
+        Ok(Self { target, catalog, basis, cluster: None, before: Vec::new() })
+    }
+
+    /// Against a cluster.
+    pub fn of_cluster(mut cluster: Cluster) -> Self {
+        let is_open = |change: &&ChangeSummary| !change.status.is_final() || change.footprint.is_some();
+        let of = |change: &ChangeSummary| Before {
+            gives_way: cluster.giving_way.contains(&change.name),
+            ..Before::of(change)
+        };
+        let before = Vec::from_iter(cluster.changes.iter().rev().filter(is_open).map(of));
+        let Some(found) = cluster.catalog.take() else {
+            return Self {
+                target: None,
+                catalog: Catalog::unknown(),
+                basis: Basis::Nothing,
+                cluster: Some(cluster),
+                before,
+            };
+        };
+
+        let is_known = before.iter().all(|before| before.footprint.is_some());
+        let coming = before.iter().filter_map(|before| before.footprint.as_ref()).flat_map(Footprint::written);
+        let coming: Vec<Object> = coming.cloned().collect();
+        let common = found.common_schema();
+        let mut catalog = Catalog::of(found.schema, found.sizes).with_facts(found.facts);
+        if is_known {
+            catalog = catalog.without_helpers();
+        }
+        // A table that is not there may be one that a change before this one makes.
+        catalog.is_complete = is_known && !coming.iter().any(|object| object.kind == "table");
+        (catalog.observed, catalog.coming) = (Some(Arc::new(common)), coming);
+        catalog.silences_triggers = found.silences_triggers;
+        let target = Target { engine: found.engine, version: found.engine_version };
+        let basis =
+            Basis::Database { node: found.node_name, version: found.version, is_complete: catalog.is_complete };
+        Self { target: Some(target), catalog, basis, cluster: Some(cluster), before }
+    }
+
+    /// The code among the files, if they might be planned better once a server has run it. `planned` is the result of [`Self::plan`].
+    pub fn code_to_record(&self, changes: &[Change], planned: &Planned) -> Option<Code> {
+        let may_help = match planned {
+            Ok(plans) => {
+                plans.iter().any(|plan| plan.has_gap() || plan.planned.notes.iter().any(|note| note.is_opaque))
+            }
+            Err(rejection) => rejection.problem == Problem::Refused,
+        };
+        let has_whole_schema = matches!(self.basis, Basis::Database { is_complete: true, .. });
+        Code::find(self.target.filter(|_| may_help && has_whole_schema)?, changes, &self.catalog)
+    }
+
+    /// Plans the files again, with the statements that their code has executed. Keeps `planned` if that is no better. Instead of the
+    /// recordings, there may be the reason why no server has run the code.
+    pub fn plan_recorded(
+        &self,
+        changes: &[Change],
+        grouping: Grouping,
+        (code, recordings): (&Code, Result<Vec<Recording>, String>),
+        planned: Planned,
+    ) -> Planned {
+        let mut changes = changes.to_vec();
+        let remarks = match recordings {
+            Ok(recordings) => code.resolve(&mut changes, recordings),
+            Err(reason) => {
+                vec![format!("the code of the files could not be run on a copy of the schema: {reason}")]
+            }
+        };
+        let has_gap = |plans: &[Plan]| plans.iter().any(Plan::has_gap);
+        let best = match (planned, self.plan(&changes, grouping)) {
+            (Ok(plans), Ok(recorded)) if has_gap(&recorded) && !has_gap(&plans) => Ok(plans),
+            (Ok(plans), Err(_)) => Ok(plans),
+            (_, recorded) => recorded,
+        };
+        match best {
+            Ok(mut plans) => {
+                plans.iter_mut().take(1).for_each(|plan| plan.planned.remarks.extend_from_slice(&remarks));
+                Ok(plans)
+            }
+            Err(rejection) => Err(remarks.into_iter().fold(rejection, Rejection::hint)),
+        }
+    }
+
+    /// The cluster's newest changes, newest first.
+    fn changes(&self) -> &[ChangeSummary] {
+        self.cluster.as_ref().map_or(&[], |cluster| &cluster.changes)
+    }
+
+    /// Plans files as one change each, or as one upgrade.
+    pub fn plan(&self, changes: &[Change], grouping: Grouping) -> Planned {
+        let can_be_grouped = changes.len() > 1 && changes.iter().all(|change| change.language == Language::Sql);
+        match grouping {
+            Grouping::Upgrade => self.plan_upgrade(changes),
+            Grouping::UpgradeIfNeeded if can_be_grouped => match self.plan_by_file(changes) {
+                Ok(plans) if !can_overlap(&plans) => self.plan_upgrade(changes),
+                Err(rejection) if matches!(rejection.problem, Problem::Refused | Problem::InvalidFiles) => {
+                    self.plan_upgrade(changes)
+                }
+                by_file => by_file,
+            },
+            Grouping::UpgradeIfNeeded | Grouping::ByFile => self.plan_by_file(changes),
+        }
+    }
+
+    /// Plans changes, one after the other.
+    fn plan_by_file(&self, changes: &[Change]) -> Planned {
+        let mut context = self.clone();
+        changes.iter().map(|change| context.plan_one(change)).collect()
+    }
+
+    /// Plans files together: one plan, or none if there is no file.
+    fn plan_upgrade(&self, changes: &[Change]) -> Planned {
+        let (Some(first), Some(last)) = (changes.first(), changes.last()) else { return Ok(Vec::new()) };
+        let target = self.target_of(first)?;
+        let name = upgrade_name(&last.name, &self.changes().iter().map(|change| change.name.clone()).collect());
+        let plan = |catalog: &mut Catalog| lockstep_planner::plan_upgrade(target, &name, changes, catalog);
+        let planned = plan(&mut self.catalog.clone()).map_err(|error| {
+            Unfinished::of(self.changes())
+                .explain(&error, changes, self.catalog.clone(), plan)
+                .unwrap_or_else(|| self.refused(&error))
+        })?;
+
+        let files: Vec<_> =
+            changes.iter().map(|change| UpgradeFile::new(&change.name, change.source.clone())).collect();
+        let reverts_of = |change: &Change| {
+            let mut reverts = RevertByHand::all(target.engine, &change.file.text);
+            reverts.iter_mut().for_each(|revert| revert.line.file = Some(change.file.shown.as_str().into()));
+            reverts
+        };
+        let shown = match changes {
+            [only] => only.file.shown.clone(),
+            _ => format!("{} to {}", first.file.shown, last.file.shown),
+        };
+        Ok(vec![Plan {
+            basis: self.basis.clone(),
+            engine_version: Some(target.version),
+            cluster: self.check(&planned.change, &files, false),
+            reverts_by_hand: changes.iter().flat_map(reverts_of).collect(),
+            files,
+            ..Plan::of(shown, planned)
+        }])
+    }
+
+    fn target_of(&self, change: &Change) -> Result<Target, Rejection> {
+        match (self.target, change.language) {
+            (Some(target), _) => Ok(target),
+            // A plan file says its engine itself.
+            (None, Language::Toml) => Ok(Target { engine: Engine::Sqlite, version: oldest(Engine::Sqlite) }),
+            (None, Language::Sql) => Err(Rejection::new(
+                Problem::InvalidFiles,
+                format!(
+                    "{}: for which engine? Say --engine postgres, mariadb, mysql or sqlite",
+                    change.file.shown
+                ),
+            )),
+        }
+    }
+
+    /// How a change fits the cluster; `None` without one. `files` is empty unless the change is an upgrade.
+    fn check(&self, change: &Spec, files: &[UpgradeFile], by_hand: bool) -> Option<ClusterCheck> {
+        let cluster = self.cluster.as_ref()?;
+        let is_engine_right = cluster.engine == change.engine;
+        let is_name_free = !self.before.iter().any(|before| before.name == change.name);
+        let footprint = change.footprint.as_ref();
+        let unfinished = self.before.iter().filter(|before| !before.has_stopped);
+        let queued_behind =
+            unfinished.filter(|before| !Footprint::are_apart(before.footprint.as_ref(), footprint));
+        let queued_behind = queued_behind.map(|before| before.name.clone()).collect();
+        // Steps that were written by hand are not planned on anything.
+        let conflict = footprint.filter(|_| !by_hand).and_then(|footprint| {
+            let conflicts = self.before.iter().filter_map(|before| before.conflict(footprint));
+            conflicts.min_by_key(|conflict| (conflict.gives_way, !conflict.has_begun))
+        });
+        let waits_for = cluster.awaited_by(change, files);
+        Some(ClusterCheck {
+            is_engine_right,
+            is_name_free,
+            queued_behind,
+            conflict,
+            waits_for,
+            ..ClusterCheck::of(cluster)
+        })
+    }
+
+    fn plan_one(&mut self, change: &Change) -> Result<Plan, Rejection> {
+        let (target, before) = (self.target_of(change)?, self.catalog.clone());
+        let plan = |catalog: &mut Catalog| lockstep_planner::plan_change(target, change, catalog);
+        let planned = plan(&mut self.catalog).map_err(|error| {
+            let changes = std::slice::from_ref(change);
+            Unfinished::of(self.changes())
+                .explain(&error, changes, before, plan)
+                .unwrap_or_else(|| self.refused(&error))
+        })?;
+        if let Some(expected) = self.target.filter(|target| target.engine != planned.change.engine) {
+            let (found, expected) = (planned.change.engine, expected.engine);
+            return Err(Rejection::new(
+                Problem::InvalidFiles,
+                format!("{}: it is for {found}, not for {expected}", change.file.shown),
+            ));
+        }
+        let by_hand = change.language == Language::Toml;
+        let basis = if by_hand { Basis::ByHand } else { self.basis.clone() };
+        let engine_version = (!by_hand).then_some(target.version);
+        let cluster = self.check(&planned.change, &[], by_hand);
+        self.before.push(Before {
+            name: planned.change.name.clone(),
+            footprint: planned.change.footprint.clone(),
+            has_begun: false,
+            has_stopped: false,
+            gives_way: false,
+            is_planned_here: true,
+        });
+        let reverts_by_hand =
+            if by_hand { Vec::new() } else { RevertByHand::all(target.engine, &change.file.text) };
+        Ok(Plan {
+            basis,
+            engine_version,
+            cluster,
+            reverts_by_hand,
+            ..Plan::of(change.file.shown.clone(), planned)
+        })
+    }
+
+    fn refused(&self, error: &lockstep_planner::plan::Error) -> Rejection {
+        let rejection = Rejection::from(error);
+        if rejection.problem == Problem::Refused && self.basis == Basis::Nothing && self.cluster.is_none() {
+            return rejection
+                .hint("--schema FILE plans against the schema in an SQL file, such as a dump without its data");
+        }
+        rejection
+    }
+}
+
+/// `upgrade-` and the name of its last file, with a number if that is taken.
+fn upgrade_name(last_file: &str, taken: &BTreeSet<String>) -> String {
+    /// Leaves room for the number.
+    const STEM_CHARS_MAX: usize = NAME_BYTES_MAX - 10;
+    let stem: String = format!("upgrade-{last_file}").chars().take(STEM_CHARS_MAX).collect();
+    let (mut name, mut number) = (stem.clone(), 1);
+    while taken.contains(&name) {
+        number += 1;
+        name = format!("{stem}-{number}");
+    }
+    name
+}
+
+#[cfg(test)]
+mod tests;

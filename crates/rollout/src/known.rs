@@ -1,0 +1,192 @@
+//! Which changes of some files the cluster has already, and whether they were made of the very same files.
+
+use crate::{Problem, Rejection};
+use lockstep_core::change::Status;
+use lockstep_planner::source::{Change, repeatable};
+use lockstep_presentation::replace_file;
+use lockstep_proto::view;
+
+/// A change that the cluster has.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Known {
+    /// Its name.
+    pub name: String,
+    /// The name of its upgrade, if it is part of one; otherwise `name`.
+    pub change: String,
+    /// The name of its file in messages.
+    pub file: String,
+    /// How far it is.
+    pub status: Status,
+}
+
+/// Changes, by whether the cluster has them. Both in order.
+#[derive(Debug, Default)]
+pub struct Sorted {
+    /// Those that it has.
+    pub known: Vec<Known>,
+    /// Those that it has not.
+    pub pending: Vec<Change>,
+    /// A note for each pending file that sorts before a known one, as after a merge.
+    pub out_of_order: Vec<String>,
+}
+
+impl Known {
+    /// What to say of it.
+    pub fn text(&self) -> String {
+        let Self { name, file, status, .. } = self;
+        match status {
+            Status::Settled => format!("skipped {name}: it is applied, and {file} has not changed since"),
+            _ => {
+                format!("skipped {name}: already submitted ({}), and {file} has not changed since", status.name())
+            }
+        }
+    }
+}
+
+impl Sorted {
+    /// Adds the next file. `namesake` is the change or upgrade that the cluster has under its name.
+    pub fn add(&mut self, change: Change, namesake: Option<&view::Change>) -> Result<(), Rejection> {
+        match holder(&change, namesake) {
+            Some(found) => {
+                self.known.push(known(&change, found)?);
+                let overtaken = self
+                    .pending
+                    .iter()
+                    .skip(self.out_of_order.len())
+                    .filter(|_| repeatable(&change.name).is_none());
+                self.out_of_order.extend(
+                    overtaken.map(|late| format!("note: {} runs out of order, after {}", late.name, change.name)),
+                );
+            }
+            None => self.pending.push(change),
+        }
+        Ok(())
+    }
+
+    /// Fails if a repeatable migration is back at an earlier text: it would be skipped, although the databases have a later one.
+    /// `changes` are the cluster's, newest first.
+    pub fn refuse_superseded(&self, changes: &[view::ChangeSummary]) -> Result<(), Rejection> {
+        for Known { name, file, .. } in self.known.iter().filter(|known| repeatable(&known.name).is_some()) {
+            let mut applied = changes.iter().filter(|change| !has_failed(change.status)).flat_map(file_names);
+            if let Some(newer) =
+                applied.find(|other| repeatable(other) == repeatable(name)).filter(|newest| *newest != name)
+            {
+                let problem = format!("{file} has the text of change {name}, which {newer} has replaced");
+                return Err(
+                    Rejection::new(Problem::NameTaken, problem).hint("add a comment to the file, to run it again")
+                );
+            }
+        }
+        Ok(())
+    }
+
+    /// The names among `changes` that a pending file may have had before a merge gave it another number.
+    pub fn former_names<'a>(&self, changes: &'a [view::ChangeSummary]) -> Vec<&'a String> {
+        let is_gone = |name: &&String| self.known.iter().all(|known| known.name != **name);
+        let names = changes.iter().filter(|change| change.steps_settled > 0).flat_map(file_names);
+        names.filter(|name| self.pending_like(name).next().is_some()).filter(is_gone).collect()
+    }
+
+    /// Fails if a pending file is the one that `found` has under one of the [former names](Self::former_names). It would run a second time.
+    pub fn refuse_renumbered(&self, name: &str, found: &view::Change) -> Result<(), Rejection> {
+        let is_same =
+            |change: &&Change| found.change.source_of(name).is_some_and(|source| change.is_made_of(source));
+        let Some(change) = self.pending_like(name).find(is_same) else { return Ok(()) };
+        let problem = format!("{} has the same text as change {name}, which is applied", change.file.shown);
+        Err(Rejection::new(Problem::NameTaken, problem)
+            .hint("give the file its old name back; or add a comment to it, to run it a second time"))
+    }
+
+    /// The pending files whose names differ from this one in their number only.
+    fn pending_like(&self, name: &str) -> impl Iterator<Item = &Change> {
+        fn title(name: &str) -> Option<&str> {
+            Some(name.split_once('_')?.1)
+        }
+        self.pending.iter().filter(move |change| title(name).is_some_and(|own| title(&change.name) == Some(own)))
+    }
+}
+
+/// The namesake, unless it has freed the name.
+fn holder<'a>(change: &Change, namesake: Option<&'a view::Change>) -> Option<&'a view::Change> {
+    namesake.filter(|found| !found.change.has_freed(&change.name))
+}
+
+/// The names under which a folder has a change: those of an upgrade's files, or the change's own.
+pub fn file_names(change: &view::ChangeSummary) -> impl Iterator<Item = &String> {
+    let own = change.files.is_empty().then_some(&change.name);
+    own.into_iter().chain(change.files.iter().map(|file| &file.name))
+}
+
+/// Fails if the cluster has a change of this name from another text: a release would take that one for its own.
+pub fn refuse_namesake(change: &Change, namesake: Option<&view::Change>) -> Result<(), Rejection> {
+    let Some(found) = holder(change, namesake) else { return Ok(()) };
+    if found.change.source_of(&change.name).is_none_or(|source| change.is_made_of(source)) {
+        return Ok(());
+    }
+    if has_failed(found.status) {
+        return Err(failed(change, found));
+    }
+    let problem = format!("{}: the cluster has a change {} with another text", change.file.shown, change.name);
+    Err(Rejection::new(Problem::NameTaken, problem)
+        .hint("names must be unique among all applications: rename the file, or put its old text back"))
+}
+
+fn has_failed(status: Status) -> bool {
+    matches!(status, Status::Reverted | Status::Accepted | Status::Cancelled | Status::RolledBack)
+}
+
+/// Why a file cannot be submitted whose change has ended without settling, and the ways on.
+fn failed(change: &Change, found: &view::Change) -> Rejection {
+    let (name, file) = (&change.name, &change.file.shown);
+    if found.change.is_upgrade() && found.status != Status::Accepted {
+        return stopped_upgrade(file, found);
+    }
+    let ending = if found.has_failed_rollback { "with a failed rollback" } else { found.status.name() };
+    let problem = format!("{file}: change {name} was submitted before and ended {ending}");
+    let (replace, show) = (replace_file(&found.change), format!("lockstep change show {name} has the details"));
+    if found.change.source_of(name).is_some_and(|source| !change.is_made_of(source)) {
+        return Rejection::new(
+            Problem::EarlierFailure,
+            format!("{problem}; its name cannot be used for other SQL"),
+        )
+        .hint(replace)
+        .hint(show);
+    }
+    Rejection::new(Problem::EarlierFailure, problem)
+        .hint(format!("if you have fixed the cause: lockstep change retry {name}"))
+        .hint(replace)
+        .hint(format!("to do without it, delete its file; `change apply --skip {name}` applies the other files, but a release that has the file cannot start"))
+        .hint(show)
+}
+
+/// Why a file cannot be submitted whose upgrade has stopped half-way. Once that is rolled back, the file is pending again.
+fn stopped_upgrade(file: &str, found: &view::Change) -> Rejection {
+    let upgrade = &found.change.name;
+    Rejection::new(Problem::EarlierFailure, format!("{file} is part of {upgrade}, which has stopped half-way"))
+        .hint(format!("if you have fixed the cause: lockstep change retry {upgrade}"))
+        .hint(format!("to correct a file, first: lockstep change rollback {upgrade} --reason ..."))
+        .hint(format!("lockstep change show {upgrade} has the details"))
+}
+
+/// A file whose change the cluster has, if it is that very file and the change came to something.
+fn known(change: &Change, found: &view::Change) -> Result<Known, Rejection> {
+    let (name, file, status) = (&change.name, &change.file.shown, found.status);
+    let conflict = |problem, message: String| Err(Rejection::new(problem, message));
+    let show = format!("lockstep change show {name} shows the change that has the name");
+    match found.change.source_of(name) {
+        None => conflict(Problem::NameTaken, format!(
+            "{file}: the name {name} is taken by a change that was not made of a file; choose another name"
+        ))
+        .map_err(|rejection| rejection.hint(show)),
+        Some(_) if has_failed(status) => Err(failed(change, found)),
+        Some(source) if !change.is_made_of(source) => conflict(Problem::FileEdited, format!(
+            "{file} is not what change {name} was made of: it was edited after it was submitted (as {}), and the edit would \
+             reach no database",
+            source.file
+        ))
+        .map_err(|rejection| {
+            rejection.hint("restore its old text, and put the remaining statements into a new file").hint(show)
+        }),
+        Some(_) => Ok(Known { name: name.clone(), change: found.change.name.clone(), file: file.clone(), status }),
+    }
+}

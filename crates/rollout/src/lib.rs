@@ -1,0 +1,25 @@
+//! The policy between migration files and a cluster: which files are new, what they are planned against, and whether the plan can be
+//! submitted. The command line and the agent both decide by it.
+//!
+//! Deliberately absent: I/O. Callers fetch what a decision needs, and run rehearsals.
+
+pub mod answer;
+mod context;
+mod declaration;
+pub mod known;
+pub mod obstacles;
+mod plan;
+mod rejection;
+mod review;
+pub mod rollback;
+#[cfg(test)]
+mod sample;
+mod unfinished;
+mod upgrade;
+
+pub use context::{Cluster, Grouping, PlanContext, Planned, needs_schema};
+pub use declaration::{NEEDS_MAX, declaration};
+pub use plan::{Basis, ClusterCheck, Conflict, Plan, Rehearsal, RevertByHand, add_rehearsal};
+pub use rejection::{Problem, Refusal, Rejection};
+pub use review::{Concern, concerns};
+pub use upgrade::Upgrade;

@@ -1,0 +1,226 @@
+//! What keeps a valid plan from being submitted now. Planning and submitting refuse alike.
+
+use crate::{Plan, Problem, Rehearsal, Rejection};
+
+/// What another change is about to alter would not be what the plan is based on when its turn comes.
+pub fn refuse_conflicts(plans: &[Plan], is_urgent: bool) -> Result<(), Rejection> {
+    for plan in plans {
+        let Some(conflict) = plan.conflict().filter(|conflict| conflict.has_begun || !is_urgent) else { continue };
+        let (name, other) = (&plan.planned.change.name, &conflict.change);
+        let state = if conflict.has_stopped { "stopped half-way" } else { "has not settled yet" };
+        let problem = format!(
+            "{name} cannot be submitted yet: change {other} also touches {}, and {state}",
+            conflict.object
+        );
+        let rejection = Rejection::new(Problem::UnfinishedChange, problem);
+        let rejection = match conflict.has_stopped {
+            true => rejection
+                .hint(format!("lockstep change rollback {other} --reason ..., or: lockstep change retry {other}")),
+            false => finish_first(rejection, other),
+        };
+        return Err(postpone(rejection, plan));
+    }
+    Ok(())
+}
+
+/// Adds the ways to get an unfinished change out of the way.
+pub(crate) fn finish_first(rejection: Rejection, other: &str) -> Rejection {
+    rejection
+        .hint(format!("wait for it; `lockstep cluster why` shows what it needs: lockstep change wait {other} --for settled"))
+        .hint(format!("or skip its approvals and its retention time: lockstep change approve {other} --all --now --reason ..."))
+}
+
+/// Adds the way to go on without a plan.
+pub fn postpone(rejection: Rejection, plan: &Plan) -> Rejection {
+    if plan.files.is_empty() {
+        return postpone_file(rejection, &plan.planned.change.name);
+    }
+    rejection
+        .hint("if an earlier release has left it unfinished: lockstep release finish APP VERSION")
+        .hint("or take the files that touch the same objects out of the folder for now")
+}
+
+/// Adds the way to go on without the change of a file.
+pub(crate) fn postpone_file(rejection: Rejection, name: &str) -> Rejection {
+    rejection.hint(format!(
+        "to go on without {name}, take its file out of the folder for now; or pass --skip {name} to `change apply`, and \
+         --understands {name} to `release add`"
+    ))
+}
+
+/// The new release would wait for a step that waits until the new release has replaced the old one. Without a cluster, an old release is
+/// assumed to run.
+pub fn refuse_gap(plan: &Plan) -> Result<(), Rejection> {
+    let older = match &plan.cluster {
+        Some(check) => check.waits_for.first().map(String::as_str),
+        None => Some("the old release"),
+    };
+    let Some(older) = older.filter(|_| plan.has_gap()) else { return Ok(()) };
+    let name = &plan.planned.change.name;
+    let mut rejection = Rejection::new(
+        Problem::NoOverlap,
+        format!("{name} cannot become usable beside {older}: {}", plan.gap_text()),
+    );
+    if plan.planned.gaps.is_empty() {
+        rejection = rejection.hint("reorder or split the file");
+    }
+    if !plan.files.is_empty() {
+        return Err(rejection.hint(
+            "or stop the old release before you start the new one, and run: lockstep change apply FOLDER --as-upgrade",
+        ));
+    }
+    Err(rejection
+        .hint(format!(
+            "or, if the new release also works without those steps: declare it with --understands {name}, and apply with --detach"
+        ))
+        .hint("or stop the old release before you start the new one, and leave out --until-usable"))
+}
+
+/// True when all plans become usable while the old release runs.
+pub(crate) fn can_overlap(plans: &[Plan]) -> bool {
+    plans.iter().try_for_each(refuse_gap).and_then(|()| refuse_queue(plans)).is_ok()
+}
+
+/// A change would wait for an earlier one of the same release, which waits until that release has replaced the old one.
+pub fn refuse_queue(plans: &[Plan]) -> Result<(), Rejection> {
+    let checked = || plans.iter().filter_map(|plan| Some((&plan.planned.change.name, plan.cluster.as_ref()?)));
+    for (name, check) in checked() {
+        let mut ahead = checked().filter(|(other, _)| check.queued_behind.contains(other));
+        if let Some((other, older)) = ahead.find_map(|(other, check)| Some((other, check.waits_for.first()?))) {
+            let problem = format!(
+                "{name} cannot become usable: it waits until {other} has settled, and that waits for {older}"
+            );
+            return Err(postpone_file(Rejection::new(Problem::NoOverlap, problem), name));
+        }
+    }
+    Ok(())
+}
+
+/// Fails for plans that do not fit the cluster, or fail in their rehearsal.
+pub fn refuse_unfit(plans: &[Plan]) -> Result<(), Rejection> {
+    for (index, plan) in plans.iter().enumerate() {
+        let change = &plan.planned.change;
+        let name = &change.name;
+        if plans[..index].iter().any(|before| &before.planned.change.name == name) {
+            return Err(Rejection::new(
+                Problem::NameTaken,
+                format!("two of the plans are named {name}; rename one"),
+            ));
+        }
+        if plan.fails() {
+            let problem =
+                format!("{name} fails on an empty copy of the schema, as the plan shows; nothing was submitted");
+            return Err(Rejection::new(Problem::RehearsalFailed, problem).hint("--no-rehearsal submits it anyway"));
+        }
+        let Some(check) = &plan.cluster else { continue };
+        if !check.is_engine_right {
+            return Err(Rejection::new(
+                Problem::InvalidFiles,
+                format!(
+                    "{name} is for {}, but cluster {} has {} databases",
+                    change.engine, check.cluster_id, check.engine
+                ),
+            ));
+        }
+        if !check.is_name_free {
+            return Err(Rejection::new(
+                Problem::NameTaken,
+                format!("the name {name} is taken; choose another one"),
+            )
+            .hint(format!("lockstep change show {name} shows the change that has it")));
+        }
+    }
+    Ok(())
+}
+
+/// Fails for a plan that does something else than its statements: it may lose an object, or values.
+pub fn refuse_differences(plans: &[Plan]) -> Result<(), Rejection> {
+    let Some(plan) = plans.iter().find(|plan| plan.differs()) else { return Ok(()) };
+    let name = &plan.planned.change.name;
+    let problem =
+        format!("{name} ends with another schema than its statements, as the plan shows; nothing was submitted");
+    Err(Rejection::new(Problem::RehearsalDiffers, problem)
+        .hint("if the differences are harmless, `lockstep change apply --accept-differences` submits it"))
+}
+
+/// Fails for a plan that could not be rehearsed.
+pub fn refuse_unrehearsed(plan: &Plan) -> Result<(), Rejection> {
+    let Some(Rehearsal::Impossible { reason }) = &plan.rehearsal else { return Ok(()) };
+    Err(Rejection::new(
+        Problem::NotRehearsed,
+        format!("the upgrade cannot be rehearsed: {reason}; nothing was submitted"),
+    ))
+}
+
+/// Fails for a plan that would wait for another change, if only for its housekeeping.
+pub fn refuse_waiting(plan: &Plan) -> Result<(), Rejection> {
+    let Some(other) = plan.cluster.iter().flat_map(|check| &check.queued_behind).next() else { return Ok(()) };
+    let problem = format!("{} would wait until change {other} has settled", plan.planned.change.name);
+    Err(postpone(finish_first(Rejection::new(Problem::UnfinishedChange, problem), other), plan))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{refuse_conflicts, refuse_differences, refuse_queue, refuse_unfit, refuse_waiting};
+    use crate::{ClusterCheck, Conflict, Grouping, Plan, Problem, Rehearsal, sample};
+    use lockstep_core::rehearsal::Problem as Finding;
+
+    fn rehearsed(problem: Finding) -> Vec<Plan> {
+        vec![Plan { rehearsal: Some(Rehearsal::Done { problems: vec![problem] }), ..sample::safe_plan() }]
+    }
+
+    #[test]
+    fn a_conflict_is_refused_with_the_ways_out_unless_the_other_change_gives_way() {
+        let refusal = |gives_way| {
+            let mut plan = sample::safe_plan();
+            plan.cluster.as_mut().unwrap().conflict = Some(Conflict { gives_way, ..sample::conflict() });
+            refuse_conflicts(&[plan], false).err()
+        };
+        assert_eq!(refusal(true), None);
+        let rejection = refusal(false).unwrap();
+        assert_eq!(rejection.problem, Problem::UnfinishedChange);
+        for way in ["change wait 0002_email", "approve 0002_email --all --now", "--skip 0044_by_name"] {
+            assert!(rejection.hints.concat().contains(way), "{rejection:?}");
+        }
+    }
+
+    #[test]
+    fn a_release_cannot_need_a_change_that_waits_until_it_is_deployed() {
+        let mut plans =
+            [sample::plan(&[("0043_fax.sql", "DROP TABLE fax")], Grouping::ByFile), sample::safe_plan()];
+        plans[1].cluster.as_mut().unwrap().queued_behind = vec!["0043_fax".to_owned()];
+        assert_eq!(refuse_queue(&plans), Ok(()));
+        assert_eq!(plans.each_ref().map(|plan| refuse_waiting(plan).is_ok()), [true, false]);
+        plans[0].cluster.as_mut().unwrap().waits_for = vec!["release shop 1".to_owned()];
+        assert_eq!(refuse_queue(&plans).unwrap_err().problem, Problem::NoOverlap);
+    }
+
+    #[test]
+    fn a_plan_must_fit_its_cluster_and_pass_its_rehearsal() {
+        let check = sample::safe_plan().cluster.unwrap();
+        let with = |check| vec![Plan { cluster: Some(check), ..sample::safe_plan() }];
+        let (step, reason) = ("add".to_owned(), "no".to_owned());
+        for (plans, expected) in [
+            (rehearsed(Finding::StepFails { step, reason }), Some(Problem::RehearsalFailed)),
+            (rehearsed(Finding::LeavesTraces { differences: vec!["a table".to_owned()] }), None),
+            (vec![sample::safe_plan()], None),
+            (vec![sample::safe_plan(); 2], Some(Problem::NameTaken)),
+            (with(ClusterCheck { is_engine_right: false, ..check.clone() }), Some(Problem::InvalidFiles)),
+            (with(ClusterCheck { is_name_free: false, ..check }), Some(Problem::NameTaken)),
+        ] {
+            assert_eq!(refuse_unfit(&plans).err().map(|rejection| rejection.problem), expected);
+        }
+    }
+
+    #[test]
+    fn another_schema_in_the_end_or_at_the_meeting_point_is_refused() {
+        let differences = || vec!["VIEW names is missing".to_owned()];
+        assert!(refuse_differences(&rehearsed(Finding::LeavesTraces { differences: differences() })).is_ok());
+        for finding in [
+            Finding::EndsOtherwise { differences: differences() },
+            Finding::MissingAtMeetingPoint { differences: differences() },
+        ] {
+            assert_eq!(refuse_differences(&rehearsed(finding)).unwrap_err().problem, Problem::RehearsalDiffers);
+        }
+    }
+}

@@ -1,0 +1,280 @@
+//! A planned change, with how it fits the cluster and what its rehearsal has shown.
+
+use crate::Cluster;
+use lockstep_core::change::Spec;
+use lockstep_core::rehearsal::{self, Outcome, Problem};
+use lockstep_core::step::Prediction;
+use lockstep_core::upgrade::{UpgradeFile, steps_before_deployment};
+use lockstep_core::{Engine, Step, Version};
+use lockstep_planner::draft::{Lock, Stall};
+use lockstep_planner::plan::Note;
+use lockstep_planner::script::Line;
+use lockstep_planner::{Hazard, script};
+use serde::Serialize;
+use std::collections::BTreeMap;
+
+/// A change that can be planned.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Plan {
+    /// The file's name.
+    pub file: String,
+    /// The files of an upgrade, in their order. Empty for any other change.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub files: Vec<UpgradeFile>,
+    /// What would be submitted, and why.
+    #[serde(flatten)]
+    pub planned: lockstep_planner::Plan,
+    /// Names of the steps that wait for an operator.
+    pub approvals: Vec<String>,
+    /// Names of the steps that nothing undoes.
+    pub irreversible: Vec<String>,
+    /// Reverts that the file gives for its statements.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub reverts_by_hand: Vec<RevertByHand>,
+    /// What was known of the database.
+    pub basis: Basis,
+    /// The major version of the engine for which it is planned; `None` for steps that were written by hand.
+    pub engine_version: Option<u32>,
+    /// What came of its rehearsal; `None` when there was none.
+    pub rehearsal: Option<Rehearsal>,
+    /// How it fits the cluster; `None` when none was asked or none could be reached.
+    pub cluster: Option<ClusterCheck>,
+}
+
+/// What a plan was made against.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Basis {
+    /// The steps were written by hand.
+    ByHand,
+    /// Nothing was known of the database.
+    Nothing,
+    /// A file with the schema.
+    SchemaFile {
+        /// The file's name.
+        file: String,
+    },
+    /// A database of the cluster.
+    Database {
+        /// Whose.
+        node: String,
+        /// The schema version that it held.
+        version: Version,
+        /// False: changes are on their way, and what they will make was not known.
+        is_complete: bool,
+    },
+}
+
+/// What came of a rehearsal.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(tag = "kind", rename_all = "snake_case")]
+pub enum Rehearsal {
+    /// It ran on an empty copy of the schema.
+    Done {
+        /// None: all is well.
+        problems: Vec<Problem>,
+    },
+    /// It did not, which says nothing about the plan.
+    Impossible {
+        /// Why.
+        reason: String,
+    },
+}
+
+/// How a plan fits a cluster.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct ClusterCheck {
+    /// The cluster.
+    pub cluster_id: String,
+    /// The engine of its databases.
+    pub engine: Engine,
+    /// True when the plan is written for that engine.
+    pub is_engine_right: bool,
+    /// True when no change of that name exists.
+    pub is_name_free: bool,
+    /// Changes that are to finish first, in order.
+    pub queued_behind: Vec<String>,
+    /// A change that is half-way with what this one is planned on.
+    pub conflict: Option<Conflict>,
+    /// The releases and unknown connections that one of its steps will wait for.
+    pub waits_for: Vec<String>,
+    /// Warnings about databases that are configured but have not joined: the change does not reach them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub not_joined: Vec<String>,
+}
+
+impl ClusterCheck {
+    /// For a plan that fits, and waits for nothing.
+    pub(crate) fn of(cluster: &Cluster) -> Self {
+        let not_joined = cluster.warnings.iter().filter(|warning| warning.kind == "not_joined");
+        Self {
+            cluster_id: cluster.id.clone(),
+            engine: cluster.engine,
+            is_engine_right: true,
+            is_name_free: true,
+            queued_behind: Vec::new(),
+            conflict: None,
+            waits_for: Vec::new(),
+            not_joined: not_joined.map(|warning| warning.message.clone()).collect(),
+        }
+    }
+}
+
+/// Two changes that have to do with one object.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Conflict {
+    /// The name of the other one.
+    pub change: String,
+    /// What both have to do with.
+    pub object: String,
+    /// True when one of its steps has settled.
+    pub has_begun: bool,
+    /// True when it was cancelled or failed half-way.
+    pub has_stopped: bool,
+    /// True when it only keeps a hidden copy, which `change apply` drops to make room.
+    pub gives_way: bool,
+}
+
+/// A `-- lockstep: revert` directive: SQL that nobody has analysed, and that a failure runs without asking.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct RevertByHand {
+    /// Of the statement that it reverts.
+    pub line: Line,
+    /// As written.
+    pub sql: String,
+}
+
+impl RevertByHand {
+    /// Those of a file that was planned, and so can be read.
+    pub fn all(engine: Engine, text: &str) -> Vec<Self> {
+        let statements = script::parse(engine, text).into_iter().flat_map(|script| script.statements);
+        statements
+            .flat_map(|statement| {
+                statement.reverts().into_iter().map(move |sql| Self { line: statement.line.clone(), sql })
+            })
+            .collect()
+    }
+}
+
+impl Plan {
+    /// What can go wrong in spite of Lockstep, each with the line of its statement.
+    pub fn hazards(&self) -> impl Iterator<Item = (&Line, &Hazard)> {
+        let statements = self.planned.statements.iter();
+        statements.flat_map(|statement| statement.hazards.iter().map(|hazard| (&statement.line, hazard)))
+    }
+
+    /// Why statements are skipped, a line each.
+    pub fn notices(&self) -> impl Iterator<Item = String> {
+        let statements = self.planned.statements.iter();
+        statements.flat_map(|one| one.notices.iter().map(|notice| format!("line {}: {notice}", one.line)))
+    }
+
+    /// Warnings about the databases that it would not reach.
+    pub fn not_joined(&self) -> &[String] {
+        self.cluster.as_ref().map_or(&[], |check| &check.not_joined)
+    }
+
+    /// The conflict that keeps it from being submitted.
+    pub fn conflict(&self) -> Option<&Conflict> {
+        self.cluster.as_ref()?.conflict.as_ref().filter(|conflict| !conflict.gives_way)
+    }
+
+    /// True when the old and the new release cannot both run. The planner names no causes for steps that were written by hand.
+    pub fn has_gap(&self) -> bool {
+        !self.planned.gaps.is_empty() || self.planned.change.step_between_releases().is_some()
+    }
+
+    /// Every cause why the old and the new release cannot both run, with its remedy. Follows a colon.
+    pub fn gap_text(&self) -> String {
+        let gaps = &self.planned.gaps;
+        if let Some(step) = self.planned.change.step_between_releases().filter(|_| gaps.is_empty()) {
+            return format!(
+                "the new release needs step `{}`, which runs only after the old one is gone",
+                step.name
+            );
+        }
+        let causes = gaps.iter().map(|gap| format!("line {}: {}\n    -> {}", gap.line, gap.reason, gap.remedy));
+        match &causes.collect::<Vec<_>>()[..] {
+            [only] => only.clone(),
+            all => format!("{} causes\n  {}", all.len(), all.join("\n  ")),
+        }
+    }
+
+    /// What a rehearsal is to run.
+    pub fn to_rehearse(&self) -> rehearsal::Change {
+        let Spec { name, steps, .. } = &self.planned.change;
+        let has_meeting_point = !self.files.is_empty() && !self.has_gap();
+        rehearsal::Change {
+            name: name.clone(),
+            steps: steps.clone(),
+            statements: self.planned.plain_statements(),
+            meeting_point: has_meeting_point.then(|| steps_before_deployment(steps)),
+        }
+    }
+
+    /// True when the change would stop half-way.
+    pub fn fails(&self) -> bool {
+        matches!(&self.rehearsal, Some(Rehearsal::Done { problems }) if problems.iter().any(Problem::is_failure))
+    }
+
+    /// True when the rehearsal found another schema than the statements give, in the end or at the meeting point.
+    pub fn differs(&self) -> bool {
+        let Some(Rehearsal::Done { problems }) = &self.rehearsal else { return false };
+        problems.iter().any(|problem| {
+            matches!(problem, Problem::EndsOtherwise { .. } | Problem::MissingAtMeetingPoint { .. })
+        })
+    }
+
+    /// The locks that make applications wait while a step goes through a table that is not known to be small.
+    pub fn long_locks(&self) -> impl Iterator<Item = (&Step, &Lock)> {
+        self.planned.change.steps.iter().zip(&self.planned.notes).filter_map(|(step, Note { impact, .. })| {
+            let is_long = step.is_heavy && (impact.scans || impact.rewrites);
+            Some((step, impact.locks.iter().find(|lock| is_long && lock.stall == Stall::Throughout)?))
+        })
+    }
+
+    /// The view of what a file holds.
+    pub fn of(file: String, planned: lockstep_planner::Plan) -> Self {
+        let named = |wanted: fn(&Step) -> bool| {
+            planned.change.steps.iter().filter(|step| wanted(step)).map(|step| step.name.clone()).collect()
+        };
+        Self {
+            approvals: named(|step| step.needs_approval),
+            irreversible: named(|step| step.revert.is_none()),
+            files: Vec::new(),
+            reverts_by_hand: Vec::new(),
+            basis: Basis::ByHand,
+            engine_version: None,
+            rehearsal: None,
+            cluster: None,
+            file,
+            planned,
+        }
+    }
+}
+
+/// Adds to each plan what its rehearsal showed, and to each step what it will take if rows were copied.
+pub fn add_rehearsal(plans: &mut [Plan], Outcome { mut findings, predictions }: Outcome) {
+    let mut predictions: BTreeMap<(String, String), Prediction> =
+        predictions.into_iter().map(|one| ((one.change, one.step), one.prediction)).collect();
+    for plan in plans {
+        let Spec { name, steps, .. } = &mut plan.planned.change;
+        for step in steps {
+            step.prediction = predictions.remove(&(name.clone(), step.name.clone()));
+        }
+        let problems = findings.extract_if(.., |finding| finding.change == *name);
+        let problems: Vec<Problem> = problems.map(|finding| finding.problem).collect();
+        let failure = problems.iter().find(|problem| problem.is_failure()).cloned();
+        plan.rehearsal = Some(match (failure, &plan.basis) {
+            // It may need what they are about to make.
+            (Some(failure), Basis::Database { is_complete: false, .. }) => {
+                Rehearsal::Impossible { reason: format!("{failure}, without the effects of unfinished changes") }
+            }
+            _ => Rehearsal::Done { problems },
+        });
+        if plan.fails() {
+            // Those after it were not rehearsed.
+            return;
+        }
+    }
+}

@@ -1,0 +1,13 @@
+-- The key of a copied table gets another name before the drop, which still waits.
+CREATE TABLE prefs (id int PRIMARY KEY, chat text);
+INSERT INTO prefs VALUES (1, 'a');
+-- file
+CREATE TABLE chats (id int PRIMARY KEY, chat text);
+INSERT INTO chats SELECT id, chat FROM prefs;
+ALTER TABLE prefs RENAME COLUMN id TO number;
+-- file
+ALTER TABLE prefs DROP COLUMN chat;
+-- both releases
+UPDATE prefs SET chat = 'late';
+-- waits for
+UPDATE prefs SET chat = 'a';
