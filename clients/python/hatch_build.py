@@ -12,7 +12,7 @@ class GenerateMessages(BuildHookInterface):
         if Path(self.root, "PKG-INFO").exists():
             return  # A source distribution already contains them.
         proto = Path(self.root, "../../proto").resolve()
-        files = ["lockstep/v1/session.proto", "lockstep/v1/step.proto"]
+        files = [path.relative_to(proto).as_posix() for path in proto.glob("lockstep/v1/*.proto")]
         if protoc.main(["protoc", f"-I{proto}", f"--python_out={source}", f"--pyi_out={source}", *files]) != 0:
             raise RuntimeError(f"cannot generate messages from {proto}: build in a clone of the repository")
         (source / "lockstep/v1/__init__.py").touch()

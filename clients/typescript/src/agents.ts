@@ -11,7 +11,8 @@ import { CallError } from "./errors.js";
 import type { Announcement__Output as Announcement } from "./generated/lockstep/v1/Announcement.js";
 import type { SessionServiceClient } from "./generated/lockstep/v1/SessionService.js";
 import type { WatchSessionRequest } from "./generated/lockstep/v1/WatchSessionRequest.js";
-import type { ProtoGrpcType } from "./generated/session.js";
+import type { ProtoGrpcType as Sessions } from "./generated/session.js";
+import type { ProtoGrpcType as Upgrades } from "./generated/upgrade.js";
 import type { Options } from "./options.js";
 import { type Endpoint, fetchAuthority, parseEndpoint } from "./tls.js";
 
@@ -29,13 +30,15 @@ const SETTINGS: grpc.ChannelOptions = {
   "grpc.max_reconnect_backoff_ms": 1_000,
   "grpc.use_local_subchannel_pool": 1,
   "grpc.enable_http_proxy": 0,
+  "grpc.max_receive_message_length": 16 * 1024 * 1024,
 };
 // Agents are recognised by their authority, not by their host. Every agent's certificate has this name.
 const ANY_AGENT = { "grpc.ssl_target_name_override": "localhost" };
 
 const includeDirs = [fileURLToPath(new URL("../proto", import.meta.url))];
-const definition = loadSync("lockstep/v1/session.proto", { includeDirs, longs: Number, defaults: true });
-const { SessionService } = (grpc.loadPackageDefinition(definition) as unknown as ProtoGrpcType).lockstep.v1;
+const files = ["lockstep/v1/session.proto", "lockstep/v1/upgrade.proto"];
+const definition = loadSync(files, { includeDirs, longs: Number, defaults: true });
+export const services = (grpc.loadPackageDefinition(definition) as unknown as Sessions & Upgrades).lockstep.v1;
 
 // The fields of google.rpc.Status and google.rpc.ErrorInfo that are read here.
 const { root: details } = protobuf.parse(`
@@ -46,22 +49,26 @@ const { root: details } = protobuf.parse(`
 `);
 
 /** Starts one unary call. */
-type Send<Response> = (
-  client: SessionServiceClient,
+type Send<Client, Response> = (
+  client: Client,
   metadata: grpc.Metadata,
   options: grpc.CallOptions,
   done: grpc.requestCallback<Response>,
 ) => void;
 
-export class Agents {
+type Service<Client> = new (address: string, credentials: grpc.ChannelCredentials, options: grpc.ChannelOptions) => Client;
+
+export class Agents<Client extends grpc.Client = SessionServiceClient> {
+  readonly #Service: Service<Client>;
   readonly #endpoints: Endpoint[];
-  readonly #clients = new Map<Endpoint, SessionServiceClient>();
+  readonly #clients = new Map<Endpoint, Client>();
   readonly #metadata = new grpc.Metadata();
   readonly #fingerprint: string;
   #authority: Buffer | undefined;
   #preferred = 0;
 
-  constructor(options: Options) {
+  constructor(options: Pick<Options, "endpoints" | "token" | "caFile">, service: Service<Client>) {
+    this.#Service = service;
     const [secret, fingerprint = ""] = options.token.trim().split(".");
     this.#metadata.set("authorization", `Bearer ${secret}`);
     this.#fingerprint = fingerprint.toLowerCase();
@@ -74,7 +81,7 @@ export class Agents {
   }
 
   /** Asks one agent. After a failure, the next attempt asks another. */
-  attempt<Response>(method: string, timeoutMs: number, send: Send<Response>): Promise<Response> {
+  attempt<Response>(method: string, timeoutMs: number, send: Send<Client, Response>): Promise<Response> {
     return this.#withClient(method, timeoutMs, (client) => {
       return new Promise((resolve, reject) => {
         const options = { deadline: Date.now() + timeoutMs };
@@ -84,10 +91,10 @@ export class Agents {
   }
 
   /** Repeats a request until it succeeds, is refused, or time is up. */
-  async call<Response>(method: string, giveUpAt: number, send: Send<Response>): Promise<Response> {
+  async call<Response>(method: string, giveUpAt: number, send: Send<Client, Response>, timeoutMs = CALL_MS) {
     for (let failures = 0; ; failures++) {
       try {
-        return await this.attempt(method, CALL_MS, send);
+        return await this.attempt(method, timeoutMs, send);
       } catch (error) {
         if (!(error as CallError).retryable || now() >= giveUpAt) throw error;
       }
@@ -96,7 +103,7 @@ export class Agents {
   }
 
   /** Reads one stream until it ends or is aborted. */
-  watch(request: WatchSessionRequest, signal: AbortSignal, received: (news: Announcement) => void): Promise<void> {
+  watch(this: Agents, request: WatchSessionRequest, signal: AbortSignal, received: (news: Announcement) => void) {
     return this.#withClient("WatchSession", CALL_MS, async (client) => {
       signal.throwIfAborted();
       const stream = client.WatchSession(request, this.#metadata);
@@ -111,7 +118,7 @@ export class Agents {
     this.#clients.clear();
   }
 
-  async #withClient<T>(method: string, timeoutMs: number, use: (client: SessionServiceClient) => Promise<T>) {
+  async #withClient<T>(method: string, timeoutMs: number, use: (client: Client) => Promise<T>) {
     const index = this.#preferred;
     const endpoint = this.#endpoints[index]!;
     try {
@@ -124,11 +131,11 @@ export class Agents {
     }
   }
 
-  #client(endpoint: Endpoint): SessionServiceClient {
+  #client(endpoint: Endpoint): Client {
     let client = this.#clients.get(endpoint);
     client ??= endpoint.isEncrypted
-      ? new SessionService(endpoint.address, grpc.credentials.createSsl(this.#authority), { ...SETTINGS, ...ANY_AGENT })
-      : new SessionService(endpoint.address, grpc.credentials.createInsecure(), SETTINGS);
+      ? new this.#Service(endpoint.address, grpc.credentials.createSsl(this.#authority), { ...SETTINGS, ...ANY_AGENT })
+      : new this.#Service(endpoint.address, grpc.credentials.createInsecure(), SETTINGS);
     this.#clients.set(endpoint, client);
     return client;
   }

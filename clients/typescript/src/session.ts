@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { Agents, CALL_MS, RETRY_MS } from "./agents.js";
+import { Agents, services, CALL_MS, RETRY_MS } from "./agents.js";
 import { type CallError, LeaseOver } from "./errors.js";
 import type { Guard } from "./guard.js";
 import { Lease } from "./lease.js";
@@ -19,7 +19,7 @@ export class Session implements AsyncDisposable {
    */
   static async open(options: Options, timeoutMs = RETRY_MS): Promise<Session> {
     checkOptions(options);
-    const agents = new Agents(options);
+    const agents = new Agents(options, services.SessionService);
     try {
       return new Session(agents, options, await Lease.open(agents, options, timeoutMs));
     } catch (error) {

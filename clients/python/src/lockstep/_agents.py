@@ -21,14 +21,14 @@ from .v1 import session_pb2 as v1
 CALL_SECONDS = 5
 RETRY_SECONDS = 30
 
-_SERVICE = "/lockstep.v1.SessionService/"
 _RETRYABLE = {"UNAVAILABLE", "RESOURCE_EXHAUSTED", "DEADLINE_EXCEEDED", "CANCELLED", "UNKNOWN", "ABORTED", "INTERNAL"}
 
 Response = TypeVar("Response", bound=Message)
 
 
 class Agents:
-    def __init__(self, options: Options) -> None:
+    def __init__(self, options: Options, service: str = "SessionService") -> None:
+        self._service = f"/lockstep.v1.{service}/"
         secret, _, fingerprint = options.token.strip().partition(".")
         self._metadata = (("authorization", f"Bearer {secret}"),)
         self._fingerprint = fingerprint.lower()
@@ -42,15 +42,17 @@ class Agents:
     def attempt(self, method: str, request: Message, response: type[Response], timeout: float) -> Response:
         """Asks one agent. After a failure, the next attempt asks another."""
         with self._channel(method, timeout) as channel:
-            call: Any = channel.unary_unary(_SERVICE + method)
+            call: Any = channel.unary_unary(self._service + method)
             return response.FromString(call(request.SerializeToString(), timeout, self._metadata))
 
-    def call(self, method: str, request: Message, response: type[Response], give_up_at: float) -> Response:
+    def call(
+        self, method: str, request: Message, response: type[Response], give_up_at: float, timeout: float = CALL_SECONDS
+    ) -> Response:
         """Repeats a request until it succeeds, is refused, or time is up."""
         pauses = backoff()
         while True:
             try:
-                return self.attempt(method, request, response, CALL_SECONDS)
+                return self.attempt(method, request, response, timeout)
             except CallError as error:
                 if not error.retryable or now() >= give_up_at:
                     raise
@@ -64,7 +66,7 @@ class Agents:
     ) -> None:
         """Reads one stream to its end. `started` gets a function that cancels it."""
         with self._channel("WatchSession", CALL_SECONDS) as channel:
-            call: Any = channel.unary_stream(_SERVICE + "WatchSession")
+            call: Any = channel.unary_stream(self._service + "WatchSession")
             stream = call(request.SerializeToString(), metadata=self._metadata)
             with channels.interrupted_by_fork(stream.cancel):
                 started(stream.cancel)

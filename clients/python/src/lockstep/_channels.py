@@ -21,6 +21,7 @@ _SETTINGS = [
     ("grpc.max_reconnect_backoff_ms", 1_000),
     ("grpc.use_local_subchannel_pool", 1),
     ("grpc.enable_http_proxy", 0),
+    ("grpc.max_receive_message_length", 16 * 1024 * 1024),
 ]
 # Agents are recognised by their authority, not by their host. Every agent's certificate has this name.
 _ANY_AGENT = ("grpc.ssl_target_name_override", "localhost")
