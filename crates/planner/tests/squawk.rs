@@ -45,6 +45,7 @@ const NEW: &str = "the table is made by a step before it in the same change: nob
 const OWN: &str = "what goes was made by a step before it in the same change";
 const STILL_THERE: &str = "the old name stays, as a view or a domain made in the same transaction";
 const PARTS: &str = "only the whole, which has no rows of its own: its parts are built online";
+const ADOPTED: &str = "the table adopts the validated keys of its partitions, and reads no row";
 const NO_CLIENT: &str = "no statement of a client says this name";
 const EXCHANGED: &str = "another one of the same name takes its place in the same transaction";
 const UNENFORCED: &str = "it is NOT ENFORCED: no row is looked at";
@@ -52,7 +53,7 @@ const UNKNOWN_CLAUSE: &str = "the linter does not know this clause in ADD COLUMN
 const MORE: &str = "more is accepted from there on; readers that rely on it are the author's to know";
 
 /// A rule, why what it finds is safe, and the goldens in which it finds it.
-const ALLOWED: [(&str, &str, &[&str]); 50] = [
+const ALLOWED: [(&str, &str, &[&str]); 52] = [
     (
         "ban-drop-constraint",
         OWN,
@@ -223,6 +224,8 @@ const ALLOWED: [(&str, &str, &[&str]); 50] = [
         "the author wrote it, and the planner cuts it as the server does",
         &["names_folded_and_cut"],
     ),
+    ("constraint-missing-not-valid", ADOPTED, &["add_foreign_key_partitioned"]),
+    ("adding-foreign-key-constraint", ADOPTED, &["add_foreign_key_partitioned"]),
     ("constraint-missing-not-valid", PARTS, &["add_key_partitioned"]),
     ("disallowed-unique-constraint", PARTS, &["add_key_partitioned"]),
     ("adding-serial-primary-key-field", PARTS, &["add_key_partitioned"]),
