@@ -5,6 +5,7 @@ use crate::census::Census;
 use crate::control::Control;
 use crate::dsn::DataSource;
 use crate::error::Error;
+use crate::grant::Grant;
 use crate::health::Health;
 use crate::job::Job;
 use crate::ledger::{self, Ledger, Owner};
@@ -137,6 +138,25 @@ pub trait Database: Debug + Send + Sync {
     ///
     /// As [`Database::schema`].
     async fn missing_rights(&self) -> Result<Vec<Obstacle>, Error> {
+        Ok(Vec::new())
+    }
+
+    /// The statements that prepare this database for its first agent: those of [`Database::missing_rights`], and those for the ledger
+    /// and for new tables. None on SQLite, which has no roles.
+    ///
+    /// # Errors
+    ///
+    /// As [`Database::schema`].
+    async fn missing_grants(&self) -> Result<Vec<Grant>, Error> {
+        Ok(Vec::new())
+    }
+
+    /// The rows of one of Lockstep's own short queries, with each value as text. Never for SQL that somebody has submitted.
+    ///
+    /// # Errors
+    ///
+    /// As [`Database::schema`], and [`Error::Statement`].
+    async fn text_rows(&self, _query: &str) -> Result<Vec<Vec<Option<String>>>, Error> {
         Ok(Vec::new())
     }
 

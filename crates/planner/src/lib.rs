@@ -19,6 +19,7 @@ pub mod source;
 mod tokens;
 mod wording;
 
+pub use bookkeeping::history;
 pub use catalog::Catalog;
 pub use change::{plan_change, plan_upgrade};
 pub use code::Code;

@@ -4,7 +4,7 @@ use super::caller::Caller;
 use super::rehearsal::{record, rehearse};
 use super::rehearsed::ActionsHash;
 use super::watch::{Look, PARTS_OF_A_NODE, Streamed, Watch};
-use super::{Context, pages, unexpected};
+use super::{Context, history, pages, unexpected};
 use crate::view;
 use futures_util::StreamExt as _;
 use lockstep_core::change::Spec;
@@ -148,6 +148,14 @@ impl ChangeService for Changes {
         let recordings = record(&self.context, &request.into_inner().into()).await?;
         let recordings = recordings.map_err(|reason| status::not_rehearsed(&reason))?;
         Ok(Response::new(v1::RecordCodeResponse { recordings: recordings.into_iter().map(Into::into).collect() }))
+    }
+
+    async fn list_tool_histories(
+        &self,
+        _request: Request<v1::ListToolHistoriesRequest>,
+    ) -> Result<Response<v1::ListToolHistoriesResponse>, Status> {
+        let _permit = self.context.admit_catalog()?;
+        Ok(Response::new(self.context.until_stopping(history::read(&self.context)).await?))
     }
 
     async fn get_change(

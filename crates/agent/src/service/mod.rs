@@ -13,6 +13,7 @@ mod cluster;
 mod failure;
 mod guard;
 pub(crate) mod health;
+mod history;
 mod hub;
 mod intake;
 mod pages;

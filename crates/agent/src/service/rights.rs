@@ -41,6 +41,7 @@ const TABLE: &[(&str, Right)] = &[
     ("/lockstep.v1.ChangeService/RetryChange", OPERATOR),
     ("/lockstep.v1.ChangeService/ListVersions", VIEWER),
     ("/lockstep.v1.ChangeService/GetVersion", VIEWER),
+    ("/lockstep.v1.ChangeService/ListToolHistories", OPERATOR),
     ("/lockstep.v1.ClusterService/GetStatus", VIEWER),
     ("/lockstep.v1.ClusterService/WatchStatus", VIEWER),
     ("/lockstep.v1.ClusterService/GetGates", VIEWER),

@@ -44,6 +44,17 @@ impl Client {
         Ok(answer.message.recordings.into_iter().map(Into::into).collect())
     }
 
+    /// What migration tools have recorded in their own tables, in the answering agent's database.
+    ///
+    /// # Errors
+    ///
+    /// [`crate::Kind::Unsupported`] from an agent that does not read these tables.
+    pub async fn tool_histories(&self) -> Result<Vec<view::ToolHistory>, Error> {
+        let (call, message) = (self.reading_slowly("list tool histories"), v1::ListToolHistoriesRequest {});
+        let answer = self.call(call, message, send!(changes, list_tool_histories)).await?;
+        Ok(answer.message.histories.into_iter().map(Into::into).collect())
+    }
+
     /// Hands in a change.
     ///
     /// # Errors

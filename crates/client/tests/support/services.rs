@@ -62,6 +62,7 @@ impl ChangeService for Fake {
         rehearse_changes: RehearseChangesRequest => RehearseChangesResponse,
         record_code: RecordCodeRequest => RecordCodeResponse,
         submit_upgrade: SubmitUpgradeRequest => SubmitUpgradeResponse,
+        list_tool_histories: ListToolHistoriesRequest => ListToolHistoriesResponse,
         get_change: GetChangeRequest => GetChangeResponse,
         list_changes: ListChangesRequest => ListChangesResponse,
         hold_change: HoldChangeRequest => HoldChangeResponse,

@@ -54,6 +54,7 @@ use crate::census::Census;
 use crate::control::Control;
 use crate::database::{Database, ReplayPosition};
 use crate::error::Error;
+use crate::grant::Grant;
 use crate::health::Health;
 use crate::job::Job;
 use crate::ledger::{Ledger, Owner, Row};
@@ -67,6 +68,7 @@ use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
 use mysql_async::Conn;
+use mysql_async::prelude::Queryable as _;
 pub(crate) use sql::{literal, quote, without_database};
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -193,6 +195,28 @@ impl Database for Mysql {
         let rights = rights::read(&self.server, &mut connection).await;
         *kept = Some(connection);
         Ok(rights?.missing)
+    }
+
+    async fn missing_grants(&self) -> Result<Vec<Grant>, Error> {
+        let mut kept = self.reader.lock().await;
+        let mut connection = self.take_reader(&mut kept).await?;
+        let grants = rights::missing_grants(&self.server, &mut connection).await;
+        *kept = Some(connection);
+        grants
+    }
+
+    async fn text_rows(&self, query: &str) -> Result<Vec<Vec<Option<String>>>, Error> {
+        let mut kept = self.reader.lock().await;
+        let mut connection = self.take_reader(&mut kept).await?;
+        let rows = connection.query::<mysql_async::Row, _>(query).await;
+        *kept = Some(connection);
+        // Without parameters, the server sends every value as text.
+        let text = |value| match value {
+            mysql_async::Value::Bytes(bytes) => Some(String::from_utf8_lossy(&bytes).into_owned()),
+            _ => None,
+        };
+        let rows = rows.map_err(|error| meaning(&self.server.place, query, &error))?;
+        Ok(rows.into_iter().map(|row| row.unwrap().into_iter().map(text).collect()).collect())
     }
 
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle> {

@@ -6,7 +6,7 @@
 use super::connect::{Server, meaning};
 use super::sql::quote;
 use crate::error::Error;
-use crate::preflight::lacking;
+use crate::grant::Grant;
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Obstacle;
 use mysql_async::Conn;
@@ -58,6 +58,11 @@ pub(super) async fn read(server: &Server, connection: &mut Conn) -> Result<Right
     Ok(Rights { missing, sees_others: granted.sees_others() })
 }
 
+pub(super) async fn missing_grants(server: &Server, connection: &mut Conn) -> Result<Vec<Grant>, Error> {
+    let (account, granted) = granted(server, connection).await?;
+    Ok(grants(server.engine, &granted, server.database(), &grantee(&account)))
+}
+
 /// Fails unless the connection's user may create a trigger with this definer.
 pub(super) async fn check_definer(server: &Server, connection: &mut Conn, definer: &str) -> Result<(), Error> {
     let (account, granted) = granted(server, connection).await?;
@@ -98,24 +103,28 @@ fn show_grants(engine: Engine, roles: Option<&str>) -> String {
 }
 
 fn obstacles(engine: Engine, granted: &Granted, database: &str, grantee: &str) -> Vec<Obstacle> {
+    grants(engine, granted, database, grantee).into_iter().map(Grant::obstacle).collect()
+}
+
+fn grants(engine: Engine, granted: &Granted, database: &str, grantee: &str) -> Vec<Grant> {
     let lacks = |right: &&str| !granted.database.contains(*right) && !granted.database.contains(ALL);
     let rights: Vec<&str> = NEEDED.iter().copied().filter(lacks).collect();
     let here = (!rights.is_empty()).then(|| {
-        lacking(
+        Grant::required(
             format!("user {grantee} lacks {} on database {database}", rights.join(", ")),
-            &format!("GRANT ALL ON {}.* TO {grantee}", quote(database)),
+            format!("GRANT ALL ON {}.* TO {grantee}", quote(database)),
         )
     });
     let process = (!granted.sees_others()).then(|| {
-        lacking(
+        Grant::required(
             format!("user {grantee} does not see what other sessions do, so nothing would seem to be in the way"),
-            &format!("GRANT PROCESS ON *.* TO {grantee}"),
+            format!("GRANT PROCESS ON *.* TO {grantee}"),
         )
     });
     let locks = (engine == Engine::Mysql && !granted.sees_locks()).then(|| {
-        lacking(
+        Grant::required(
             format!("user {grantee} does not see who holds tables and rows"),
-            &format!("GRANT SELECT ON {LOCKS}.* TO {grantee}"),
+            format!("GRANT SELECT ON {LOCKS}.* TO {grantee}"),
         )
     });
     here.into_iter().chain(process).chain(locks).collect()

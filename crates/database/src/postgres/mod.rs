@@ -42,6 +42,7 @@ use crate::census::Census;
 use crate::control::Control;
 use crate::database::{Database, ReplayPosition};
 use crate::error::Error;
+use crate::grant::Grant;
 use crate::health::Health;
 use crate::job::Job;
 use crate::ledger::{Ledger, Owner, Row};
@@ -64,7 +65,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{Mutex, watch};
-use tokio_postgres::Client;
+use tokio_postgres::{Client, SimpleQueryMessage};
 
 /// The PostgreSQL adapter.
 pub(crate) struct Postgres {
@@ -160,6 +161,22 @@ impl Database for Postgres {
 
     async fn missing_rights(&self) -> Result<Vec<Obstacle>, Error> {
         rights::missing(&self.server, &*self.reader().await?, None).await
+    }
+
+    async fn missing_grants(&self) -> Result<Vec<Grant>, Error> {
+        rights::missing_at_first(&self.server, &*self.reader().await?).await
+    }
+
+    async fn text_rows(&self, query: &str) -> Result<Vec<Vec<Option<String>>>, Error> {
+        let messages = self.reader().await?.simple_query(query).await;
+        let messages = messages.map_err(|error| meaning(&self.server.place, query, &error))?;
+        let texts = |message: &SimpleQueryMessage| match message {
+            SimpleQueryMessage::Row(row) => {
+                Some((0..row.len()).map(|at| row.get(at).map(str::to_owned)).collect())
+            }
+            _ => None,
+        };
+        Ok(messages.iter().filter_map(texts).collect())
     }
 
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle> {

@@ -5,14 +5,15 @@
 
 use super::connect::{Server, meaning};
 use crate::error::Error;
-use crate::preflight::lacking;
+use crate::grant::{Grant, Need};
 use lockstep_core::in_flight::Obstacle;
 use tokio_postgres::Client;
 
 /// Tables of the database, or those asked for, with what the role lacks there.
 const TABLES: &str = "
 SELECT c.oid::regclass::text, quote_ident(pg_get_userbyid(c.relowner)), pg_has_role(c.relowner, 'USAGE'),
-    quote_ident(n.nspname), has_schema_privilege(n.oid, 'CREATE')
+    quote_ident(n.nspname), has_schema_privilege(n.oid, 'CREATE'),
+    (SELECT rolsuper FROM pg_roles WHERE oid = c.relowner)
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p') AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'lockstep')
     AND c.relpersistence <> 't' AND ($1::text[] IS NULL OR c.oid IN (SELECT to_regclass(target)::oid FROM unnest($1) target))
@@ -20,42 +21,99 @@ WHERE c.relkind IN ('r', 'p') AND n.nspname NOT IN ('pg_catalog', 'information_s
     AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid AND d.deptype = 'e')
 ORDER BY 1";
 
+/// The role, whether it can create the ledger, and whether it has nowhere to create a table.
+const FIRST_START: &str = "
+SELECT quote_ident(current_user),
+    COALESCE(has_schema_privilege(to_regnamespace('lockstep'), 'CREATE'), has_database_privilege(current_database(), 'CREATE')),
+    to_regnamespace('lockstep') IS NOT NULL,
+    COALESCE(NOT has_schema_privilege(to_regnamespace('public'), 'CREATE'), false) AND NOT EXISTS (
+        SELECT FROM pg_tables WHERE schemaname NOT IN ('pg_catalog', 'information_schema', 'lockstep'))";
+
+/// Other roles that own or write tables, and would have no rights on a table that this role creates; and whether they own one.
+const WITHOUT_DEFAULTS: &str = "
+SELECT quote_ident(r.rolname), bool_or(r.oid = c.relowner)
+FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
+    CROSS JOIN aclexplode(COALESCE(c.relacl, acldefault('r', c.relowner))) given JOIN pg_roles r ON r.oid = given.grantee
+WHERE c.relkind IN ('r', 'p') AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'lockstep')
+    AND c.relpersistence <> 't' AND given.privilege_type = 'INSERT' AND NOT pg_has_role(r.oid, current_user, 'USAGE')
+    AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid AND d.deptype = 'e')
+    AND NOT EXISTS (
+        SELECT FROM pg_default_acl d CROSS JOIN aclexplode(d.defaclacl) future
+        WHERE pg_get_userbyid(d.defaclrole) = current_user AND d.defaclobjtype = 'r' AND future.grantee = r.oid)
+GROUP BY r.rolname ORDER BY 1";
+
+/// What is missing before the first agent starts.
+pub(super) async fn missing_at_first(server: &Server, client: &Client) -> Result<Vec<Grant>, Error> {
+    let failed = |error: tokio_postgres::Error| meaning(&server.place, "looking for rights", &error);
+    let mut grants = grants(server, client, None).await?;
+
+    let row = client.query_one(FIRST_START, &[]).await.map_err(failed)?;
+    let (role, may_keep_ledger, has_schema): (&str, bool, bool) = (row.get(0), row.get(1), row.get(2));
+    if !may_keep_ledger {
+        let statement = match has_schema {
+            true => format!("GRANT ALL ON SCHEMA lockstep TO {role}"),
+            false => format!("CREATE SCHEMA lockstep AUTHORIZATION {role}"),
+        };
+        grants.push(Grant::required(format!("role {role} may not create its ledger"), statement));
+    }
+    if row.get(3) {
+        let reason = format!("role {role} may not create in schema public");
+        grants.push(Grant::required(reason, format!("GRANT CREATE ON SCHEMA public TO {role}")));
+    }
+
+    for row in client.query(WITHOUT_DEFAULTS, &[]).await.map_err(failed)? {
+        let (other, is_owner): (&str, bool) = (row.get(0), row.get(1));
+        let (need, rights) = match is_owner {
+            true => (Need::Required, ["ALL ON TABLES", "ALL ON SEQUENCES"]),
+            false => (Need::Advised, ["SELECT, INSERT, UPDATE, DELETE ON TABLES", "USAGE ON SEQUENCES"]),
+        };
+        let statements =
+            rights.map(|rights| format!("ALTER DEFAULT PRIVILEGES FOR ROLE {role} GRANT {rights} TO {other}"));
+        let reason = format!("role {other} could not use the tables that role {role} creates");
+        grants.push(Grant { reason, statement: statements.join("; "), need });
+    }
+    Ok(grants)
+}
+
 /// What is missing for changes of these tables; of all tables with `None`. One obstacle a grant.
 pub(super) async fn missing(
     server: &Server,
     client: &Client,
     tables: Option<&[String]>,
 ) -> Result<Vec<Obstacle>, Error> {
+    Ok(grants(server, client, tables).await?.into_iter().map(Grant::obstacle).collect())
+}
+
+async fn grants(server: &Server, client: &Client, tables: Option<&[String]>) -> Result<Vec<Grant>, Error> {
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "looking for rights", &error);
     let sql = "SELECT quote_ident(current_user), pg_has_role('pg_read_all_stats', 'USAGE')";
     let row = client.query_one(sql, &[]).await.map_err(failed)?;
     let (role, sees_others): (&str, bool) = (row.get(0), row.get(1));
-    let mut obstacles = Vec::new();
+    let mut grants = Vec::new();
     if !sees_others {
         let message =
             format!("role {role} does not see what other sessions do, so nothing would seem to be in the way");
-        obstacles.push(lacking(message, &format!("GRANT pg_read_all_stats TO {role}")));
+        grants.push(Grant::required(message, format!("GRANT pg_read_all_stats TO {role}")));
     }
     for row in client.query(TABLES, &[&tables]).await.map_err(failed)? {
         let (table, owner, owns): (&str, &str, bool) = (row.get(0), row.get(1), row.get(2));
-        let (schema, may_create): (&str, bool) = (row.get(3), row.get(4));
-        let owner_lacks = || {
-            lacking(
-                format!("table {table} belongs to {owner}, and role {role} is no member of it"),
-                &format!("GRANT {owner} TO {role}"),
-            )
+        let (schema, may_create, is_superuser): (&str, bool, bool) = (row.get(3), row.get(4), row.get(5));
+        let owner_lacks = || Grant {
+            reason: format!("table {table} belongs to {owner}, and role {role} is no member of it"),
+            statement: format!("GRANT {owner} TO {role}"),
+            need: if is_superuser { Need::MakesSuperuser } else { Need::Required },
         };
         let schema_lacks = || {
-            lacking(
+            Grant::required(
                 format!("role {role} may not create in schema {schema}"),
-                &format!("GRANT CREATE ON SCHEMA {schema} TO {role}"),
+                format!("GRANT CREATE ON SCHEMA {schema} TO {role}"),
             )
         };
-        for obstacle in (!owns).then(owner_lacks).into_iter().chain((!may_create).then(schema_lacks)) {
-            if obstacles.iter().all(|known: &Obstacle| known.remedy != obstacle.remedy) {
-                obstacles.push(obstacle);
+        for grant in (!owns).then(owner_lacks).into_iter().chain((!may_create).then(schema_lacks)) {
+            if grants.iter().all(|known: &Grant| known.statement != grant.statement) {
+                grants.push(grant);
             }
         }
     }
-    Ok(obstacles)
+    Ok(grants)
 }

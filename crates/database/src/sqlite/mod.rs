@@ -38,6 +38,7 @@ use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
 use reader::Reader;
+use rusqlite::types::Value;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Mutex;
@@ -133,6 +134,24 @@ impl Database for Sqlite {
 
     async fn missing_rights(&self) -> Result<Vec<Obstacle>, Error> {
         Ok(rights::missing(self))
+    }
+
+    async fn text_rows(&self, query: &str) -> Result<Vec<Vec<Option<String>>>, Error> {
+        let text = |value| match value {
+            Value::Null | Value::Blob(_) => None,
+            Value::Integer(number) => Some(number.to_string()),
+            Value::Real(number) => Some(number.to_string()),
+            Value::Text(text) => Some(text),
+        };
+        let query = query.to_owned();
+        self.read(move |here| {
+            let rows = here.connection.prepare(&query).and_then(|mut statement| {
+                let columns = statement.column_count();
+                statement.query_map((), |row| (0..columns).map(|at| row.get(at).map(text)).collect())?.collect()
+            });
+            rows.map_err(|error| here.meaning(&query, &error))
+        })
+        .await
     }
 
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle> {

@@ -4,6 +4,7 @@
 //! footprint: every change would otherwise wait for the one before it.
 
 mod fields;
+pub mod history;
 mod tools;
 mod written;
 

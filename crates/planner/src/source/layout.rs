@@ -13,7 +13,7 @@ NNNN is any number; a time stamp such as 20261122193000 or 2026-11-22-193000 is 
 
 /// Where a change stands among the others.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Position {
+pub(crate) enum Position {
     /// The numbers of a version such as `1.10`.
     Version(Vec<Number>),
     /// After all versions, by its description.
@@ -22,7 +22,7 @@ pub(super) enum Position {
 
 /// A number of any size: the count of its digits and the digits, without leading zeros.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Number(usize, String);
+pub(crate) struct Number(usize, String);
 
 impl Number {
     fn of(digits: &str) -> Self {
@@ -96,7 +96,8 @@ pub(crate) fn digits(path: &str) -> Option<String> {
     Some(path.split(['_', '.', '/']).next()?.replace('-', "")).filter(|digits| is_digits(digits))
 }
 
-fn flyway_position(name: &str) -> Option<Position> {
+/// The position of a file that is named as Flyway requires.
+pub(crate) fn flyway_position(name: &str) -> Option<Position> {
     if let Some(description) = name.strip_prefix("R__") {
         return Some(Position::Repeatable(description.replace('_', " ")));
     }

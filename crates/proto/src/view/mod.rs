@@ -4,6 +4,7 @@
 mod catalog;
 mod change;
 mod cluster;
+mod history;
 mod numbers;
 mod progress;
 mod release;
@@ -14,6 +15,7 @@ mod upgrade;
 pub use catalog::Catalog;
 pub use change::{Change, ChangeSummary, Gate, Unchanged, Version, who};
 pub use cluster::{AuditRecord, ClusterFormat, ClusterStatus, Health, Member, RaftRole, Warning};
+pub use history::ToolHistory;
 pub use numbers::{age, bytes, count, duration, grouped};
 pub use progress::NodeProgress;
 pub use release::{ConnectionList, ConnectionRule, Connections, Release, Start};

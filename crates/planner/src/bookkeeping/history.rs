@@ -1,0 +1,253 @@
+//! Reads a migration tool's own table, to learn which files the tool has applied.
+//!
+//! Deliberately absent: checksums of ordinary migrations. An edited file is still applied, and must not run again.
+
+use super::fields::Field;
+use crate::name;
+use crate::source::layout::{self, Position};
+use crate::source::{Change, annotations};
+use lockstep_core::{Engine, Schema};
+use std::collections::{BTreeMap, BTreeSet};
+
+/// What a tool's table records. Migrations are identified as the tool does it: by name, version or time.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct History {
+    /// The tool whose columns the table has, e.g. `prisma`.
+    pub tool: String,
+    /// As the catalog names it.
+    pub table: String,
+    /// The applied migrations. A repeatable one is followed by a space and its checksum.
+    pub applied: BTreeSet<String>,
+    /// Every migration up to this version is applied too.
+    pub applied_up_to: Option<String>,
+    /// Migrations that have failed or are still running, and may be applied in part.
+    pub failed: BTreeSet<String>,
+}
+
+/// The query that reads one tool's table.
+pub struct Query {
+    reader: &'static Reader,
+    table: String,
+}
+
+/// How one tool's table is read.
+struct Reader {
+    tool: &'static str,
+    table: &'static str,
+    /// The columns that the query needs.
+    columns: &'static [&'static str],
+    /// An expression that gives the number of a [`State`].
+    state: &'static str,
+    /// An expression that is NULL unless a migration runs again after each edit.
+    checksum: &'static str,
+    /// The expressions that identify a migration.
+    id: &'static str,
+    /// Filters and orders the rows. The last row of a migration counts.
+    clauses: &'static str,
+    /// Whether a file is applied; `None` for a file that the tool would not run.
+    lists: fn(&History, &Change) -> Option<bool>,
+}
+
+/// What a row says of its migration.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    /// 0
+    Failed,
+    /// 1
+    Applied,
+    /// 2: so are all earlier migrations.
+    AppliedUpTo,
+    /// 3
+    Reverted,
+}
+
+/// Each row is an applied migration, and the migrations are code.
+const PLAIN: Reader = Reader {
+    tool: "",
+    table: "",
+    columns: &["version"],
+    state: "1",
+    checksum: "NULL",
+    id: "version",
+    clauses: "",
+    lists: |_, _| None,
+};
+
+/// Of two readers for one table, the first that fits is taken.
+static READERS: [Reader; 11] = [
+    Reader {
+        tool: "prisma",
+        table: "_prisma_migrations",
+        columns: &["migration_name", "finished_at", "rolled_back_at"],
+        state: "CASE WHEN finished_at IS NULL THEN 0 ELSE 1 END",
+        id: "migration_name",
+        clauses: "WHERE rolled_back_at IS NULL",
+        lists: |history, change| Some(history.applied.contains(change.file.path.strip_suffix("/migration.sql")?)),
+        ..PLAIN
+    },
+    Reader {
+        tool: "flyway",
+        table: "flyway_schema_history",
+        columns: &["installed_rank", "version", "type", "script", "checksum", "success"],
+        state: "CASE WHEN NOT success THEN 0 WHEN type LIKE '%BASELINE' THEN 2 \
+                WHEN type = 'DELETE' OR type LIKE 'UNDO%' THEN 3 ELSE 1 END",
+        checksum: "CASE WHEN version IS NULL THEN checksum END",
+        id: "COALESCE(version, script)",
+        clauses: "WHERE type <> 'SCHEMA' ORDER BY installed_rank",
+        lists: flyway_lists,
+    },
+    Reader {
+        tool: "drizzle",
+        table: "__drizzle_migrations",
+        columns: &["created_at"],
+        state: "2",
+        id: "created_at",
+        clauses: "ORDER BY created_at",
+        lists: |history, change| Some(history.has_number(change.in_folder.journal_time?.into())),
+        ..PLAIN
+    },
+    Reader {
+        tool: "goose",
+        table: "goose_db_version",
+        columns: &["id", "version_id", "is_applied"],
+        state: "CASE WHEN is_applied THEN 1 ELSE 3 END",
+        id: "version_id",
+        // Version 0 only says that the table was created.
+        clauses: "WHERE version_id <> 0 ORDER BY id",
+        lists: |history, change| {
+            history.has_file(change).filter(|_| annotations::has_line(&change.file, "+goose up"))
+        },
+        ..PLAIN
+    },
+    Reader {
+        tool: "golang-migrate",
+        table: "schema_migrations",
+        columns: &["version", "dirty"],
+        state: "CASE WHEN dirty THEN 0 ELSE 2 END",
+        lists: |history, change| history.has_file(change).filter(|_| change.file.path.ends_with(".up.sql")),
+        ..PLAIN
+    },
+    // Rails has the same table.
+    Reader {
+        tool: "dbmate",
+        table: "schema_migrations",
+        lists: |history, change| {
+            history.has_file(change).filter(|_| annotations::has_line(&change.file, "migrate:up"))
+        },
+        ..PLAIN
+    },
+    Reader {
+        tool: "sqlx",
+        table: "_sqlx_migrations",
+        columns: &["version", "success"],
+        state: "CASE WHEN success THEN 1 ELSE 0 END",
+        lists: |history, change| history.has_file(change).filter(|_| !change.file.path.contains('/')),
+        ..PLAIN
+    },
+    Reader {
+        tool: "diesel",
+        table: "__diesel_schema_migrations",
+        lists: |history, change| history.has_file(change).filter(|_| change.file.path.ends_with("/up.sql")),
+        ..PLAIN
+    },
+    Reader { tool: "django", table: "django_migrations", columns: &["app", "name"], id: "app, name", ..PLAIN },
+    Reader { tool: "alembic", table: "alembic_version", columns: &["version_num"], id: "version_num", ..PLAIN },
+    Reader { tool: "knex", table: "knex_migrations", columns: &["name"], id: "name", ..PLAIN },
+];
+
+/// A query for each tool's table in the schema. Of several with one name on PostgreSQL, only the one in `public` counts.
+#[must_use]
+pub fn queries(engine: Engine, schema: &Schema) -> Vec<Query> {
+    let mut queries: Vec<Query> = Vec::new();
+    for reader in &READERS {
+        let mut tables = Vec::from_iter(schema.tables.iter().filter(|(name, _)| name::bare(name) == reader.table));
+        if engine == Engine::Postgres && tables.len() > 1 {
+            tables.retain(|(name, _)| name.starts_with("public."));
+        }
+        let Some((name, table)) = tables.pop() else { continue };
+        let fits = reader.columns.iter().all(|column| table.columns.iter().any(|own| own.name == *column));
+        if fits && queries.iter().all(|query| query.table != *name) {
+            queries.push(Query { reader, table: name.clone() });
+        }
+    }
+    queries
+}
+
+impl Query {
+    /// Its text. It only reads.
+    #[must_use]
+    pub fn sql(&self) -> String {
+        let Reader { state, checksum, id, clauses, .. } = self.reader;
+        format!("SELECT {state}, {checksum}, {id} FROM {} {clauses}", self.table)
+    }
+
+    /// The meaning of the rows that it has returned, with each value as text.
+    #[must_use]
+    pub fn history(&self, rows: &[Vec<Option<String>>]) -> History {
+        let mut history =
+            History { tool: self.reader.tool.to_owned(), table: self.table.clone(), ..History::default() };
+        let mut newest = BTreeMap::new();
+        for row in rows {
+            let [state, checksum, id @ ..] = &row[..] else { continue };
+            let id = Vec::from_iter(id.iter().flatten().map(String::as_str)).join(".");
+            match State::of(state.as_deref()) {
+                State::AppliedUpTo => history.applied_up_to = Some(id),
+                state => drop(newest.insert(id, (state, checksum))),
+            }
+        }
+        for (id, (state, checksum)) in newest {
+            match (state, checksum) {
+                (State::Applied, Some(checksum)) => history.applied.extend([format!("{id} {checksum}")]),
+                (State::Applied, None) => history.applied.extend([id]),
+                (State::Failed, _) => history.failed.extend([id]),
+                (State::AppliedUpTo | State::Reverted, _) => {}
+            }
+        }
+        history
+    }
+}
+
+impl State {
+    fn of(number: Option<&str>) -> Self {
+        match number {
+            Some("1") => Self::Applied,
+            Some("2") => Self::AppliedUpTo,
+            Some("3") => Self::Reverted,
+            _ => Self::Failed,
+        }
+    }
+}
+
+impl History {
+    /// Whether the tool has applied a file. `None` for a file that this tool would not run.
+    #[must_use]
+    pub fn lists(&self, change: &Change) -> Option<bool> {
+        (READERS.iter().find(|reader| reader.tool == self.tool)?.lists)(self, change)
+    }
+
+    /// By the number that the file's name begins with.
+    fn has_file(&self, change: &Change) -> Option<bool> {
+        Some(self.has_number(layout::digits(&change.file.path)?.parse().ok()?))
+    }
+
+    fn has_number(&self, number: u128) -> bool {
+        let parsed = |id: &String| id.parse::<u128>().ok();
+        self.applied.iter().any(|id| parsed(id) == Some(number))
+            || self.applied_up_to.as_ref().and_then(parsed).is_some_and(|last| number <= last)
+    }
+}
+
+fn flyway_lists(history: &History, change: &Change) -> Option<bool> {
+    let path = &change.file.path;
+    let position = layout::flyway_position(layout::file_name(path))?;
+    if matches!(position, Position::Repeatable(_)) {
+        // A number is spelled alike on all engines.
+        let checksum = Field::Crc32.sql(Engine::Postgres, &history.table, change)?;
+        return Some(history.applied.contains(&format!("{path} {checksum}")));
+    }
+    let position_of = |version: &String| layout::flyway_position(&format!("V{version}"));
+    Some(
+        history.applied.iter().filter_map(position_of).any(|applied| applied == position)
+            || history.applied_up_to.as_ref().and_then(position_of).is_some_and(|last| position <= last),
+    )
+}
