@@ -28,7 +28,7 @@ pub(crate) struct Cli {
 #[derive(clap::Args, Clone, Debug)]
 #[command(next_help_heading = "Global options")]
 pub(crate) struct Global {
-    /// Addresses of agents, separated by commas. With several, one may be down
+    /// Addresses of agents, separated by commas. With several, one may be down. Those in lockstep.toml replace the default
     #[arg(
         long = "endpoint",
         value_name = "HOST:PORT",
@@ -38,11 +38,14 @@ pub(crate) struct Global {
         default_value = "127.0.0.1:7400"
     )]
     pub(crate) endpoints: Vec<String>,
+    /// True when neither a flag nor the environment names the endpoints.
+    #[arg(skip)]
+    pub(crate) has_default_endpoints: bool,
     /// Your token. Other users of this machine can see flags: prefer a file [env: LOCKSTEP_TOKEN]
     #[arg(long, value_name = "TOKEN", global = true)]
     pub(crate) token: Option<String>,
-    /// File that contains your token [env: LOCKSTEP_TOKEN_FILE] [default: ~/.config/lockstep/token, or
-    /// /var/lib/lockstep/admin-token]
+    /// File that contains your token [env: LOCKSTEP_TOKEN_FILE] [default: that of the agent from `lockstep init`,
+    /// ~/.config/lockstep/token, or /var/lib/lockstep/admin-token]
     #[arg(long, value_name = "FILE", global = true, conflicts_with = "token")]
     pub(crate) token_file: Option<PathBuf>,
     /// PEM file with your certificate and private key, instead of a token
@@ -82,6 +85,8 @@ pub(crate) struct Global {
 /// The nouns.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum Command {
+    /// Set up a project: check its databases, start an agent for them, and mark the applied migrations
+    Init(Box<command::init::Arguments>),
     /// Plan, submit, follow and control changes
     #[command(subcommand)]
     Change(command::change::Command),

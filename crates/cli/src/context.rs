@@ -3,11 +3,14 @@
 use crate::arguments::Global;
 use crate::deprecated::{OPERATOR_TOKEN, OPERATOR_TOKEN_FILE};
 use crate::failure::Failure;
+use crate::local_agent::LocalAgent;
 use crate::output::Output;
+use crate::project::Project;
 use lockstep_client::{Client, Options, PageRequest, view};
 use lockstep_core::{RequestId, Timestamp};
 use lockstep_proto::limits::{CALL_TIMEOUT, RETRY_TIMEOUT};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::Instant;
 
@@ -22,6 +25,8 @@ pub(crate) const VARIABLES: [&str; 2] = ["LOCKSTEP_TOKEN", "LOCKSTEP_TOKEN_FILE"
 pub(crate) struct Context {
     global: Global,
     started: Instant,
+    /// Read when a command first needs it.
+    project: OnceLock<Result<Option<Project>, Failure>>,
     /// Where output goes.
     pub(crate) output: Output,
 }
@@ -29,7 +34,33 @@ pub(crate) struct Context {
 impl Context {
     pub(crate) fn new(global: Global) -> Self {
         let output = Output::new(global.output, global.quiet);
-        Self { global, started: Instant::now(), output }
+        Self { global, started: Instant::now(), project: OnceLock::new(), output }
+    }
+
+    /// A quiet context for one agent, whatever the command line says about endpoints and tokens.
+    pub(crate) fn for_agent(&self, endpoint: String, token_file: PathBuf) -> Self {
+        Self::new(Global {
+            endpoints: vec![endpoint],
+            has_default_endpoints: false,
+            token: None,
+            token_file: Some(token_file),
+            certificate_file: None,
+            ca_file: None,
+            quiet: true,
+            ..self.global.clone()
+        })
+    }
+
+    /// The project that the working directory belongs to, if any.
+    pub(crate) fn project(&self) -> Result<Option<&Project>, Failure> {
+        self.project.get_or_init(Project::find).as_ref().map(Option::as_ref).map_err(Failure::clone)
+    }
+
+    /// Flags before environment before the project file.
+    fn endpoints(&self) -> Result<&[String], Failure> {
+        let project = if self.global.has_default_endpoints { self.project()? } else { None };
+        let of_project = project.map(|project| &project.endpoints).filter(|endpoints| !endpoints.is_empty());
+        Ok(of_project.unwrap_or(&self.global.endpoints))
     }
 
     /// How long a command that waits may wait; `None`: for ever.
@@ -57,7 +88,7 @@ impl Context {
 
     /// How to reach the cluster, and as whom.
     pub(crate) fn options(&self) -> Result<Options, Failure> {
-        let mut options = Options::new(self.global.endpoints.clone());
+        let mut options = Options::new(self.endpoints()?);
         options.ca_file.clone_from(&self.global.ca_file);
         options.certificate_file.clone_from(&self.global.certificate_file);
         if let Some(token) = self.token()? {
@@ -119,8 +150,12 @@ impl Context {
                 return Ok(Some(token));
             }
         }
-        let is_usual = self.global.certificate_file.is_none();
-        Ok(usual_files().iter().filter(|_| is_usual).find_map(|file| read_token(file).ok()))
+        if self.global.certificate_file.is_some() {
+            return Ok(None);
+        }
+        let (local, endpoints) = (self.project()?.map(|project| LocalAgent::of(&project.root)), self.endpoints()?);
+        let of_project = local.filter(|local| local.is_among(endpoints)).map(|local| local.admin_token());
+        Ok(of_project.into_iter().chain(usual_files()).find_map(|file| read_token(&file).ok()))
     }
 }
 

@@ -12,15 +12,18 @@ mod engine_version;
 mod exit;
 mod failure;
 mod follow;
+mod local_agent;
 mod observe;
 mod output;
+mod project;
 #[cfg(test)]
 mod reference;
 mod render;
 mod view;
 
 use arguments::{Cli, Command};
-use clap::Parser;
+use clap::parser::ValueSource;
+use clap::{CommandFactory as _, FromArgMatches as _};
 use context::Context;
 use exit::Exit;
 use failure::Failure;
@@ -39,7 +42,9 @@ fn main() -> ExitCode {
 
 #[tokio::main]
 async fn start() -> ExitCode {
-    let Cli { global, command } = Cli::parse();
+    let matches = Cli::command().get_matches();
+    let Cli { mut global, command } = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    global.has_default_endpoints = matches.value_source("endpoints") == Some(ValueSource::DefaultValue);
     // The agent and the demo say for themselves where their logs go.
     if !matches!(command, Command::Agent(_) | Command::Demo(_) | Command::DemoApp(_)) {
         log_to_stderr(global.verbose);
@@ -61,6 +66,7 @@ async fn run(command: Command, context: &Context) -> Result<Exit, Failure> {
         );
     }
     match command {
+        Command::Init(arguments) => command::init::run(&arguments, context).await,
         Command::Change(command) => command::change::run(command, context).await,
         Command::Node(command) => command::node::run(command, context).await,
         Command::Release(command) => command::release::run(command, context).await,

@@ -8,11 +8,12 @@ use lockstep_tests::wait;
 use std::cell::RefCell;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::process::CommandExt as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
 
 /// The pages that this module runs.
-pub(super) const PAGES: [&str; 2] = ["docs/tutorial/sqlite.md", "docs/tutorial/postgresql.md"];
+pub(super) const PAGES: [&str; 3] =
+    ["docs/tutorial/sqlite.md", "docs/tutorial/postgresql.md", "docs/guide/init.md"];
 
 /// Printed after each command, with its exit code.
 const END: &str = "end of command: ";
@@ -25,11 +26,20 @@ async fn on_sqlite() {
 
 #[tokio::test]
 async fn on_postgresql() {
+    follow_on_postgresql(PAGES[1]).await;
+}
+
+#[tokio::test]
+async fn with_init() {
+    follow_on_postgresql(PAGES[2]).await;
+}
+
+async fn follow_on_postgresql(page: &str) {
     let directory = tempfile::tempdir().expect("there is room for temporary files");
     let mut shards = Shards::start(Engine::Postgres, directory.path());
     let port = shards.server().port().to_string();
     let server = vec![("PGHOST", "127.0.0.1".to_owned()), ("PGPORT", port), ("PGUSER", "postgres".to_owned())];
-    follow(PAGES[1], Shell::start(directory.path(), server)).await;
+    follow(page, Shell::start(directory.path(), server)).await;
 }
 
 async fn follow(page: &str, shell: Shell) {
@@ -49,6 +59,7 @@ async fn follow(page: &str, shell: Shell) {
 struct Shell {
     process: Child,
     output: BufReader<ChildStdout>,
+    directory: PathBuf,
 }
 
 impl Shell {
@@ -72,7 +83,7 @@ impl Shell {
             .spawn()
             .expect("there is a bash");
         let output = BufReader::new(process.stdout.take().expect("it is piped"));
-        Self { process, output }
+        Self { process, output, directory: directory.to_owned() }
     }
 
     fn execute(&mut self, example: &Example) -> Result<(), String> {
@@ -95,5 +106,9 @@ impl Drop for Shell {
     fn drop(&mut self) {
         let _ = Command::new("bash").args(["-c", &format!("kill -KILL -- -{}", self.process.id())]).status();
         let _ = self.process.wait();
+        // The agent of `lockstep init` is in a process group of its own.
+        if let Ok(id) = std::fs::read_to_string(self.directory.join("shop/.lockstep/agent.pid")) {
+            let _ = Command::new("kill").args(["-KILL", id.trim()]).status();
+        }
     }
 }

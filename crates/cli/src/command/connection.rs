@@ -68,7 +68,9 @@ pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Fai
             let revision = client.override_connections(&change, statements, &reason).await?;
             return took_effect(context, "may pass", change, revision, "new unknown connections block it again");
         }
-        Command::Map { name, pattern } => (pattern, Assignment::Release(name.release()), String::new(), "mapped"),
+        Command::Map { name, pattern } => {
+            (pattern, Assignment::Release(name.release(context)?), String::new(), "mapped")
+        }
         Command::Ignore { pattern, reason } => (pattern, Assignment::Ignored, reason, "ignored"),
         Command::Unmap(pattern) => (pattern, Assignment::Nobody, String::new(), "unmapped"),
     };

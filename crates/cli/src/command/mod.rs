@@ -6,6 +6,7 @@ pub(crate) mod cluster;
 pub(crate) mod completions;
 pub(crate) mod config;
 pub(crate) mod connection;
+pub(crate) mod init;
 pub(crate) mod manual;
 pub(crate) mod node;
 mod ordered;

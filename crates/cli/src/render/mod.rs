@@ -6,6 +6,7 @@ mod change;
 mod cost;
 mod gate;
 mod impact;
+mod init;
 mod look;
 mod markdown;
 mod node;
@@ -25,6 +26,7 @@ mod why;
 
 pub(crate) use audit::audit;
 pub(crate) use change::{change, changes, standing};
+pub(crate) use init::{NextSteps, next_steps};
 pub(crate) use lockstep_presentation::status_words;
 pub(crate) use lockstep_proto::view::who;
 pub(crate) use look::{Look, Tone};

@@ -34,6 +34,7 @@ const PRINTED: &[(&str, &[&str])] = &[
     ("change watch", &["lockstep_client::view::Change"]),
     ("cluster audit", &["Vec<lockstep_client::view::AuditRecord>"]),
     ("cluster backup", &["command::cluster::backup::BackedUp"]),
+    ("cluster invite", &["command::cluster::invite::Invitation"]),
     ("cluster join-token", &["command::cluster::join_token::JoinToken"]),
     ("cluster migrate", &["lockstep_agent::first_format::Migrated"]),
     ("cluster recover", RECOVERED),
@@ -52,6 +53,7 @@ const PRINTED: &[(&str, &[&str])] = &[
     ("demo", NO_JSON),
     // Only the demo of the same program reads its report.
     ("demo-app", NO_JSON),
+    ("init", NO_JSON),
     ("manual", NO_JSON),
     ("node accept", EFFECT),
     ("node list", &["Vec<lockstep_client::view::Member>"]),
@@ -124,6 +126,7 @@ token list
 token revoke ci
 cluster second-person on
 cluster join-token
+cluster invite other 127.0.0.2
 cluster audit";
 
 /// Run after the agent has stopped.

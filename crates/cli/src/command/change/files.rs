@@ -45,6 +45,16 @@ fn single(path: &Path) -> Result<Change, Failure> {
     source::file(file, parent.as_deref()).map_err(|error| Failure::usage(error.to_string()))
 }
 
+/// True for a folder that is missing, or has only hidden files such as `.gitkeep`.
+pub(crate) fn has_no_files(folder: &Path) -> bool {
+    match std::fs::read_dir(folder) {
+        Ok(mut entries) => {
+            entries.all(|entry| entry.is_ok_and(|entry| entry.file_name().as_encoded_bytes().starts_with(b".")))
+        }
+        Err(error) => error.kind() == std::io::ErrorKind::NotFound,
+    }
+}
+
 /// The files below a folder. What no layout has is listed, but not read.
 fn collect(root: &Path, folder: &Path, inside: &str, depth: usize, files: &mut Vec<File>) -> Result<(), Failure> {
     let mut entries = std::fs::read_dir(folder)

@@ -3,7 +3,7 @@
 mod accept;
 mod apply;
 pub(super) mod approve;
-mod baseline;
+pub(super) mod baseline;
 mod cancel;
 pub(super) mod cluster;
 pub(super) mod files;

@@ -2,6 +2,7 @@
 
 mod audit;
 mod backup;
+mod invite;
 mod join_token;
 mod migrate;
 mod recover;
@@ -22,6 +23,8 @@ pub(crate) enum Command {
     Status,
     /// Show who blocks the next step, why, since when, and what to do
     Why,
+    /// Print the settings with which an agent on another machine joins
+    Invite(invite::Arguments),
     /// Create a token with which new agents can join
     JoinToken(join_token::Arguments),
     /// Require approval by a second person: on or off
@@ -45,6 +48,7 @@ pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Fai
     match command {
         Command::Status => status::run(context).await,
         Command::Why => why::run(context).await,
+        Command::Invite(arguments) => invite::run(&arguments, context).await,
         Command::JoinToken(arguments) => join_token::run(&arguments, context).await,
         Command::SecondPerson(arguments) => second_person::run(&arguments, context).await,
         Command::RepairClock(arguments) => repair_clock::run(&arguments, context).await,

@@ -72,11 +72,11 @@ impl DeclarationFlags {
 }
 
 pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit, Failure> {
+    let release = arguments.name.release(context)?;
     let (files, client) = (files::read(&arguments.migrations, None)?, context.client().await?);
     for change in files.iter().rev().take(NEEDS_MAX) {
         refuse_namesake(change, known::namesake(&client, &change.name).await?.as_ref())?;
     }
-    let release = arguments.name.release();
     let revision = client.add_release(&release, arguments.flags.declaration(&client, &files).await?).await?;
     let next = format!("may it start? lockstep release check {release}");
     took_effect(context, "added", format!("release {release}"), revision, &next)

@@ -1,5 +1,6 @@
 //! `lockstep release check`
 
+use super::name;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -14,11 +15,11 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
-    /// The application, e.g. shop
+    /// The application, e.g. shop. With a lockstep.toml, leave it out and give only the version
     #[arg(value_name = "APP")]
     app: String,
     /// Its version, e.g. 1.43
-    #[arg(id = "release_version", value_name = "VERSION", required_unless_present = "rollback")]
+    #[arg(id = "release_version", value_name = "VERSION")]
     version: Option<String>,
     /// Ask about an older release [default version: the one that ran before the newest]
     #[arg(long)]
@@ -35,8 +36,11 @@ pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit,
     if arguments.wait && context.has_request_id() {
         return Err(Failure::usage("--request-id is for one request, and --wait may take several"));
     }
+    let release = match arguments.version {
+        None if !arguments.rollback => name::of_project(&arguments.app, context)?,
+        version => ReleaseName { app: arguments.app, version: version.unwrap_or_default() },
+    };
     let client = if arguments.wait { context.watching_client().await? } else { context.client().await? };
-    let release = ReleaseName { app: arguments.app, version: arguments.version.unwrap_or_default() };
     let (begun, mut shown) = (Instant::now(), String::new());
     loop {
         let start = check(&client, &release, arguments.hold).await?;

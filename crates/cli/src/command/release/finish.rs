@@ -31,7 +31,7 @@ pub(crate) struct Arguments {
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     refuse_request_id(context)?;
-    let (name, client) = (arguments.name.release(), context.client().await?);
+    let (name, client) = (arguments.name.release(context)?, context.client().await?);
     let (releases, position) = lineage(&client, &name).await?;
     let release = &releases[position];
     if !is_live(release) {

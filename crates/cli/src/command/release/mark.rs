@@ -17,7 +17,7 @@ pub(crate) struct Retire {
 }
 
 pub(crate) async fn run(name: &Name, mark: Mark, reason: &str, context: &Context) -> Result<Exit, Failure> {
-    let release = name.release();
+    let release = name.release(context)?;
     let revision = context.client().await?.mark_release(&release, mark, reason).await?;
     let next =
         if mark == Mark::Retired { "steps still wait for it while it is connected or has a session" } else { "" };

@@ -5,6 +5,7 @@ mod check;
 mod finish;
 mod list;
 mod mark;
+mod name;
 mod prepare;
 mod rollback;
 
@@ -15,6 +16,7 @@ use crate::failure::Failure;
 use lockstep_client::{Client, view};
 use lockstep_core::Refusal;
 use lockstep_core::release::{Liveness, Mark, ReleaseName};
+pub(super) use name::Name;
 
 /// What can be done with releases.
 #[derive(clap::Subcommand, Debug)]
@@ -39,23 +41,6 @@ pub(crate) enum Command {
     List(list::Arguments),
 }
 
-/// The name of a release.
-#[derive(clap::Args, Debug)]
-pub(crate) struct Name {
-    /// The application, e.g. shop
-    #[arg(value_name = "APP")]
-    app: String,
-    /// Its version, e.g. 1.42
-    #[arg(id = "release_version", value_name = "VERSION")]
-    version: String,
-}
-
-impl Name {
-    pub(super) fn release(&self) -> ReleaseName {
-        ReleaseName { app: self.app.clone(), version: self.version.clone() }
-    }
-}
-
 /// Runs one of them.
 pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Failure> {
     match command {
@@ -72,7 +57,7 @@ pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Fai
 }
 
 /// The verbs send several requests. They need no request id, because they can be repeated.
-fn refuse_request_id(context: &Context) -> Result<(), Failure> {
+pub(super) fn refuse_request_id(context: &Context) -> Result<(), Failure> {
     if context.has_request_id() {
         return Err(Failure::usage("--request-id is for one request, and this command sends several")
             .hint("repeat the command without it: that is safe"));

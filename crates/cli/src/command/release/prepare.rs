@@ -14,6 +14,7 @@ use crate::output::{self, stderr_look, stdout_look};
 use crate::render::{self, Detail};
 use crate::view::{Plan, Prepared, Upgrade};
 use lockstep_client::Client;
+use lockstep_core::release::ReleaseName;
 use lockstep_planner::source::Change;
 use lockstep_rollout::{Grouping, obstacles};
 use std::path::PathBuf;
@@ -24,9 +25,9 @@ use std::time::Duration;
 pub(crate) struct Arguments {
     #[command(flatten)]
     name: Name,
-    /// The release's folder of migrations: it needs every change in there
+    /// The release's folder of migrations: it needs every change in there [default: the one in lockstep.toml]
     #[arg(value_name = "FOLDER")]
-    folder: PathBuf,
+    folder: Option<PathBuf>,
     /// Accept the hazards with this code, or with `approval` the steps that need one. Without a terminal or with --yes, any other
     /// decision before the deployment exits with 8
     #[arg(long, value_name = "CODE", value_delimiter = ',')]
@@ -57,14 +58,17 @@ struct Preparation<'a> {
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     refuse_request_id(context)?;
-    let folder = std::slice::from_ref(&arguments.folder);
-    let (files, client) = (&files::read(folder, None)?, &context.client().await?);
-    for name in missing::find(client, folder, files).await? {
+    let release = arguments.name.release(context)?;
+    let (folder, files) = match &arguments.folder {
+        Some(folder) => (folder.clone(), files::read(std::slice::from_ref(folder), None)?),
+        None => project_files(&release, context)?,
+    };
+    let (files, client) = (&files, &context.client().await?);
+    for name in missing::find(client, &[folder], files).await? {
         missing::warn(context, &name);
     }
     loop {
-        let report =
-            Prepared { release: arguments.name.release(), can_start: false, blockers: Vec::new(), upgrade: None };
+        let report = Prepared { release: release.clone(), can_start: false, blockers: Vec::new(), upgrade: None };
         let mut preparation = Preparation { arguments, context, client, files, report };
         let mut submission = Submission::begin(context, client, &arguments.flags, true).await?;
         let outcome = preparation.run(&mut submission).await;
@@ -79,6 +83,20 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         }
         return outcome;
     }
+}
+
+/// The project's folder and its changes. A release of a project that has no migrations yet needs none.
+fn project_files(release: &ReleaseName, context: &Context) -> Result<(PathBuf, Vec<Change>), Failure> {
+    let Some(project) = context.project()?.filter(|project| project.app == release.app) else {
+        return Err(Failure::usage(format!(
+            "no lockstep.toml names the folder of the application {}",
+            release.app
+        ))
+        .hint("name all three: lockstep release prepare APP VERSION FOLDER"));
+    };
+    let folder = &project.folder;
+    let is_empty = folder.is_dir() && files::has_no_files(folder);
+    Ok((folder.clone(), if is_empty { Vec::new() } else { files::read(std::slice::from_ref(folder), None)? }))
 }
 
 impl Preparation<'_> {

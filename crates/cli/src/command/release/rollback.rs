@@ -32,7 +32,7 @@ pub(crate) struct Arguments {
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     refuse_request_id(context)?;
-    let (name, client) = (arguments.name.release(), context.client().await?);
+    let (name, client) = (arguments.name.release(context)?, context.client().await?);
     let (releases, position) = lineage(&client, &name).await?;
     let (newer, release, older) = (&releases[..position], &releases[position], &releases[position + 1..]);
     let previous = previous(&client, &name, older).await?;

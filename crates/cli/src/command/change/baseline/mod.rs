@@ -1,6 +1,7 @@
 //! `lockstep change baseline`: marks what another tool has applied, so that a folder of migrations goes on from there.
 
 mod compare;
+pub(crate) mod history;
 
 use super::{confirm, files, known};
 use crate::context::Context;
@@ -8,6 +9,8 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::follow::{Follow, Shows, Target};
 use compare::Mismatch;
+use history::Listed;
+use lockstep_client::Client;
 use lockstep_core::change::Spec;
 use lockstep_core::drift::Ignored;
 use lockstep_core::footprint::Object;
@@ -25,13 +28,13 @@ const SHOWN_MAX: usize = 5;
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
-    /// A folder of SQL files, or one file
+    /// A folder of SQL files, or one file [default: the folder in lockstep.toml]
     #[arg(value_name = "FOLDER")]
-    folder: PathBuf,
-    /// The last change that is already applied, e.g. 0042_orders [default: all are]
+    folder: Option<PathBuf>,
+    /// The last change that is already applied, e.g. 0042_orders [default: those that the migration tool's table lists, or else all]
     #[arg(long, value_name = "CHANGE")]
     to: Option<String>,
-    /// Do not compare the database with what the files create and drop
+    /// Do not compare the database with what the files create and drop, and do not read the migration tool's table
     #[arg(long)]
     no_check: bool,
     /// Mark them without asking
@@ -40,8 +43,15 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
-    let changes = up_to(files::read(std::slice::from_ref(&arguments.folder), None)?, arguments.to.as_deref())?;
+    let folder = match &arguments.folder {
+        Some(folder) => folder,
+        None => &context.project()?.ok_or_else(|| Failure::usage("name the folder of migrations"))?.folder,
+    };
+    let mut changes = up_to(files::read(std::slice::from_ref(folder), None)?, arguments.to.as_deref())?;
     let client = context.client().await?;
+    if arguments.to.is_none() && !arguments.no_check {
+        changes = listed_by_tool(&client, changes, context).await?;
+    }
     if !arguments.no_check {
         let unchecked = check(&changes, &client.catalog().await?)?;
         if !unchecked.is_empty() {
@@ -59,8 +69,24 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     };
     let count = sorted.pending.len();
     confirm(arguments.yes, &format!("mark {count} changes as applied, from {} to {}", first.name, last.name))?;
+    mark(&client, &sorted.pending, context).await
+}
+
+/// The changes that the migration tool's table lists. All of them if it lists none: the table may belong to another folder.
+async fn listed_by_tool(client: &Client, changes: Vec<Change>, context: &Context) -> Result<Vec<Change>, Failure> {
+    let Some(Listed { table, applied }) = history::listed(client, &changes).await? else { return Ok(changes) };
+    if applied.is_empty() {
+        context.output.say(&format!("warning: {table} lists none of these migrations, so it is not used"));
+        return Ok(changes);
+    }
+    context.output.say(&format!("{table} lists {} of the {} migrations", applied.len(), changes.len()));
+    Ok(applied)
+}
+
+/// Marks changes that the cluster does not have yet, and waits for each.
+pub(crate) async fn mark(client: &Client, changes: &[Change], context: &Context) -> Result<Exit, Failure> {
     let engine = client.status().await?.engine;
-    for change in &sorted.pending {
+    for change in changes {
         client.submit(marked(engine, change)).await?;
         let follow = Follow { name: &change.name, target: Target::Settled, is_new: true, shows: Shows::Nothing };
         let exit = follow.run(context).await?;
@@ -83,7 +109,7 @@ fn up_to(mut changes: Vec<Change>, last: Option<&str>) -> Result<Vec<Change>, Fa
 
 /// Whoever marks a change that is not applied gets a schema that lacks it for good, so the databases must have what the files create.
 /// Returns the places of the statements that cannot be checked.
-fn check(changes: &[Change], found: &view::Catalog) -> Result<Vec<String>, Failure> {
+pub(crate) fn check(changes: &[Change], found: &view::Catalog) -> Result<Vec<String>, Failure> {
     let target = lockstep_planner::Target { engine: found.engine, version: found.engine_version };
     let files = changes.iter().filter(|change| change.language == Language::Sql).map(|change| &change.file);
     let mut made = Catalog::of(Schema::default(), Default::default());

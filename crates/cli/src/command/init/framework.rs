@@ -1,0 +1,145 @@
+//! Recognises a project's migration tool and its folder, by the files that the tool needs.
+
+use crate::command::change::files::has_no_files;
+use crate::failure::Failure;
+use std::path::{Path, PathBuf};
+
+/// For the SQL that is captured from migrations that are code. No framework keeps its own there.
+const CAPTURED_FOLDER: &str = "sql-migrations";
+
+/// For a project without migrations.
+const NEW_FOLDER: &str = "migrations";
+
+/// A framework whose migrations are code.
+struct Framework {
+    name: &'static str,
+    /// One of these files shows it.
+    files: &'static [&'static str],
+    migrate: &'static [&'static str],
+}
+
+const FRAMEWORKS: [Framework; 4] = [
+    Framework { name: "Django", files: &["manage.py"], migrate: &["python", "manage.py", "migrate"] },
+    Framework { name: "Alembic", files: &["alembic.ini"], migrate: &["alembic", "upgrade", "head"] },
+    Framework { name: "Rails", files: &["bin/rails"], migrate: &["bin/rails", "db:migrate"] },
+    Framework {
+        name: "Knex",
+        files: &["knexfile.js", "knexfile.ts", "knexfile.cjs", "knexfile.mjs"],
+        migrate: &["npx", "knex", "migrate:latest"],
+    },
+];
+
+/// Where Prisma, Drizzle, Flyway and the tools with numbered SQL files keep them by default.
+const SQL_FOLDERS: [&str; 8] = [
+    "prisma/migrations",
+    "drizzle",
+    "src/main/resources/db/migration",
+    "migrations",
+    "db/migrations",
+    "db/migration",
+    "database/migrations",
+    "sql/migrations",
+];
+
+/// How a project migrates.
+#[derive(Debug)]
+pub(super) struct Migrations {
+    framework: Option<&'static str>,
+    /// Of SQL files.
+    pub(super) folder: PathBuf,
+    /// Empty if the migrations are written in SQL.
+    pub(super) migrate: Vec<String>,
+}
+
+impl Migrations {
+    pub(super) fn text(&self) -> String {
+        let folder = self.folder.display();
+        if self.migrate.is_empty() {
+            return format!("SQL migrations are in {folder}");
+        }
+        let framework = self.framework.unwrap_or("the project");
+        format!("{framework} migrates with `{}`; its SQL goes into {folder}", self.migrate.join(" "))
+    }
+}
+
+/// `folder` and `migrate` are what the command line says; they win.
+pub(super) fn find(root: &Path, folder: Option<&Path>, migrate: &[String]) -> Result<Migrations, Failure> {
+    let captured = || folder.unwrap_or(Path::new(CAPTURED_FOLDER)).to_owned();
+    if !migrate.is_empty() {
+        return Ok(Migrations { framework: None, folder: captured(), migrate: migrate.to_vec() });
+    }
+
+    let is_used = |framework: &&Framework| framework.files.iter().any(|file| root.join(file).is_file());
+    match Vec::from_iter(FRAMEWORKS.iter().filter(is_used))[..] {
+        [] => Ok(Migrations { framework: None, folder: sql_folder(root, folder)?, migrate: Vec::new() }),
+        [framework] => {
+            Ok(Migrations { framework: Some(framework.name), folder: captured(), migrate: command(framework) })
+        }
+        [one, other, ..] => {
+            Err(Failure::usage(format!("the project has files of both {} and {}", one.name, other.name)).hint(
+                format!(
+                    "end the command with the one that migrates these databases, e.g. -- {}",
+                    command(one).join(" ")
+                ),
+            ))
+        }
+    }
+}
+
+fn sql_folder(root: &Path, named: Option<&Path>) -> Result<PathBuf, Failure> {
+    if let Some(folder) = named {
+        // A mistyped name must not pass for a project without migrations.
+        return match root.join(folder).is_dir() {
+            true => Ok(folder.to_owned()),
+            false => Err(Failure::usage(format!("there is no folder {}", folder.display()))),
+        };
+    }
+    match Vec::from_iter(SQL_FOLDERS.into_iter().filter(|folder| !has_no_files(&root.join(folder))))[..] {
+        [] => Ok(NEW_FOLDER.into()),
+        [folder] => Ok(folder.into()),
+        [one, other, ..] => Err(Failure::usage(format!("both {one} and {other} may hold the migrations"))
+            .hint("name the right one with --migrations FOLDER")),
+    }
+}
+
+/// Outside a virtual environment, many systems have no `python`.
+fn command(framework: &Framework) -> Vec<String> {
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let has_python = std::env::split_paths(&path).any(|directory| directory.join("python").is_file());
+    framework
+        .migrate
+        .iter()
+        .map(|word| if *word == "python" && !has_python { "python3" } else { word }.to_owned())
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::find;
+    use std::path::Path;
+
+    #[test]
+    fn a_project_is_recognised_by_its_files() {
+        for (files, folder, expected) in [
+            ("", None, "SQL migrations are in migrations"),
+            ("manage.py migrations/0001_a.py", None, "manage.py migrate`; its SQL goes into sql-migrations"),
+            ("alembic.ini", Some("sql"), "Alembic migrates with `alembic upgrade head`; its SQL goes into sql"),
+            ("bin/rails db/migrate/1_a.rb", None, "Rails migrates with `bin/rails db:migrate`"),
+            ("knexfile.ts migrations/1_a.ts", None, "`npx knex migrate:latest`; its SQL goes into sql-migrations"),
+            ("prisma/migrations/1_a/migration.sql migrations/.gitkeep", None, "are in prisma/migrations"),
+            ("manage.py alembic.ini", None, "has files of both Django and Alembic"),
+            ("drizzle/0_a.sql migrations/1_a.sql", None, "both drizzle and migrations may hold"),
+            ("drizzle/0_a.sql migrations/1_a.sql", Some("drizzle"), "SQL migrations are in drizzle"),
+            ("migrations/1_a.sql", Some("migratoins"), "there is no folder migratoins"),
+        ] {
+            let root = tempfile::tempdir().unwrap();
+            for file in files.split_whitespace().map(|file| root.path().join(file)) {
+                std::fs::create_dir_all(file.parent().unwrap()).unwrap();
+                std::fs::write(file, "").unwrap();
+            }
+            let found = find(root.path(), folder.map(Path::new), &[]);
+            let text = found.map_or_else(|failure| failure.message, |found| found.text());
+            assert!(text.contains(expected), "{files}: {text}");
+        }
+    }
+}

@@ -1,0 +1,49 @@
+//! Where `lockstep init` keeps the settings, secrets and data of a project's own agent: in a private directory that git ignores.
+
+use std::path::{Path, PathBuf};
+
+/// Beside the project file.
+pub(crate) const DIRECTORY: &str = ".lockstep";
+
+/// The agent's `data_dir`, within [`DIRECTORY`].
+pub(crate) const DATA: &str = "data";
+
+/// The files of a project's own agent. They need not exist.
+#[derive(Debug)]
+pub(crate) struct LocalAgent {
+    pub(crate) directory: PathBuf,
+}
+
+impl LocalAgent {
+    /// For the project in this directory.
+    pub(crate) fn of(root: &Path) -> Self {
+        Self { directory: root.join(DIRECTORY) }
+    }
+
+    pub(crate) fn settings(&self) -> PathBuf {
+        self.directory.join("agent.toml")
+    }
+
+    pub(crate) fn log(&self) -> PathBuf {
+        self.directory.join("agent.log")
+    }
+
+    pub(crate) fn process_id(&self) -> PathBuf {
+        self.directory.join("agent.pid")
+    }
+
+    pub(crate) fn admin_token(&self) -> PathBuf {
+        self.directory.join(DATA).join("admin-token")
+    }
+
+    /// True when one of the endpoints is this agent's, so that its token is the one to use.
+    pub(crate) fn is_among(&self, endpoints: &[String]) -> bool {
+        let text = std::fs::read_to_string(self.settings()).unwrap_or_default();
+        let settings: toml::Table = text.parse().unwrap_or_default();
+        let address = |section: &str| settings.get(section)?.get("client")?.as_str();
+        ["listen", "advertise"]
+            .into_iter()
+            .filter_map(address)
+            .any(|own| endpoints.iter().any(|other| other == own))
+    }
+}

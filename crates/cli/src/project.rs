@@ -1,0 +1,120 @@
+//! The project file, `lockstep.toml`: what the commands of one application need not be told each time. It is meant to be committed.
+//!
+//! Deliberately absent: secrets, and the names of files that hold any. A pull request can edit this file.
+
+use crate::failure::Failure;
+use serde::{Deserialize, Serialize};
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
+
+/// The name of the project file.
+pub(crate) const FILE: &str = "lockstep.toml";
+
+/// An application, as its project file describes it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Project {
+    /// The directory of the file, relative to the working directory: empty if they are the same. The migrate command runs there.
+    pub(crate) root: PathBuf,
+    /// The name of the application in releases.
+    pub(crate) app: String,
+    /// The folder of SQL migrations, relative to the working directory. It may be empty or missing.
+    pub(crate) folder: PathBuf,
+    /// The framework's own migrate command with its arguments. Empty if the migrations are written in SQL.
+    pub(crate) migrate: Vec<String>,
+    /// Client addresses of agents. May be empty.
+    pub(crate) endpoints: Vec<String>,
+}
+
+/// The file as it is written. An agent's settings may have the same file name, and have no table `project`.
+#[derive(Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+struct Document {
+    project: Keys,
+}
+
+#[derive(Deserialize, Serialize)]
+#[serde(deny_unknown_fields)]
+struct Keys {
+    app: String,
+    folder: PathBuf,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    migrate: Vec<String>,
+    #[serde(default)]
+    endpoints: Vec<String>,
+}
+
+impl Project {
+    /// The nearest project, from the working directory up to the top of its git repository.
+    pub(crate) fn find() -> Result<Option<Self>, Failure> {
+        let here = std::env::current_dir().unwrap_or_default();
+        // Outside a repository, the directories above may be somebody else's.
+        let levels = here.ancestors().position(|directory| directory.join(".git").exists()).unwrap_or(0);
+        let roots = (0..=levels).map(|level| PathBuf::from_iter(std::iter::repeat_n("..", level)));
+        roots.map(|root| Self::read(&root)).find_map(Result::transpose).transpose()
+    }
+
+    /// The project in exactly this directory.
+    pub(crate) fn read(root: &Path) -> Result<Option<Self>, Failure> {
+        let path = root.join(FILE);
+        let text = match std::fs::read_to_string(&path) {
+            Ok(text) => text,
+            // An agent's settings are often private.
+            Err(error) if matches!(error.kind(), ErrorKind::NotFound | ErrorKind::PermissionDenied) => {
+                return Ok(None);
+            }
+            Err(error) => return Err(Failure::usage(format!("cannot read {}: {error}", path.display()))),
+        };
+        let is_project = match text.parse::<toml::Table>() {
+            Ok(table) => table.contains_key("project"),
+            Err(_) => text.lines().any(|line| line.trim_start().starts_with("[project]")),
+        };
+        if !is_project {
+            return Ok(None);
+        }
+
+        let Document { project: Keys { app, folder, migrate, endpoints } } =
+            toml::from_str(&text).map_err(|error| {
+                let line = error.span().map_or(0, |span| text[..span.start].matches('\n').count()) + 1;
+                Failure::usage(format!("{}: line {line}: {}", path.display(), error.message()))
+            })?;
+        Ok(Some(Self { root: root.to_owned(), app, folder: root.join(folder), migrate, endpoints }))
+    }
+
+    /// The text of the file, for a project in the working directory.
+    pub(crate) fn to_toml(&self) -> Result<String, Failure> {
+        let Self { app, folder, migrate, endpoints, .. } = self.clone();
+        let text = toml::to_string(&Document { project: Keys { app, folder, migrate, endpoints } })
+            .map_err(|error| Failure::usage(format!("cannot write {FILE}: {error}")))?;
+        Ok(format!("# Defaults for the `lockstep` command. Commit this file: it holds no secrets.\n{text}"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{FILE, Project};
+
+    fn read(text: &str) -> Result<Option<Project>, String> {
+        let root = tempfile::tempdir().unwrap();
+        std::fs::write(root.path().join(FILE), text).unwrap();
+        Project::read(root.path()).map_err(|failure| failure.message)
+    }
+
+    #[test]
+    fn the_settings_of_an_agent_are_no_project() {
+        assert_eq!(read("name = 'shard-1'\n[database]\nengine = 'sqlite'"), Ok(None));
+        assert_eq!(read("name = "), Ok(None));
+    }
+
+    #[test]
+    fn a_mistake_is_named_with_its_line() {
+        for (text, expected) in [
+            ("[project]\napp = 'shop'\nfolder = 'm'\ntoken = 'x'", "line 4: unknown field `token`"),
+            ("[project]\napp = 'shop'", "missing field `folder`"),
+            ("[project]\napp = 'shop'\nfolder = 'm'\nmigrate = 'rake'", "line 4: invalid type"),
+            ("[project]\napp = shop", "line 2: "),
+        ] {
+            let message = read(text).unwrap_err();
+            assert!(message.contains(expected), "{message}");
+        }
+    }
+}

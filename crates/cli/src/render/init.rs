@@ -1,0 +1,52 @@
+//! What `lockstep init` tells people to type next.
+
+use crate::project::Project;
+use lockstep_core::Engine;
+
+/// What is left to do after `lockstep init`.
+pub(crate) struct NextSteps<'a> {
+    pub(crate) project: &'a Project,
+    pub(crate) engine: Engine,
+    /// True: the databases have tables, and no tool's table says which files are applied.
+    pub(crate) needs_baseline: bool,
+    /// True: the cluster does not know the release that runs today.
+    pub(crate) needs_release: bool,
+}
+
+pub(crate) fn next_steps(next: &NextSteps<'_>) -> String {
+    let Project { app, folder, migrate, .. } = next.project;
+    let line = |command: &str, purpose: &str| format!("  {command:<36}# {purpose}");
+    let mut lines = Vec::new();
+
+    if next.needs_baseline || next.needs_release {
+        lines.push("First:".to_owned());
+    }
+    if next.needs_baseline {
+        let purpose = format!("mark the files in {} as applied; --to CHANGE if only some are", folder.display());
+        lines.push(line("lockstep change baseline", &purpose));
+    }
+    if next.needs_release {
+        lines.push(line(
+            "lockstep init --release VERSION",
+            "name the release that runs today, to be able to roll back to it",
+        ));
+    }
+
+    lines.push("For each release:".to_owned());
+    if !migrate.is_empty() {
+        lines.push(line("lockstep change capture", "write the SQL of new migrations, to review and commit"));
+    }
+    lines.push(line("lockstep release prepare VERSION", "then deploy it"));
+    lines.push(line("lockstep release deployed VERSION", "once the deployment is complete"));
+    lines.push(line("lockstep release finish VERSION", "once you will not roll back"));
+
+    let setting = match next.engine {
+        Engine::Postgres => Some("application_name"),
+        Engine::Mariadb | Engine::Mysql => Some("the attribute program_name"),
+        Engine::Sqlite => None,
+    };
+    lines.extend(setting.map(|setting| {
+        format!("Let each release connect with {setting} {app}/VERSION: unknown connections block steps that remove something.")
+    }));
+    lines.join("\n")
+}
