@@ -6,3 +6,6 @@ ALTER TABLE person ADD COLUMN mail varchar(80);
 
 -- one row
 SELECT 1 FROM flyway_schema_history WHERE installed_rank = 8 AND version = '1.1' AND description = 'add mail' AND checksum = -1455159279
+AND EXISTS (SELECT 1 FROM flyway_schema_history WHERE installed_rank = 9 AND version IS NULL AND description = 'nothing')
+-- by the tool
+INSERT INTO flyway_schema_history VALUES (8, '1.1', 'add mail', 'SQL', 'users/V1_1__add_mail.sql', -1455159279, 'shop', 5, TRUE);

@@ -1,7 +1,8 @@
 //! The tables of migration tools, in `cases/bookkeeping`.
 //!
 //! A case is a tool's table, its files after lines `-- file PATH`, and after `-- one row` a query that finds the new row at the meeting
-//! point. A file called `applied` is only part of the folder.
+//! point. A file called `applied` is only part of the folder. After `-- by the tool` stands a row that the tool itself might have written for
+//! one of the files: the change must not begin then.
 
 use super::{back, forward, meeting_point};
 use crate::golden::Ground;
@@ -16,6 +17,7 @@ use std::path::Path;
 async fn check(ground: &Ground, path: &Path) -> Result<()> {
     let bytes = if ground.target.engine == Engine::Postgres { "bytea" } else { "blob" };
     let text = std::fs::read_to_string(path)?.replace("BYTES", bytes);
+    let (text, by_tool) = text.split_once("-- by the tool\n").unwrap_or((&text, ""));
     let (text, query) = text.split_once("-- one row\n").context("no query")?;
     let mut parts = text.split("-- file ");
     let mut stand = ground.stand(&path.file_stem().unwrap_or_default().to_string_lossy()).await?;
@@ -49,6 +51,13 @@ async fn check(ground: &Ground, path: &Path) -> Result<()> {
     back(&mut stand, prepare).await?;
     let (_, after) = stand.look().await?;
     ensure!(after == before, "rows after a rollback: {after:#?}");
+
+    if !by_tool.is_empty() {
+        stand.connection.batch(by_tool).await?;
+        let obstacles = stand.database.preflight(&prepare[0], &Limits::default()).await;
+        let is_noticed = obstacles.iter().any(|obstacle| obstacle.message.contains("has no row with"));
+        ensure!(is_noticed, "a file that the tool has run could run again: {obstacles:?}");
+    }
     Ok(())
 }
 

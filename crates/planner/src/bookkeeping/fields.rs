@@ -10,15 +10,18 @@ use sha2::{Digest as _, Sha384};
 pub(super) enum Field {
     /// The same for every file.
     Sql(&'static str),
+    Null,
     /// Within the folder of migrations.
     Path,
     /// The name of the migration's own folder.
     Folder,
     /// The digits that its name begins with, as text.
     Digits,
-    /// The same as a number.
+    /// The number in `NUMBER_name.sql`. Its tool skips a file with any other name, and may reject a row for that file.
     Number,
-    /// Flyway's version, with dots. NULL for a repeatable migration.
+    /// The name of its folder up to the first underscore, without dashes.
+    DieselVersion,
+    /// Flyway's version, with dots.
     Version,
     /// The rest of its name, with spaces.
     Description,
@@ -45,13 +48,13 @@ impl Field {
         let (version, description) = stem.split_once(separator).unwrap_or((stem, ""));
         Some(match self {
             Self::Sql(sql) => sql.to_owned(),
+            Self::Null => "NULL".to_owned(),
             Self::Path => text(path),
             Self::Folder => text(path.split_once('/')?.0),
-            Self::Digits => text(&layout::digits(path)?),
-            Self::Number => layout::digits(path)?.parse::<i64>().ok()?.to_string(),
-            Self::Version => version
-                .strip_prefix('V')
-                .map_or_else(|| "NULL".to_owned(), |version| text(&version.replace('_', "."))),
+            Self::Digits => text(path.split(|one: char| !one.is_ascii_digit()).next()?),
+            Self::Number => path.strip_suffix(".sql")?.split_once('_')?.0.parse::<i64>().ok()?.to_string(),
+            Self::DieselVersion => text(&path.split(['_', '/']).next()?.replace('-', "")),
+            Self::Version => text(&version.strip_prefix('V')?.replace('_', ".")),
             Self::Description => text(&description.replace('_', " ")),
             Self::Sha256 => text(&change.source.sha256),
             Self::Sha384 => {

@@ -2,8 +2,8 @@
 
 use super::Entry;
 use super::fields::Field::{
-    self, Crc32, Description, Digits, Folder, JournalTime, NextRank, Number, Path, Sha256, Sha384, Sql, Uuid,
-    Version,
+    self, Crc32, Description, DieselVersion, Digits, Folder, JournalTime, NextRank, Null, Number, Path, Sha256,
+    Sha384, Sql, Uuid, Version,
 };
 use crate::name::{self, joined};
 use crate::script::Line;
@@ -28,22 +28,45 @@ pub(super) struct Tool {
 const PLAIN: Tool = Tool { table: "", runs: |_| true, key: &[], rest: &[], has_one_row: false };
 const TRUE: Field = Sql("TRUE");
 
-pub(super) const TOOLS: [Tool; 8] = [
+pub(super) const TOOLS: [Tool; 9] = [
     Tool {
         table: "_prisma_migrations",
         runs: |change| change.file.path.ends_with("/migration.sql"),
-        key: &[("migration_name", Folder), ("applied_steps_count", Sql("1"))],
-        rest: &[("id", Uuid), ("checksum", Sha256), ("finished_at", Sql("CURRENT_TIMESTAMP"))],
+        // `migrate resolve --applied` and a failed migration both leave `applied_steps_count` at 0.
+        key: &[("migration_name", Folder), ("rolled_back_at", Null)],
+        rest: &[
+            ("id", Uuid),
+            ("checksum", Sha256),
+            ("finished_at", Sql("CURRENT_TIMESTAMP")),
+            ("applied_steps_count", Sql("1")),
+        ],
         ..PLAIN
     },
+    // Flyway knows a versioned migration by its version alone, wherever its file was.
     Tool {
         table: "flyway_schema_history",
-        runs: |change| layout::is_of_flyway(&change.file.path),
+        runs: |change| is_of_flyway(change, 'V'),
+        key: &[("version", Version)],
+        rest: &[
+            ("script", Path),
+            ("checksum", Crc32),
+            ("success", TRUE),
+            ("installed_by", Sql("'lockstep'")),
+            ("installed_rank", NextRank),
+            ("description", Description),
+            ("type", Sql("'SQL'")),
+            ("execution_time", Sql("0")),
+        ],
+        ..PLAIN
+    },
+    // Each text of a repeatable migration has a row, without a version.
+    Tool {
+        table: "flyway_schema_history",
+        runs: |change| is_of_flyway(change, 'R'),
         key: &[("script", Path), ("checksum", Crc32), ("success", TRUE)],
         rest: &[
             ("installed_by", Sql("'lockstep'")),
             ("installed_rank", NextRank),
-            ("version", Version),
             ("description", Description),
             ("type", Sql("'SQL'")),
             ("execution_time", Sql("0")),
@@ -92,10 +115,14 @@ pub(super) const TOOLS: [Tool; 8] = [
     Tool {
         table: "__diesel_schema_migrations",
         runs: |change| change.file.path.ends_with("/up.sql"),
-        key: &[("version", Digits)],
+        key: &[("version", DieselVersion)],
         ..PLAIN
     },
 ];
+
+fn is_of_flyway(change: &Change, prefix: char) -> bool {
+    layout::is_of_flyway(&change.file.path) && layout::file_name(&change.file.path).starts_with(prefix)
+}
 
 impl Tool {
     /// Its table, if that has the tool's columns. Of several on PostgreSQL, only the one in `public` counts.
@@ -115,7 +142,10 @@ impl Tool {
         }
         let value = |(column, field): (&'static str, Field)| Some((column, field.sql(engine, table, change)?));
         let row: Vec<(&str, String)> = self.row().into_iter().map(value).collect::<Option<_>>()?;
-        let key = joined(&row[..self.key.len()], " AND ", |(column, value)| format!("{column} = {value}"));
+        let key = joined(self.key.iter().zip(&row), " AND ", |((_, field), (column, value))| match field {
+            Null => format!("{column} IS NULL"),
+            _ => format!("{column} = {value}"),
+        });
 
         let previous = change.in_folder.previous.as_deref().and_then(layout::digits).filter(|_| self.has_one_row);
         let (forward, revert) = if let Some(previous) = previous {
