@@ -58,6 +58,7 @@ fn both_names(
     let invoker = if is_invoker { " WITH (security_invoker = true)" } else { "" };
     let view = vec![
         format!("CREATE VIEW {}{invoker} AS SELECT {} FROM {}", from.sql(), quoted_list(&columns), to.sql()),
+        copy_of_defaults(from, to),
         copy_of_rights(from, to),
     ];
     let drop_view = format!("DROP VIEW {}", from.sql());
@@ -91,6 +92,27 @@ fn read_whole(table: &Name) -> Assertion {
         literal(&table.sql())
     );
     catalog_assertion(format!("whoever reads {table} may read all its columns"), query)
+}
+
+/// Defaults of a table, for the view under its old name. The table's would apply anyway, but an ORM that reads the view's columns, and finds
+/// no default, writes NULL.
+///
+/// A default that uses a sequence or one of the database's own functions is left out: the view would keep a later step from dropping that.
+fn copy_of_defaults(view: &Name, table: &Name) -> String {
+    let [view, table] = [view, table].map(|name| literal(&name.sql()));
+    sync::do_block(&format!(
+        "\nDECLARE\n  given record;\nBEGIN\n  FOR given IN\n    \
+         SELECT attname, pg_catalog.pg_get_expr(known.adbin, known.adrelid) AS expression\n    \
+         FROM pg_catalog.pg_attrdef AS known JOIN pg_catalog.pg_attribute AS part ON (part.attrelid, part.attnum) = (known.adrelid, known.adnum)\n    \
+         JOIN pg_catalog.pg_attribute AS shown USING (attname)\n    \
+         WHERE known.adrelid = {table}::pg_catalog.regclass AND shown.attrelid = {view}::pg_catalog.regclass AND part.attgenerated = ''\n      \
+         AND NOT EXISTS (SELECT FROM pg_catalog.pg_depend AS used\n        \
+         WHERE (used.classid, used.objid, used.deptype) = (known.tableoid, known.oid, 'n')\n          \
+         AND used.refclassid <> 'pg_catalog.pg_type'::pg_catalog.regclass AND (used.refclassid, used.refobjid) NOT IN\n          \
+         (SELECT classid, objid FROM pg_catalog.pg_depend WHERE deptype = 'e'))\n  LOOP\n    \
+         EXECUTE pg_catalog.format('ALTER VIEW %s ALTER COLUMN %I SET DEFAULT %s', {view}, given.attname, given.expression);\n  \
+         END LOOP;\nEND "
+    ))
 }
 
 /// Owner and rights of a table, for the view under its old name: they stand in the server's catalog only. What the agent's role gives others by
