@@ -120,6 +120,15 @@ impl Statement {
         }
     }
 
+    /// The table in `SELECT "table".*`, without its schema. Rails quotes the name, and people rarely do.
+    #[must_use]
+    pub fn table_selected_whole(&self) -> Option<&str> {
+        let first =
+            if self.has(0, &["select", "distinct"]) { 2 } else { self.has(0, &["select"]).then_some(1)? };
+        let at = [first, first + 2].into_iter().find(|at| self.has(at + 1, &[".", "*"]))?;
+        Some(&self.words[at]).filter(|word| word.kind == Kind::Name).map(|word| word.text.as_str())
+    }
+
     /// True when it gives this table or view another name, or moves it to another schema.
     #[must_use]
     pub fn renames(&self, object: &Object) -> bool {
@@ -199,6 +208,20 @@ mod tests {
                 (of_column, of_table),
                 "{text}"
             );
+        }
+    }
+
+    #[test]
+    fn a_select_of_all_columns_is_recognised_as_rails_writes_it() {
+        for (text, table) in [
+            (r#"SELECT "users".* FROM "users" WHERE "users"."id" = $1"#, Some("users")),
+            (r#"/* shop */ SELECT DISTINCT "archive"."users".* FROM "archive"."users""#, Some("users")),
+            (r#"SELECT "users"."id", "users"."mail" FROM "users""#, None),
+            (r#"SELECT COUNT(*) FROM "users""#, None),
+            ("SELECT users.* FROM users", None),
+            (r#"EXPLAIN "users".*"#, None),
+        ] {
+            assert_eq!(statement(text).table_selected_whole(), table, "{text}");
         }
     }
 

@@ -556,6 +556,7 @@ fn catalogs() {
         silences_triggers: true,
         ignored: vec!["events_p*".into()],
         facts: facts(),
+        rails_selects_all: vec!["public.users".into()],
     };
     check::<_, v1::Catalog>(catalog.clone());
     let of_older_agent = v1::Catalog { facts: None, ..catalog.clone().into() };

@@ -86,6 +86,8 @@ pub struct PlanContext {
     cluster: Option<Cluster>,
     /// Changes that have not ended or have left something half-made, oldest first; then those that were planned here.
     before: Vec<Before>,
+    /// As in [`view::Catalog`].
+    rails_selects_all: Vec<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -149,7 +151,7 @@ impl PlanContext {
                 .map_err(|error| Rejection::new(Problem::InvalidFiles, format!("--schema {error}")))?;
             basis = Basis::SchemaFile { file: file.to_owned() };
         }
-        Ok(Self { target, catalog, basis, cluster: None, before: Vec::new() })
+        Ok(Self { target, catalog, basis, cluster: None, before: Vec::new(), rails_selects_all: Vec::new() })
     }
 
     /// Against a cluster.
@@ -167,6 +169,7 @@ impl PlanContext {
                 basis: Basis::Nothing,
                 cluster: Some(cluster),
                 before,
+                rails_selects_all: Vec::new(),
             };
         };
 
@@ -185,7 +188,8 @@ impl PlanContext {
         let target = Target { engine: found.engine, version: found.engine_version };
         let basis =
             Basis::Database { node: found.node_name, version: found.version, is_complete: catalog.is_complete };
-        Self { target: Some(target), catalog, basis, cluster: Some(cluster), before }
+        let rails_selects_all = found.rails_selects_all;
+        Self { target: Some(target), catalog, basis, cluster: Some(cluster), before, rails_selects_all }
     }
 
     /// The code among the files, if they might be planned better once a server has run it. `planned` is the result of [`Self::plan`].
@@ -322,12 +326,14 @@ impl PlanContext {
             conflicts.min_by_key(|conflict| (conflict.gives_way, !conflict.has_begun))
         });
         let waits_for = cluster.awaited_by(change, files);
+        let rails_selects_all = self.rails_selects_all.iter().filter(|table| may_alter(footprint, table));
         Some(ClusterCheck {
             is_engine_right,
             is_name_free,
             queued_behind,
             conflict,
             waits_for,
+            rails_selects_all: rails_selects_all.cloned().collect(),
             ..ClusterCheck::of(cluster)
         })
     }
@@ -379,6 +385,12 @@ impl PlanContext {
         }
         rejection
     }
+}
+
+/// True when a change may alter a table's columns or its name. One without a footprint may alter any.
+fn may_alter(footprint: Option<&Footprint>, table: &str) -> bool {
+    let is_of_table = |object: &Object| matches!(&*object.kind, "table" | "column") && object.owner() == table;
+    footprint.is_none_or(|footprint| footprint.written().any(is_of_table))
 }
 
 /// `upgrade-` and the name of its last file, with a number if that is taken.

@@ -101,6 +101,9 @@ pub struct ClusterCheck {
     /// Warnings about databases that are configured but have not joined: the change does not reach them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_joined: Vec<String>,
+    /// The tables whose columns or name it changes, and that a Rails application reads with `SELECT "table".*`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub rails_selects_all: Vec<String>,
 }
 
 impl ClusterCheck {
@@ -116,6 +119,7 @@ impl ClusterCheck {
             conflict: None,
             waits_for: Vec::new(),
             not_joined: not_joined.map(|warning| warning.message.clone()).collect(),
+            rails_selects_all: Vec::new(),
         }
     }
 }

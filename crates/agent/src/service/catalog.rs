@@ -1,6 +1,6 @@
 //! The schema of this agent's own database, for whoever plans a change.
 
-use super::Context;
+use super::{Context, rails};
 use lockstep_database::Error;
 use lockstep_proto::limits::{self, RESPONSE_BYTES_MAX};
 use lockstep_proto::view::Catalog;
@@ -14,6 +14,7 @@ pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
     let version = database.ledger().await.map_err(|error| status_of(&error))?.head;
     let (schema, facts) = database.schema_with_facts().await.map_err(|error| status_of(&error))?;
     let sizes = database.sizes().await.map_err(|error| status_of(&error))?;
+    let rails_selects_all = rails::tables_selected_whole(context, &schema).await;
     Ok(Catalog {
         node_name: node_name.clone(),
         engine: database.engine(),
@@ -24,6 +25,7 @@ pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
         silences_triggers: sizes.silences_triggers,
         ignored: context.own.ignored.clone(),
         facts,
+        rails_selects_all,
     })
 }
 
@@ -71,6 +73,7 @@ mod tests {
             silences_triggers: false,
             ignored: Vec::new(),
             facts: Facts { domains: [("d".to_owned(), domain)].into(), ..Facts::default() },
+            rails_selects_all: Vec::new(),
         }
     }
 

@@ -17,6 +17,7 @@ mod history;
 mod hub;
 mod intake;
 mod pages;
+mod rails;
 #[cfg(test)]
 mod reference;
 mod rehearsal;

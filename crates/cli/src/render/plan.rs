@@ -8,6 +8,7 @@ use crate::view::{Basis, ClusterCheck, Conflict, Plan, Rehearsal};
 use lockstep_core::Step;
 use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::limits::{Limits, Table};
+use lockstep_core::objects::listed;
 use lockstep_core::rehearsal::Problem;
 use lockstep_core::step::Prediction;
 use lockstep_planner::Hazard;
@@ -35,6 +36,7 @@ pub(crate) fn plan(plan: &Plan, detail: Detail, look: Look) -> String {
     parts.extend(verdict(plan, look));
     let unreached = plan.not_joined().iter().map(|warning| format!("a database has not joined: {warning}"));
     parts.extend(unreached.map(|text| look.paint(Tone::Care, &text)));
+    parts.extend(rails(plan).map(|text| look.paint(Tone::Care, &text)));
     if !change.description.is_empty() {
         parts.push(change.description.clone());
     }
@@ -303,6 +305,16 @@ fn footprint(footprint: Option<&Footprint>) -> String {
         if shown.is_empty() { "nothing".to_owned() } else { shown.join(", ") }
     };
     format!("writes {}; depends on {}", list(footprint.written().collect()), list(footprint.read().collect()))
+}
+
+/// The warning about a Rails application that is not set up for changes.
+pub(super) fn rails(plan: &Plan) -> Option<String> {
+    let tables = Some(&plan.cluster.as_ref()?.rails_selects_all).filter(|tables| !tables.is_empty())?;
+    Some(format!(
+        "a Rails application reads {} with `SELECT *`, so its requests can fail or write wrong values during this change: \
+         first deploy the settings in docs/guide/rails.md",
+        listed(tables)
+    ))
 }
 
 /// What was known of the database.

@@ -77,6 +77,7 @@ fn details(upgrade: &Upgrade, look: Look) -> Vec<String> {
         ("long locks", names(&mut plan.long_locks().map(|(step, _)| step))),
         ("no revert", names(&mut before.iter().chain(after).filter(|step| step.revert.is_none()))),
         ("not joined", plan.not_joined().join("; ")),
+        ("warning", plan::rails(plan).unwrap_or_default()),
     ];
     let fact = |(label, value): &(&str, String)| {
         hanging(&look.paint(Tone::Faint, &format!("{label:12}")), value, look.width)

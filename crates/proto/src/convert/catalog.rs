@@ -20,6 +20,7 @@ impl From<view::Catalog> for v1::Catalog {
             silences_triggers: catalog.silences_triggers,
             ignored: catalog.ignored,
             facts: Some(catalog.facts.into()),
+            rails_selects_all: catalog.rails_selects_all,
         }
     }
 }
@@ -38,6 +39,7 @@ impl TryFrom<v1::Catalog> for view::Catalog {
             silences_triggers: message.silences_triggers,
             ignored: message.ignored,
             facts: message.facts.map(Into::into).unwrap_or_default(),
+            rails_selects_all: message.rails_selects_all,
         })
     }
 }

@@ -29,6 +29,10 @@ pub struct Catalog {
     /// too large with them.
     #[serde(default)]
     pub facts: Facts,
+    /// The tables that a Rails application reads with `SELECT "table".*`, by the statistics of the users who are connected.
+    /// PostgreSQL only.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rails_selects_all: Vec<String>,
 }
 
 impl Catalog {

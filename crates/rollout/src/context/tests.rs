@@ -37,6 +37,21 @@ fn found() -> view::Catalog {
         silences_triggers: false,
         ignored: Vec::new(),
         facts: Default::default(),
+        rails_selects_all: Vec::new(),
+    }
+}
+
+#[test]
+fn a_plan_names_the_tables_that_it_alters_and_rails_selects_whole() {
+    let context = of_cluster(view::Catalog { rails_selects_all: vec!["users".to_owned()], ..found() }, Vec::new());
+    for (sql, is_named) in [
+        ("ALTER TABLE users ADD COLUMN mail text", true),
+        (OPAQUE, true),
+        ("ALTER TABLE empty ADD COLUMN mail text", false),
+        ("CREATE INDEX constant ON users ((1))", false),
+    ] {
+        let plan = plan(&context, "0002_next.sql", sql).unwrap().remove(0);
+        assert_eq!(plan.cluster.as_ref().unwrap().rails_selects_all == ["users"], is_named, "{sql}");
     }
 }
 

@@ -150,6 +150,7 @@ fn checks(plan: &Plan) -> Vec<String> {
     checks
         .extend(plan.cluster.is_none().then(|| "no cluster was asked, so its releases are not known".to_owned()));
     checks.extend(plan.planned.left_out.iter().map(|left| format!("line {} is not run: {}", left.line, left.why)));
+    checks.extend(terminal::rails(plan));
     checks.extend(plan.notices());
     checks.extend(plan.planned.remarks.iter().cloned());
     checks.extend(terminal::limits(&plan.planned.change.limits));

@@ -58,6 +58,7 @@ fn comment_full_of(text: &str) -> String {
     (plan.planned.remarks, plan.planned.left_out[0].why) = (vec![format!("a {}", text())], text());
     let check = plan.cluster.as_mut().unwrap();
     (check.queued_behind, check.waits_for) = (vec![text()], vec![text()]);
+    check.rails_selects_all = vec![text()];
     check.conflict = Some(Conflict { change: text(), object: text(), ..sample::conflict() });
     plan.reverts_by_hand = vec![RevertByHand { line: 1.into(), sql: text() }];
     for statement in &mut plan.planned.statements {

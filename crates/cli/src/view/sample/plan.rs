@@ -78,6 +78,7 @@ fn check(engine: Engine) -> ClusterCheck {
         conflict: None,
         waits_for: Vec::new(),
         not_joined: Vec::new(),
+        rails_selects_all: Vec::new(),
     }
 }
 

@@ -199,6 +199,7 @@ mod tests {
             sizes: Default::default(),
             silences_triggers: false,
             facts: Default::default(),
+            rails_selects_all: Vec::new(),
             ignored: Vec::new(),
         }
     }
