@@ -25,6 +25,11 @@ async fn two_releases_of_a_django_application_work_through_four_changes() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn rails_processes_restart_during_an_upgrade_and_its_rollback() {
+    run("rails", Engine::Postgres).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn two_releases_of_a_node_application_work_through_four_changes() {
     run("node", lockstep_database::local_mysql::chosen()).await;
 }

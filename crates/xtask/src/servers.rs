@@ -79,9 +79,9 @@ const SERVERS: [Server; 10] = [
     PYTHON,
     Server {
         name: "Rails",
-        packages: "ruby ruby-activerecord ruby-pg",
-        remedy: "install the gems activerecord and pg for /usr/bin/ruby",
-        is_there: || succeeds("/usr/bin/ruby", ["-e", "require 'active_record'; require 'pg'"]),
+        packages: "ruby ruby-activerecord ruby-railties ruby-pg",
+        remedy: "install the gems activerecord, railties and pg for /usr/bin/ruby",
+        is_there: || succeeds("/usr/bin/ruby", ["-e", "require 'active_record/railtie'; require 'pg'"]),
     },
 ];
 

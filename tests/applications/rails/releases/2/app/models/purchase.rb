@@ -1,0 +1,3 @@
+class Purchase < ApplicationRecord
+  belongs_to :customer
+end

@@ -1,0 +1,3 @@
+Rails.application.routes.draw do
+  post "/:shard/checkouts", to: "checkouts#create"
+end
