@@ -38,7 +38,7 @@ Exit codes:
   5  no majority, or no agent can be reached
   6  denied
   7  conflict: the name is already taken
-  8  the plan needs a decision (`release prepare`, `change plan --detailed-exit-code`)";
+  8  the plan needs a decision (`release prepare`, `change capture`, `change plan --detailed-exit-code`)";
 }
 
 impl From<Exit> for ExitCode {

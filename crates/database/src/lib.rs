@@ -18,6 +18,7 @@ mod control;
 mod database;
 pub mod decision;
 mod dsn;
+pub mod dump;
 pub mod error;
 mod failed_batch;
 pub mod first_format;

@@ -101,6 +101,10 @@ fn read(target: Target, change: &Change) -> Result<(Script, Vec<String>), Error>
     let blank = if change.in_folder.is_checkpoint { "a checkpoint of the files before it" } else { "empty" };
     let mut remarks =
         Vec::from_iter(script.is_blank.then(|| format!("{shown} is {blank}, and counts as applied")));
+    let skips = annotations::skips(&change.file);
+    remarks.extend(
+        skips.map(|(line, reason)| format!("{shown}, line {line}: code of the migration is skipped: {reason}")),
+    );
     match &change.down {
         None => {}
         Some(down) if lacks_revert(&script) => {

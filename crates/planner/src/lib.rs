@@ -3,7 +3,7 @@
 //! Pure: text and a [`Catalog`] in, a [`Plan`] out. [`plan()`] takes plain DDL; a [`plan_file`] has the steps written by hand.
 //! Deliberately absent: reading files, and any knowledge of a running cluster.
 
-mod bookkeeping;
+pub mod bookkeeping;
 pub mod catalog;
 mod change;
 mod code;
@@ -19,7 +19,6 @@ pub mod source;
 mod tokens;
 mod wording;
 
-pub use bookkeeping::history;
 pub use catalog::Catalog;
 pub use change::{plan_change, plan_upgrade};
 pub use code::Code;

@@ -10,6 +10,17 @@ use anyhow::Result;
 /// Reads what is planned for PostgreSQL.
 const SQUAWK: &str = "squawk-cli==2.70.0";
 
+/// The frameworks whose migrations are captured, with their drivers.
+const PYTHON_FRAMEWORKS: [&str; 6] = [
+    "alembic==1.20.1",
+    "dj-database-url==3.2.0",
+    "Django==5.2.20",
+    "psycopg[binary]==3.3.11",
+    "PyMySQL==1.2.4",
+    "SQLAlchemy==2.1.10",
+];
+const NODE_FRAMEWORKS: [&str; 2] = ["knex@3.3.0", "pg@8.23.1"];
+
 /// How many tests of one program run at once.
 const THREADS: &str = "RUST_TEST_THREADS";
 
@@ -17,6 +28,8 @@ const THREADS: &str = "RUST_TEST_THREADS";
 pub(crate) fn test(arguments: &[String]) -> Result<()> {
     servers::set_up()?;
     tools::from_pypi("squawk", &[SQUAWK])?;
+    tools::from_pypi("python-frameworks", &PYTHON_FRAMEWORKS)?;
+    tools::from_npm("node-frameworks", &NODE_FRAMEWORKS)?;
     // The cluster tests start agents as processes of their own: the program must be there before they run.
     run(&mut command("cargo", &["build", "--workspace", "--bins", "--tests", "--examples"], &TEST_FEATURES))?;
     let mut tests = command("cargo", &["test", "--workspace", "--no-fail-fast"], &TEST_FEATURES);

@@ -7,13 +7,14 @@ use std::fs;
 use std::path::Path;
 
 /// Each crate with the crates of the workspace that it may depend on.
-const ARROWS: [(&str, &[&str]); 17] = [
+const ARROWS: [(&str, &[&str]); 18] = [
     ("lockstep-core", &[]),
     ("lockstep-sql", &["lockstep-core"]),
     ("lockstep-planner", &["lockstep-core", "lockstep-sql"]),
     ("lockstep-database", &["lockstep-core", "lockstep-sql"]),
     ("lockstep-executor", &["lockstep-core", "lockstep-database"]),
     ("lockstep-rehearsal", &["lockstep-core", "lockstep-database", "lockstep-sql"]),
+    ("lockstep-capture", &["lockstep-core", "lockstep-database", "lockstep-planner", "lockstep-sql"]),
     ("lockstep-proto", &["lockstep-core"]),
     ("lockstep-presentation", &["lockstep-core", "lockstep-proto"]),
     ("lockstep-rollout", &["lockstep-core", "lockstep-planner", "lockstep-presentation", "lockstep-proto"]),
@@ -41,6 +42,7 @@ const ARROWS: [(&str, &[&str]); 17] = [
         "lockstep-cli",
         &[
             "lockstep-agent",
+            "lockstep-capture",
             "lockstep-client",
             "lockstep-planner",
             "lockstep-core",

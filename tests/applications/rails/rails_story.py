@@ -13,7 +13,6 @@ from pathlib import Path
 
 import psycopg
 from psycopg.conninfo import conninfo_to_dict
-
 from story import PASSWORD, SHARDS, Release, Story, lockstep, run, say
 
 MIGRATIONS = sorted(Path("migrations").iterdir())

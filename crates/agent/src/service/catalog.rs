@@ -46,7 +46,7 @@ pub(super) fn response(catalog: Catalog) -> Result<v1::GetCatalogResponse, Statu
     Ok(response)
 }
 
-fn status_of(error: &Error) -> Status {
+pub(super) fn status_of(error: &Error) -> Status {
     let message = format!("the schema cannot be read: {error}");
     if error.retryable() { status::database_unavailable(&message) } else { status::internal(&message) }
 }

@@ -1,9 +1,9 @@
 //! The tables of migration tools in this agent's own database. The queries are fixed: a caller cannot name a table.
 
 use super::Context;
-use lockstep_database::Error;
-use lockstep_planner::history::{self, History};
-use lockstep_proto::{status, v1};
+use super::catalog::status_of;
+use lockstep_planner::bookkeeping::history::{self, History};
+use lockstep_proto::v1;
 use tonic::Status;
 
 /// Reads them now, in turn with those who read the schema.
@@ -19,9 +19,4 @@ pub(super) async fn read(context: &Context) -> Result<v1::ListToolHistoriesRespo
         histories.push(v1::ToolHistory { tool, table, applied, applied_up_to, failed });
     }
     Ok(v1::ListToolHistoriesResponse { histories })
-}
-
-fn status_of(error: &Error) -> Status {
-    let message = format!("the migration tool's table cannot be read: {error}");
-    if error.retryable() { status::database_unavailable(&message) } else { status::internal(&message) }
 }

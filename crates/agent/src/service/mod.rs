@@ -25,6 +25,7 @@ mod rehearsed;
 mod release;
 mod revocation;
 mod rights;
+mod schema_dump;
 pub(crate) mod server;
 mod session;
 mod upgrade;

@@ -73,6 +73,7 @@ const TABLE: &[(&str, Right)] = &[
     ("/lockstep.v1.SessionService/EvictSession", ADMIN),
     ("/lockstep.v1.UpgradeService/PlanUpgrade", OPERATOR),
     ("/lockstep.v1.UpgradeService/SubmitPlan", OPERATOR),
+    ("/lockstep.v1.UpgradeService/GetSchemaDump", OPERATOR),
 ];
 
 /// What the method at this path asks of its caller; `None` for one that nobody may call.

@@ -1,7 +1,7 @@
 //! UpgradeService. `lockstep_rollout` decides; this fetches what it needs, and proposes the result.
 
 use super::caller::Caller;
-use super::{Context, catalog, rehearsal};
+use super::{Context, catalog, rehearsal, schema_dump};
 use crate::view;
 use lockstep_core::Command;
 use lockstep_planner::script::STACK_BYTES;
@@ -71,6 +71,14 @@ impl UpgradeService for Upgrades {
             Err(Failure::Rejected(rejection)) => Err(status::plan_refused(&rejection.message)),
             Err(Failure::Unavailable(status)) => Err(status),
         }
+    }
+
+    async fn get_schema_dump(
+        &self,
+        _: Request<v1::GetSchemaDumpRequest>,
+    ) -> Result<Response<v1::GetSchemaDumpResponse>, Status> {
+        let _permit = self.context.admit_upgrade()?;
+        schema_dump::read(&self.context).await.map(Response::new)
     }
 }
 

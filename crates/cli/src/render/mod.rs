@@ -2,6 +2,7 @@
 
 mod answered;
 mod audit;
+mod capture;
 mod change;
 mod cost;
 mod gate;
@@ -25,6 +26,7 @@ mod version;
 mod why;
 
 pub(crate) use audit::audit;
+pub(crate) use capture::captured;
 pub(crate) use change::{change, changes, standing};
 pub(crate) use init::{NextSteps, next_steps};
 pub(crate) use lockstep_presentation::status_words;

@@ -50,6 +50,19 @@ impl Client {
         Ok(self.call(call, message, send!(upgrades, submit_plan)).await?.message.change_name)
     }
 
+    /// SQL that creates an empty copy of the answering agent's database, with the rows of its migration tool's tables. Unlike
+    /// other answers, its texts are not escaped for printing.
+    ///
+    /// # Errors
+    ///
+    /// [`crate::Kind::Unsupported`] from an agent that has no such call.
+    pub async fn schema_dump(&self) -> Result<view::SchemaDump, Error> {
+        const OPERATION: &str = "get schema dump";
+        let call = Call { timeout: PLANNING_TIMEOUT, ..self.reading(OPERATION) };
+        let answer = self.call(call, v1::GetSchemaDumpRequest {}, send!(upgrades, get_schema_dump)).await?;
+        answer.message.try_into().map_err(|error| Error::unreadable(OPERATION, &error))
+    }
+
     /// Waits until a release may start, or `timeout` has passed. Returns the last answer, which has no blockers in the first case.
     ///
     /// # Errors

@@ -5,8 +5,13 @@
 
 mod fields;
 pub mod history;
+mod permissions;
+mod record;
 mod tools;
 mod written;
+
+pub use permissions::{PERMISSION_TABLES, REVERT_NOTHING};
+pub use record::{Record, TOOL_SETTINGS_TABLES, record, recording_tables};
 
 use crate::catalog::Catalog;
 use crate::draft::{Drafts, Impact, add_missing, assertion, together};
@@ -62,6 +67,10 @@ impl Bookkeeping {
                     (table.has_only_heads && number == 0).then(|| hazard!(VersionReplaced { table: table.name }));
                 self.explained.push(Explained::of(&statement, Drafts::default().with_hazards(hazard)));
             }
+        }
+        for (entry, statement) in permissions::take_from(engine, statements) {
+            self.add(entry, catalog);
+            self.explained.push(Explained::of(&statement, Drafts::default()));
         }
     }
 

@@ -11,16 +11,34 @@ use lockstep_core::Engine;
 pub(super) struct WrittenTable {
     pub(super) name: &'static str,
     /// The columns that identify a migration.
-    key: &'static [&'static str],
+    pub(super) key: &'static [&'static str],
+    /// Columns whose value depends on the database or the time, each with an expression that suits any.
+    pub(super) computed: &'static [(&'static str, &'static str)],
     /// True: it has the newest version of each branch, and no history.
     pub(super) has_only_heads: bool,
 }
 
+const NOW: &str = "CURRENT_TIMESTAMP";
+
+/// MySQL reads the table of an INSERT only through a derived table.
+const NEXT_BATCH: &str =
+    "(SELECT batch FROM (SELECT coalesce(max(batch), 0) + 1 AS batch FROM {table}) AS next_batch)";
+
 pub(super) const WRITTEN_TABLES: [WrittenTable; 4] = [
-    WrittenTable { name: "alembic_version", key: &["version_num"], has_only_heads: true },
-    WrittenTable { name: "django_migrations", key: &["app", "name"], has_only_heads: false },
-    WrittenTable { name: "knex_migrations", key: &["name"], has_only_heads: false },
-    WrittenTable { name: "schema_migrations", key: &["version"], has_only_heads: false },
+    WrittenTable { name: "alembic_version", key: &["version_num"], computed: &[], has_only_heads: true },
+    WrittenTable {
+        name: "django_migrations",
+        key: &["app", "name"],
+        computed: &[("applied", NOW)],
+        has_only_heads: false,
+    },
+    WrittenTable {
+        name: "knex_migrations",
+        key: &["name"],
+        computed: &[("batch", NEXT_BATCH), ("migration_time", NOW)],
+        has_only_heads: false,
+    },
+    WrittenTable { name: "schema_migrations", key: &["version"], computed: &[], has_only_heads: false },
 ];
 
 impl WrittenTable {
@@ -80,7 +98,7 @@ impl WrittenTable {
 }
 
 /// Takes a name with its qualifiers.
-fn last_name(rest: &mut Reader<'_>) -> Option<String> {
+pub(super) fn last_name(rest: &mut Reader<'_>) -> Option<String> {
     let mut name = rest.name()?;
     while rest.symbol(".") {
         name = rest.name()?;
@@ -89,6 +107,6 @@ fn last_name(rest: &mut Reader<'_>) -> Option<String> {
 }
 
 /// Takes `KEYWORD column = 'value'`, and returns the value with its quotes.
-fn value_after(keyword: &str, column: &str, rest: &mut Reader<'_>) -> Option<String> {
+pub(super) fn value_after(keyword: &str, column: &str, rest: &mut Reader<'_>) -> Option<String> {
     (rest.word(keyword) && last_name(rest)? == column && rest.symbol("=")).then(|| rest.literal())?
 }

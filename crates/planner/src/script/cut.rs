@@ -135,7 +135,10 @@ impl<'a> Cutter<'a> {
             // `pg_dump` writes these around a dump, to keep `psql` from running commands in it. They do not affect the schema.
             let is_fence = rest.starts_with("\\restrict ") || rest.starts_with("\\unrestrict ");
             if let Some(comment) = self.line_comment() {
-                comments.push((self.line, comment.trim_start_matches(['-', '#']).trim().to_owned()));
+                let text = comment.trim_start_matches(['-', '#']).trim();
+                if super::skip_reason(text).is_none() {
+                    comments.push((self.line, text.to_owned()));
+                }
                 self.advance(comment.len());
             } else if self.engine == Engine::Postgres && is_fence {
                 self.advance(rest.find('\n').unwrap_or(rest.len()));

@@ -15,7 +15,14 @@ const FORMS: &str = "
     revert STATEMENT                       what undoes the statement; several are done in the order in which they stand
     irreversible                           nothing undoes the statement, and that is accepted
     opaque                                 run the statement unchanged, though the planner does not understand it
-    touches NAME, NAME                     tables and other objects that an opaque statement has to do with";
+    touches NAME, NAME                     tables and other objects that an opaque statement has to do with
+    skip REASON                            the code of a captured migration is left out here, on purpose";
+
+/// The reason in a comment `lockstep: skip REASON`. Unlike the other directives, it belongs to no statement.
+pub(crate) fn skip_reason(comment: &str) -> Option<&str> {
+    let (verb, reason) = comment.strip_prefix(PREFIX)?.trim().split_once(char::is_whitespace)?;
+    (verb == "skip").then(|| reason.trim())
+}
 
 /// What a directive says.
 #[derive(Clone, Debug, PartialEq, Eq)]

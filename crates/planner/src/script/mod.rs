@@ -12,6 +12,7 @@ mod statement;
 mod time_zone;
 
 pub use directive::Directive;
+pub(crate) use directive::skip_reason;
 pub use line::Line;
 pub use session::LeftOut;
 pub use statement::{Kind, Statement};
@@ -71,6 +72,32 @@ pub fn parse(engine: Engine, text: &str) -> Result<Script, Error> {
     let statement = |piece| Ok(Statement { time_zone: time_zone.clone(), ..Statement::of(engine, piece)? });
     let statements = pieces.iter().map(statement).collect::<Result<_, Error>>()?;
     Ok(Script { statements, left_out, is_blank: text.trim().is_empty() })
+}
+
+/// A statement as written.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Text {
+    /// The directives right above it, without their dashes.
+    pub directives: Vec<String>,
+    /// Without the semicolon.
+    pub sql: String,
+}
+
+/// Cuts a text into statements. Unlike [`parse`], it leaves none out.
+///
+/// # Errors
+///
+/// Quotes or comments that are not closed, commands of a shell, a text beyond the [`limits`].
+pub fn split(engine: Engine, text: &str) -> Result<Vec<Text>, Error> {
+    let pieces = cut::cut(engine, text.strip_prefix('\u{feff}').unwrap_or(text))?;
+    let texts = pieces.into_iter().map(|piece| {
+        let comments = piece.comments.into_iter().map(|(_, comment)| comment);
+        Text {
+            directives: comments.filter(|comment| comment.starts_with(directive::PREFIX)).collect(),
+            sql: executable::unwrapped(engine, &piece.sql),
+        }
+    });
+    Ok(texts.filter(|text| !text.sql.is_empty()).collect())
 }
 
 /// Gives line feeds to a text whose lines end with a bare carriage return. To most servers, its first comment would never end.

@@ -2,12 +2,30 @@
 
 use super::{Error, File, layout};
 use crate::name::is_of_word;
+use crate::script::skip_reason;
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
 
 /// Attributes of a Liquibase changeset that decide whether it runs, or where its statements end.
 const DECIDING_ATTRIBUTES: [&str; 8] =
     ["context", "contextfilter", "contexts", "enddelimiter", "ignore", "labels", "runalways", "runwith"];
+
+/// Begins the comment with which a capture marks the place where a person must decide. A colon and the cause follow.
+pub const UNDECIDED: &str = "lockstep: undecided";
+
+/// The cause in the first such comment of a text.
+#[must_use]
+pub fn undecided(text: &str) -> Option<String> {
+    let causes =
+        text.lines().filter_map(|line| line.trim().strip_prefix("--")?.trim_start().strip_prefix(UNDECIDED));
+    causes.map(|cause| cause.trim_start_matches([':', ' ']).to_owned()).next()
+}
+
+/// The reason of each `-- lockstep: skip REASON`, with its line.
+pub(crate) fn skips(file: &File) -> impl Iterator<Item = (usize, &str)> {
+    let lines = (1..).zip(file.text.lines());
+    lines.filter_map(|(number, line)| Some((number, skip_reason(line.trim().strip_prefix("--")?.trim())?)))
+}
 
 /// The text of a line that is a comment, in lower case and with single spaces.
 fn comment(line: &str) -> Option<String> {
@@ -78,6 +96,7 @@ pub(crate) fn unsupported(engine: Engine, file: &File) -> Option<(usize, Refused
                 expands_variables = switch.ends_with("on");
                 return None;
             }
+            Some(_) if let Some(cause) = undecided(line) => refusal!(UndecidedMigration { cause }),
             Some(comment) if is_django_code(comment) => Refused::OperationWithoutSql,
             Some(comment @ "atlas:txtar") => refusal!(ToolInstruction { instruction: comment, tool: "Atlas" }),
             Some(comment) if is_of_liquibase => {

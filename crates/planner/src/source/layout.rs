@@ -20,6 +20,14 @@ pub(crate) enum Position {
     Repeatable(String),
 }
 
+impl Position {
+    /// The first number of a version.
+    pub(super) fn leading_number(&self) -> Option<u128> {
+        let Self::Version(numbers) = self else { return None };
+        numbers.first()?.1.parse().ok()
+    }
+}
+
 /// A number of any size: the count of its digits and the digits, without leading zeros.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Number(usize, String);
@@ -82,6 +90,9 @@ pub(crate) fn kind(file: &str) -> Option<(&str, Part)> {
 /// The position that a name begins with.
 pub(super) fn position(name: &str) -> Option<Position> {
     let head = name.split(['_', ' ']).next()?;
+    if let Some(numbers) = diesel_version(head) {
+        return Some(Position::Version(numbers));
+    }
     let groups = Vec::from_iter(head.split(['-', '.']).take_while(|group| is_digits(group)));
     let Some(first) = groups.first() else { return flyway_position(name) };
     let is_time_stamp = first.len() >= 4 && !first.starts_with('0') && groups.join("-") == head;
@@ -89,6 +100,14 @@ pub(super) fn position(name: &str) -> Option<Position> {
         true => vec![Number::of(&groups.concat())],
         false => groups.into_iter().map(Number::of).collect(),
     }))
+}
+
+/// The time stamp and the hexadecimal counter of `2026-11-22-193000-000a`.
+fn diesel_version(head: &str) -> Option<Vec<Number>> {
+    let (time, counter) = head.rsplit_once('-')?;
+    let has_shape = head.split('-').map(str::len).eq([4, 2, 2, 6, 4]) && time.split('-').all(is_digits);
+    let counter = u16::from_str_radix(counter, 16).ok().filter(|_| has_shape)?;
+    Some(vec![Number::of(&time.replace('-', "")), Number::of(&counter.to_string())])
 }
 
 /// The digits that a path begins with, without the dashes of a time stamp.

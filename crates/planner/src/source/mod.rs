@@ -8,6 +8,7 @@ mod journal;
 pub(crate) mod layout;
 mod stray;
 
+pub use annotations::{UNDECIDED, undecided};
 pub use layout::LAYOUTS;
 
 use crate::script::limits::{Exceeded, FILE_BYTES_MAX};
@@ -100,6 +101,13 @@ pub fn repeatable(name: &str) -> Option<&str> {
     (revision.len() == REVISION_DIGITS).then_some(description)
 }
 
+/// The number of the `nth` new file behind these changes, counted from 1.
+#[must_use]
+pub fn number_after(changes: &[Change], nth: usize) -> String {
+    let highest = changes.iter().filter_map(|change| layout::position(&change.name)?.leading_number()).max();
+    format!("{:04}", highest.unwrap_or_default().saturating_add(nth as u128))
+}
+
 /// Files that are no list of changes.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
@@ -108,7 +116,8 @@ pub enum Error {
     NoLayout(String),
     /// This migration is a program.
     #[error(
-        "{0} is code, and Lockstep runs SQL: keep the SQL of each migration in a folder of its own, as docs/guide/frameworks.md shows"
+        "{0} is code, and Lockstep runs SQL: capture that into a folder of its own with `lockstep change capture sql/ -- {command}`",
+        command = stray::migrate_command(.0)
     )]
     Code(String),
     /// The client may not have read this file.

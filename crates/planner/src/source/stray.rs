@@ -19,6 +19,17 @@ pub(super) fn is_code(file: &File) -> bool {
     CODE_ENDINGS.contains(&ending(file).as_str())
 }
 
+/// The usual command that runs a migration with this path.
+pub(super) fn migrate_command(path: &str) -> &'static str {
+    match path.rsplit('.').next().unwrap_or_default() {
+        "py" if path.rsplit('/').nth(1) == Some("versions") => "alembic upgrade head",
+        "py" => "python manage.py migrate",
+        "rb" => "bin/rails db:migrate",
+        "cjs" | "js" | "mjs" | "ts" => "npx knex migrate:latest",
+        _ => "COMMAND",
+    }
+}
+
 /// True for a file that Liquibase would read, whatever its name.
 pub(super) fn may_be_changelog(file: &File) -> bool {
     ["json", "xml", "yaml", "yml"].contains(&ending(file).as_str()) && !file.path.starts_with('.')

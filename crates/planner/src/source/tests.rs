@@ -223,3 +223,12 @@ fn too_many_files_and_a_plan_file_that_is_too_large_are_refused() {
     let large = file("1_a.toml".to_owned(), " ".repeat(super::FILE_BYTES_MAX + 1));
     assert_eq!(super::file(large, None).err(), Some(super::Error::TooLarge("1_a.toml".to_owned())));
 }
+
+#[test]
+fn the_counter_of_diesel_only_orders_migrations_of_one_second() {
+    let names =
+        ["2026-01-01-120000_a", "2026-01-02-120000-0009_b", "2026-01-02-120000-000a_c", "2026-01-03-120000_d"];
+    let file = |name| super::File { path: format!("{name}/up.sql"), shown: String::new(), text: String::new() };
+    let changes = super::folder("m", names.map(file).into()).unwrap();
+    assert_eq!(Vec::from_iter(changes.iter().map(|change| &change.name)), names);
+}

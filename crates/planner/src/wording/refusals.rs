@@ -61,7 +61,9 @@ messages! {
     NoColumn { table, column }: "table {table} has no column `{column}`", "{CORRECT_NAME}";
     NoConstraint { table, name }: "table {table} has no constraint {name}", "{CORRECT_NAME}";
     OperationWithoutSql: "Django runs Python code here, which is not in the file",
-        "write that operation as SQL in the place of this comment";
+        "write that operation as SQL in the place of this comment, or `-- lockstep: skip REASON`";
+    UndecidedMigration { cause }: "the capture has no SQL for this part: {cause}",
+        "replace this line with SQL that does the same on every database, or with `-- lockstep: skip REASON`";
     Placeholder { name }: "the placeholder ${{{name}}} would reach the database as that text",
         "fill in its value; if you mean the text, build it from two strings";
     ToolInstruction { instruction, tool }: "`{instruction}` tells {tool} what to run, and Lockstep does not evaluate it",

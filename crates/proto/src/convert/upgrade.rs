@@ -1,8 +1,8 @@
 //! What an agent is asked to plan, and its plan.
 
-use super::{Error, optional, position, required};
+use super::{Error, enumeration, optional, position, required};
 use crate::v1;
-use crate::view::{Gap, MigrationFile, Occurrence, PlanProblem, Risk, Upgrade, UpgradePlan};
+use crate::view::{Gap, MigrationFile, Occurrence, PlanProblem, Risk, SchemaDump, Upgrade, UpgradePlan};
 
 fn all<T, U: From<T>>(items: Vec<T>) -> Vec<U> {
     items.into_iter().map(Into::into).collect()
@@ -110,5 +110,14 @@ impl From<v1::Risk> for Risk {
     fn from(v1::Risk { code, occurrences }: v1::Risk) -> Self {
         let occurrence = |v1::Occurrence { place, text }| Occurrence { place, text };
         Self { code, occurrences: occurrences.into_iter().map(occurrence).collect() }
+    }
+}
+
+impl TryFrom<v1::GetSchemaDumpResponse> for SchemaDump {
+    type Error = Error;
+
+    fn try_from(message: v1::GetSchemaDumpResponse) -> Result<Self, Error> {
+        let v1::GetSchemaDumpResponse { engine, engine_version, scripts } = message;
+        Ok(Self { engine: enumeration::<v1::Engine, _>("engine", engine)?, engine_version, scripts })
     }
 }

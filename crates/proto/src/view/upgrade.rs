@@ -121,3 +121,15 @@ pub struct Occurrence {
     /// For people.
     pub text: String,
 }
+
+/// SQL that creates an empty copy of a database, with the rows of its migration tool's tables.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct SchemaDump {
+    /// Of the database.
+    pub engine: lockstep_core::Engine,
+    /// As in [`super::Catalog`].
+    pub engine_version: u32,
+    /// In order. Each has one or more statements.
+    pub scripts: Vec<String>,
+}

@@ -16,12 +16,7 @@ pub(crate) fn read(paths: &[PathBuf], name: Option<&str>) -> Result<Vec<Change>,
     let mut changes = Vec::new();
     for path in paths {
         if path.is_dir() {
-            let mut files = Vec::new();
-            check_named(path)?;
-            let root = path.canonicalize().map_err(|error| unreadable(path, &error))?;
-            collect(&root, path, "", 0, &mut files)?;
-            let found = source::folder(&path.display().to_string(), files);
-            changes.extend(found.map_err(|error| Failure::usage(error.to_string()))?);
+            changes.extend(folder(path)?.map_err(|error| Failure::usage(error.to_string()))?);
         } else {
             changes.push(single(path)?);
         }
@@ -35,6 +30,26 @@ pub(crate) fn read(paths: &[PathBuf], name: Option<&str>) -> Result<Vec<Change>,
         }
     }
     Ok(changes)
+}
+
+/// The changes of a folder that may be empty, or may not exist yet.
+pub(crate) fn read_if_any(path: &Path) -> Result<Vec<Change>, Failure> {
+    if !path.exists() {
+        return check_named(path).map(|()| Vec::new());
+    }
+    match folder(path)? {
+        Err(source::Error::Empty(_)) => Ok(Vec::new()),
+        found => found.map_err(|error| Failure::usage(error.to_string())),
+    }
+}
+
+/// The outer error is the disk's, the inner one the layout's.
+fn folder(path: &Path) -> Result<Result<Vec<Change>, source::Error>, Failure> {
+    let mut files = Vec::new();
+    check_named(path)?;
+    let root = path.canonicalize().map_err(|error| unreadable(path, &error))?;
+    collect(&root, path, "", 0, &mut files)?;
+    Ok(source::folder(&path.display().to_string(), files))
 }
 
 fn single(path: &Path) -> Result<Change, Failure> {

@@ -5,6 +5,7 @@ mod apply;
 pub(super) mod approve;
 pub(super) mod baseline;
 mod cancel;
+mod capture;
 pub(super) mod cluster;
 pub(super) mod files;
 mod housekeeping;
@@ -32,6 +33,8 @@ use std::io::{BufRead as _, IsTerminal as _};
 /// What can be done with changes.
 #[derive(clap::Subcommand, Debug)]
 pub(crate) enum Command {
+    /// Write the SQL of a framework's pending migrations to files, by running its command on a throwaway database
+    Capture(capture::Arguments),
     /// Show which steps SQL or plan files would become, and why. Submits nothing
     Plan(plan::Arguments),
     /// Submit SQL or plan files as changes, one after the other, and follow each
@@ -65,6 +68,7 @@ pub(crate) enum Command {
 /// Runs one of them.
 pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Failure> {
     match command {
+        Command::Capture(arguments) => capture::run(&arguments, context).await,
         Command::Plan(arguments) => plan::run(&arguments, context).await,
         Command::Apply(arguments) => apply::run(&arguments, context).await,
         Command::Baseline(arguments) => baseline::run(&arguments, context).await,

@@ -9,7 +9,7 @@ use crate::output::Output;
 use lockstep_core::drift::Ignored;
 use lockstep_core::{Drift, Engine, Schema};
 use lockstep_database::{Database, Error, plain};
-use lockstep_planner::history::{self, History};
+use lockstep_planner::bookkeeping::history::{self, History};
 use std::path::Path;
 use std::sync::Arc;
 

@@ -66,11 +66,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         Some(project) => (same_project(project, arguments)?, false),
         None => (new_project(arguments, context)?, true),
     };
-    let files = if files::has_no_files(&project.folder) {
-        Vec::new()
-    } else {
-        files::read(std::slice::from_ref(&project.folder), None)?
-    };
+    let files = files::read_if_any(&project.folder)?;
 
     let config = if local.settings().exists() {
         settings::reuse(&local, arguments).await?

@@ -3,7 +3,7 @@
 use crate::exit::Exit;
 use crate::failure::Failure;
 use lockstep_client::{Client, Kind, view};
-use lockstep_planner::history::History;
+use lockstep_planner::bookkeeping::history::History;
 use lockstep_planner::source::Change;
 
 /// The files that a tool's table lists.

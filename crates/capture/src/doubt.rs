@@ -1,0 +1,104 @@
+//! Finds the parts of a migration whose recording may be wrong for a real database.
+
+use crate::effect::{Effect, Verb};
+use crate::recording::Statement;
+use lockstep_core::Engine;
+use lockstep_planner::bookkeeping::PERMISSION_TABLES;
+use lockstep_sql::{Kind, pieces, tokens};
+use std::ops::Range;
+
+/// Tokens that are shown of a statement whose twin has another shape.
+const BEGINNING_TOKENS: usize = 3;
+
+/// One definition, or all reads and writes between two definitions. It is decided as a whole: half a data migration helps nobody.
+pub(crate) struct Part {
+    /// Among the migration's statements.
+    pub(crate) positions: Range<usize>,
+    /// `None`: its statements hold for every database.
+    pub(crate) doubt: Option<Cause>,
+}
+
+/// It completes the sentence "the migration ...".
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Cause {
+    #[error("reads rows of {0}")]
+    ReadsRows(String),
+    #[error("calls {0}, and may use its result")]
+    CallsFunction(String),
+    #[error("sends a value that differs from run to run, such as a generated id")]
+    Differs,
+    #[error("may use the id of a content type or permission")]
+    PermissionId,
+    #[error("writes rows after an undecided part")]
+    FollowsDoubt,
+    #[error("sends binary data as text")]
+    BinaryData,
+    /// SQLite's row ids cannot be shifted for the second run.
+    #[error("may use the id of a row that it has inserted")]
+    RowId,
+    #[error("repeats a statement, or fires a trigger: SQLite reports both alike")]
+    Repeated,
+}
+
+/// `twins` are the statements of the second run.
+pub(crate) fn parts(engine: Engine, statements: &[Statement], twins: &[Statement]) -> Vec<Part> {
+    let uses_rows = |statement: &Statement| !matches!(statement.effect, Effect::Definition | Effect::Setting);
+    let mut parts: Vec<Part> = Vec::new();
+    for chunk in statements.chunk_by(|one, next| uses_rows(one) && uses_rows(next)) {
+        let start = parts.last().map_or(0, |last| last.positions.end);
+        let positions = start..start + chunk.len();
+        let writes = chunk.iter().any(|statement| matches!(statement.effect, Effect::Write { .. }));
+        let own =
+            positions.clone().find_map(|at| cause(engine, &statements[..at], &statements[at], twins.get(at)));
+        let follows = writes && parts.iter().any(|part| part.doubt.is_some());
+        parts.push(Part { positions, doubt: own.or(follows.then_some(Cause::FollowsDoubt)) });
+    }
+    if twins.len() > statements.len() && parts.iter().all(|part| part.doubt.is_none()) {
+        parts.push(Part { positions: 0..0, doubt: Some(Cause::Differs) });
+    }
+    parts
+}
+
+fn cause(engine: Engine, earlier: &[Statement], statement: &Statement, twin: Option<&Statement>) -> Option<Cause> {
+    let (sql, is_sqlite) = (&statement.text.sql, engine == Engine::Sqlite);
+    let is_of_permissions = |table: &String| PERMISSION_TABLES.contains(&table.as_str());
+    let has_read_permissions = || {
+        earlier
+            .iter()
+            .any(|one| matches!(&one.effect, Effect::Read { tables } if tables.iter().all(is_of_permissions)))
+    };
+    let has_inserted =
+        || earlier.iter().any(|one| matches!(one.effect, Effect::Write { verb: Verb::InsertValues, .. }));
+    let has_number = || tokens(engine, sql).any(|token| token.kind == Kind::Number);
+    match &statement.effect {
+        Effect::Read { tables } => {
+            tables.iter().find(|table| !is_of_permissions(table)).cloned().map(Cause::ReadsRows)
+        }
+        Effect::Call { function } => Some(Cause::CallsFunction(function.clone())),
+        Effect::Write { table, .. } if is_of_permissions(table) || has_read_permissions() => {
+            Some(Cause::PermissionId)
+        }
+        _ if twin != Some(statement) => Some(Cause::Differs),
+        _ if has_binary_data(engine, sql) => Some(Cause::BinaryData),
+        Effect::Write { .. } if is_sqlite && has_number() && has_inserted() => Some(Cause::RowId),
+        Effect::Write { .. } if is_sqlite && earlier.last() == Some(statement) => Some(Cause::Repeated),
+        _ => None,
+    }
+}
+
+/// Bytes that are no UTF-8 do not survive the log. MariaDB writes them there as `\xFF`, which its parser does not read back.
+fn has_binary_data(engine: Engine, sql: &str) -> bool {
+    sql.contains(char::REPLACEMENT_CHARACTER)
+        || (engine == Engine::Mariadb && sql.replace("\\\\", "").contains("\\x"))
+}
+
+/// A statement with `?` for each token that its twin lacks, so that every capture prints the same.
+pub(crate) fn without_differences(engine: Engine, sql: &str, twin: Option<&Statement>) -> String {
+    let own = Vec::from_iter(pieces(engine, sql));
+    let others = Vec::from_iter(pieces(engine, twin.map_or("", |twin| &twin.text.sql)));
+    if own.len() != others.len() {
+        let beginning = tokens(engine, sql).take(BEGINNING_TOKENS).map(|token| token.text);
+        return Vec::from_iter(beginning.chain(["..."])).join(" ");
+    }
+    own.iter().zip(&others).map(|(piece, other)| if piece == other { piece.text } else { "?" }).collect()
+}

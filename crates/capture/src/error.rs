@@ -1,0 +1,78 @@
+//! Why a capture has failed.
+
+use lockstep_database::local_server;
+use std::process::ExitStatus;
+
+/// Why a capture has failed. None is retryable.
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    /// No server could be started.
+    #[error(transparent)]
+    Server(#[from] local_server::Error),
+    /// The throwaway server failed.
+    #[error(transparent)]
+    Database(#[from] lockstep_database::Error),
+    /// The temporary folder cannot be used.
+    #[error("cannot use the temporary folder: {0}")]
+    TemporaryFolder(#[from] std::io::Error),
+    /// The schema cannot be read as statements, or the server refuses one.
+    #[error("the schema cannot be loaded: {0}")]
+    Schema(String),
+    /// The command could not be started.
+    #[error("cannot run {program}: {source}")]
+    NotStarted {
+        /// Its first word.
+        program: String,
+        /// The system's reason.
+        source: std::io::Error,
+    },
+    /// The command failed.
+    #[error("the command failed on the throwaway database ({status}):\n{output}")]
+    CommandFailed {
+        /// How it ended.
+        status: ExitStatus,
+        /// Its last lines.
+        output: String,
+    },
+    /// The command used another database, or none.
+    #[error("the command did not connect to the throwaway database, so it may have migrated another one")]
+    NotConnected,
+    /// The command sent something that a migration file cannot hold.
+    #[error("a statement of the command cannot be written to a file: {0}")]
+    Unreadable(String),
+    /// The command changed the schema, and wrote no known tool's table.
+    #[error("the command changed the schema, but recorded no migration in any of {0}")]
+    UnknownTool(String),
+    /// Two runs of the command applied different migrations.
+    #[error("the command ran other migrations the second time, or ran them in another order")]
+    NotRepeatable,
+    /// A person has edited a file, and its migration has changed too.
+    #[error("{file} was edited, and its migration {migration} has changed as well")]
+    Diverged {
+        /// As shown to people.
+        file: String,
+        /// The tool's name for it.
+        migration: String,
+        /// The first line that says that the file is up to date.
+        header: String,
+    },
+    /// A file's migration is neither applied nor pending.
+    #[error("{file} was captured from the migration {migration}, which the command no longer runs")]
+    Stale {
+        /// As shown to people.
+        file: String,
+        /// The tool's name for it.
+        migration: String,
+    },
+    /// A file fails on a fresh copy.
+    #[error("{file} fails on a fresh copy of the schema: {reason}")]
+    ReplayFailed {
+        /// Within the folder.
+        file: String,
+        /// The server's reason.
+        reason: String,
+    },
+    /// The files do not do what the command does.
+    #[error("the files give another schema than the command: {}", .0.join("; "))]
+    ReplayDiffers(Vec<String>),
+}

@@ -1,0 +1,135 @@
+//! Turns the migrations of a framework into SQL files: runs its own command on a throwaway database, and reads the server's log.
+//!
+//! The command runs twice, the second time with other generated ids. A statement that differs between the runs, or that follows a read of
+//! the application's rows, may be wrong for a real database: its file stays undecided, and cannot be applied until a person has edited it.
+//! A third database replays the files, and must end with the command's schema.
+//!
+//! Deliberately absent: reading or writing the folder, and any knowledge of a cluster.
+
+mod clock;
+mod command;
+mod doubt;
+mod effect;
+mod error;
+mod folder;
+mod migration;
+mod permissions;
+mod recording;
+mod sandbox;
+mod syntax;
+
+pub use command::Command;
+pub use error::Error;
+pub use folder::{File, State};
+
+use folder::Folder;
+use lockstep_core::{Engine, Schema};
+use lockstep_planner::bookkeeping::recording_tables;
+use lockstep_planner::source::Change;
+use migration::{Run, terminated};
+use permissions::{Changes, Snapshot};
+use sandbox::{Ids, Sandbox, Server};
+use std::collections::BTreeSet;
+use std::time::SystemTime;
+
+/// The schema on which the pending migrations run.
+#[derive(Clone, Debug)]
+pub struct Base {
+    /// Of the databases.
+    pub engine: Engine,
+    /// PostgreSQL's major version. `None`, or not installed: the newest one on this machine.
+    pub version: Option<u32>,
+    /// SQL that creates the schema and the rows of the tool's tables. Each text may hold several statements.
+    pub scripts: Vec<String>,
+    /// True: a statement that the throwaway server refuses is a warning, not an error.
+    pub may_be_incomplete: bool,
+}
+
+/// The files that the folder should have.
+#[derive(Clone, Debug, Default)]
+pub struct Capture {
+    /// One for each pending migration, in order, and one for Django's new permissions.
+    pub files: Vec<File>,
+    /// About anything that was left out.
+    pub warnings: Vec<String>,
+}
+
+/// Captures the migrations that `command` runs on `base`. `existing` are the changes of the folder.
+///
+/// # Errors
+///
+/// See [`Error`].
+pub async fn capture(base: &Base, command: Command<'_>, existing: &[Change]) -> Result<Capture, Error> {
+    let mut server = Server::start(base).await?;
+    let sandbox = server.sandbox(Ids::Usual).await?;
+    let mut warnings = Vec::from_iter(sandbox.refused.iter().map(|refused| format!("the copy lacks {refused}")));
+    let (applied, permissions) = (applied_migrations(&sandbox).await?, Snapshot::read(&sandbox).await?);
+
+    let run = record(&sandbox, command).await?;
+    let (wanted, new_permissions) = (sandbox.schema().await?, Snapshot::read(&sandbox).await?);
+    warnings.extend(
+        run.tables_written_outside
+            .iter()
+            .map(|table| format!("the command writes {table} outside of its migrations, which is not captured")),
+    );
+
+    let twin = match run.migrations.is_empty() {
+        true => Run::default(),
+        false => record(&server.sandbox(Ids::Shifted).await?, command).await?,
+    };
+    if !run.ids().eq(twin.ids()) {
+        return Err(Error::NotRepeatable);
+    }
+
+    let mut folder = Folder::new(existing);
+    let mut permissions = Changes::between(base.engine, &permissions, &new_permissions);
+    for (mut migration, mut twin) in run.migrations.into_iter().zip(twin.migrations) {
+        let writes = permissions.take_named(&migration.permission_words(base.engine));
+        migration.replace_permission_writes(&writes);
+        twin.replace_permission_writes(&writes);
+        folder.add_migration(migration.draft(&twin, base.engine))?;
+    }
+    let writes = permissions.statements(&folder.captured_permissions());
+    folder.add_permissions(&Vec::from_iter(writes.iter().map(|text| terminated(base.engine, text))));
+    let files = folder.finish(&applied)?;
+    if !files.is_empty() {
+        replay(&server.sandbox(Ids::Usual).await?, &files, &wanted).await?;
+    }
+    Ok(Capture { files, warnings })
+}
+
+/// Runs the command, and sorts its statements into migrations.
+async fn record(sandbox: &Sandbox, command: Command<'_>) -> Result<Run, Error> {
+    let started = SystemTime::now();
+    sandbox.start_log().await?;
+    command.run(&sandbox.address).await?;
+    let log = sandbox.read_log().await?;
+    if log.is_empty() {
+        return Err(Error::NotConnected);
+    }
+    let (engine, period) = (sandbox.address.engine, started..=SystemTime::now());
+    let mut statements = recording::read(engine, &log, sandbox.names().await?)?;
+    for statement in &mut statements {
+        statement.text.sql = clock::without_current_times(engine, &statement.text.sql, &period);
+    }
+    Run::of(engine, statements)
+}
+
+/// The migrations that the tools' tables list.
+async fn applied_migrations(sandbox: &Sandbox) -> Result<BTreeSet<String>, Error> {
+    let mut applied = BTreeSet::new();
+    for (table, key) in recording_tables() {
+        applied.extend(sandbox.rows(table, key).await?.iter().map(|row| row.join(".")));
+    }
+    Ok(applied)
+}
+
+/// Runs the files on a fresh sandbox, which must end with the schema `wanted`.
+async fn replay(sandbox: &Sandbox, files: &[File], wanted: &Schema) -> Result<(), Error> {
+    for file in files {
+        let failed = |reason| Error::ReplayFailed { file: file.path.clone(), reason };
+        sandbox.run(&file.replayed).await.map_err(failed)?;
+    }
+    let differences = sandbox.schema().await?.diff(wanted);
+    if differences.is_empty() { Ok(()) } else { Err(Error::ReplayDiffers(differences)) }
+}

@@ -1,0 +1,269 @@
+//! Throwaway databases with the base schema, on a server that ends with the capture.
+//!
+//! Their owner is no superuser, since the schema may come from another machine. The administrator only creates extensions and roles.
+
+mod address;
+mod mysql;
+mod postgres;
+mod sqlite;
+
+pub(crate) use address::Address;
+
+use crate::effect::Names;
+use crate::syntax::Tokens;
+use crate::{Base, Error};
+use lockstep_core::{Engine, Schema};
+use lockstep_database::local_postgres::{LocalPostgres, find_programs_of};
+use lockstep_database::local_server::{LocalServer, Settings};
+use lockstep_database::plain::{self, Connection, Value};
+use lockstep_planner::script;
+use lockstep_sql::quote;
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::PathBuf;
+use tempfile::TempDir;
+
+/// The owner of the databases.
+const USER: &str = "lockstep_capture";
+
+/// Characters of a statement that an error quotes.
+const QUOTED_CHARS_MAX: usize = 80;
+
+/// One entry of a server's log.
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Entry {
+    pub(crate) session: String,
+    pub(crate) event: Event,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Event {
+    /// One or more statements, with their parameters filled in. Only PostgreSQL leaves failed ones out.
+    Executed(String),
+    Failed,
+}
+
+/// Which ids a sandbox generates.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Ids {
+    Usual,
+    /// Other ones, except on SQLite.
+    Shifted,
+}
+
+pub(crate) struct Server {
+    engine: Engine,
+    statements: Vec<String>,
+    may_be_incomplete: bool,
+    /// `None` for SQLite. It stops before its folder is removed.
+    local: Option<LocalServer>,
+    folder: TempDir,
+    password: String,
+    sandboxes: u32,
+}
+
+pub(crate) struct Sandbox {
+    pub(crate) address: Address,
+    /// The statements of the base schema that the server has refused, each with its reason.
+    pub(crate) refused: Vec<String>,
+    owner: Connection,
+    /// On SQLite, a second connection of the owner.
+    administrator: Connection,
+    /// Unused on MariaDB and MySQL, which log to a table.
+    log: PathBuf,
+}
+
+impl Server {
+    pub(crate) async fn start(base: &Base) -> Result<Self, Error> {
+        let mut statements = Vec::new();
+        for text in &base.scripts {
+            let split = script::split(base.engine, text).map_err(|error| Error::Schema(error.to_string()))?;
+            statements.extend(split.into_iter().map(|text| text.sql));
+        }
+        statements.retain(|sql| !is_left_out(&Tokens::of(base.engine, sql)));
+
+        let folder = tempfile::Builder::new().prefix("lockstep-capture-").tempdir()?;
+        // The server may run as a user of its own.
+        std::fs::set_permissions(folder.path(), Permissions::from_mode(0o711))?;
+        let (engine, version, directory) = (base.engine, base.version, folder.path().join("server"));
+        let more = match engine {
+            Engine::Postgres => postgres::SETTINGS.as_slice(),
+            Engine::Mariadb | Engine::Mysql => &mysql::SETTINGS,
+            Engine::Sqlite => &[],
+        };
+        let more = more.iter().map(ToString::to_string).collect();
+        let settings =
+            Settings { fsync: false, temporary: true, password: Some(random()), more, ..Settings::default() };
+        let start = move || match version.and_then(find_programs_of).filter(|_| engine == Engine::Postgres) {
+            Some(programs) => LocalPostgres::start_with(&programs, &directory, &settings)
+                .map(|server| Some(LocalServer::Postgres(server))),
+            None => LocalServer::start(engine, &directory, &settings),
+        };
+        let local = tokio::task::spawn_blocking(start).await.map_err(std::io::Error::other)??;
+
+        let may_be_incomplete = base.may_be_incomplete;
+        Ok(Self { engine, statements, may_be_incomplete, local, folder, password: random(), sandboxes: 0 })
+    }
+
+    /// A new database with the base schema. Each has another name, so a statement that holds the name differs between runs.
+    pub(crate) async fn sandbox(&mut self, ids: Ids) -> Result<Sandbox, Error> {
+        self.sandboxes += 1;
+        let (name, folder) = (format!("{USER}_{}", self.sandboxes), self.folder.path());
+        let password = self.password.clone();
+        let mut address =
+            Address { engine: self.engine, port: 0, database: name.clone(), password, hook_folder: None };
+        let mut log = folder.join("server/log");
+        match &self.local {
+            Some(LocalServer::Postgres(server)) => {
+                address.port = server.port();
+                postgres::create(server, &address).await?;
+            }
+            Some(LocalServer::Mysql(server)) => {
+                address.port = server.port();
+                mysql::create(server, &address, ids).await?;
+            }
+            None => log = sqlite::create(&folder.join(&name), &mut address)?,
+        }
+
+        let administrator = self.local.as_ref().map_or_else(|| address.dsn(), |server| server.dsn(&name));
+        let mut sandbox = Sandbox {
+            owner: address.connect().await?,
+            administrator: plain::connect(self.engine, &administrator).await?,
+            refused: Vec::new(),
+            address,
+            log,
+        };
+        sandbox.refused = sandbox.load(&self.statements).await?;
+        if let Some(refused) = sandbox.refused.first().filter(|_| !self.may_be_incomplete) {
+            return Err(Error::Schema(refused.clone()));
+        }
+        if self.engine == Engine::Postgres {
+            postgres::move_sequences(&sandbox, ids).await?;
+        }
+        Ok(sandbox)
+    }
+}
+
+impl Sandbox {
+    /// Runs statements, and returns those that fail. One may need a later one, as views do in MariaDB's order.
+    async fn load(&self, statements: &[String]) -> Result<Vec<String>, Error> {
+        // A dump changes the settings of its session.
+        let loader = self.address.connect().await?;
+        match self.address.engine {
+            Engine::Postgres => loader.batch("SET check_function_bodies = off").await?,
+            Engine::Mariadb | Engine::Mysql => loader.batch("SET foreign_key_checks = 0").await?,
+            Engine::Sqlite => {}
+        }
+        let mut pending = Vec::from_iter(statements);
+        loop {
+            let mut refused = Vec::new();
+            for sql in &pending {
+                let outcome = match postgres::run_privileged(self, sql).await {
+                    Some(outcome) => outcome,
+                    None => loader.batch(sql).await,
+                };
+                refused.extend(outcome.err().map(|error| (*sql, error)));
+            }
+            if refused.is_empty() || refused.len() == pending.len() {
+                return Ok(refused.iter().map(|(sql, error)| failure(sql, error)).collect());
+            }
+            pending = refused.into_iter().map(|(sql, _)| sql).collect();
+        }
+    }
+
+    /// Runs a file as its owner. The error names the statement and the reason.
+    pub(crate) async fn run(&self, text: &str) -> Result<(), String> {
+        for text in script::split(self.address.engine, text).map_err(|error| error.to_string())? {
+            self.owner.batch(&text.sql).await.map_err(|error| failure(&text.sql, &error))?;
+        }
+        Ok(())
+    }
+
+    /// Logs the statements of connections that are opened from now on.
+    pub(crate) async fn start_log(&self) -> Result<(), Error> {
+        match self.address.engine {
+            Engine::Postgres => postgres::start_log(self).await,
+            Engine::Mariadb | Engine::Mysql => mysql::start_log(self).await,
+            Engine::Sqlite => Ok(()),
+        }
+    }
+
+    pub(crate) async fn read_log(&self) -> Result<Vec<Entry>, Error> {
+        match self.address.engine {
+            Engine::Postgres => postgres::read_log(self),
+            Engine::Mariadb | Engine::Mysql => mysql::read_log(self).await,
+            Engine::Sqlite => sqlite::read_log(&self.log),
+        }
+    }
+
+    pub(crate) async fn names(&self) -> Result<Names, Error> {
+        let queries = match self.address.engine {
+            Engine::Postgres => postgres::NAMES,
+            Engine::Mariadb | Engine::Mysql => mysql::NAMES,
+            Engine::Sqlite => return Ok(sqlite::names()),
+        };
+        let names = async |sql| Ok::<_, Error>(self.query(sql).await?.concat().into_iter().collect());
+        Ok(Names {
+            catalog_tables: names(queries.catalog_tables).await?,
+            functions: names(queries.functions).await?,
+        })
+    }
+
+    pub(crate) async fn schema(&self) -> Result<Schema, Error> {
+        Ok(lockstep_database::connect(self.address.engine, &self.address.dsn())?.schema().await?)
+    }
+
+    /// These columns of each row, as text. No rows if the table or a column does not exist.
+    pub(crate) async fn rows(&self, table: &str, columns: &[&str]) -> Result<Vec<Vec<String>>, Error> {
+        let columns =
+            Vec::from_iter(columns.iter().map(|column| format!("t.{}", quote(self.address.engine, column))));
+        match self.query(&format!("SELECT {} FROM {table} AS t", columns.join(", "))).await {
+            Err(Error::Database(lockstep_database::Error::Statement { .. })) => Ok(Vec::new()),
+            rows => rows,
+        }
+    }
+
+    async fn query(&self, sql: &str) -> Result<Vec<Vec<String>>, Error> {
+        let rows = self.owner.query(sql, &[]).await?;
+        Ok(rows.into_iter().map(|row| row.into_iter().map(text).collect()).collect())
+    }
+}
+
+/// The queries for [`Names`].
+struct NameQueries {
+    catalog_tables: &'static str,
+    functions: &'static str,
+}
+
+/// True for a statement of a dump about owners and rights, or about a table that SQLite creates itself.
+fn is_left_out(tokens: &Tokens<'_>) -> bool {
+    let sets_owner = tokens.positions().any(|at| {
+        tokens.is(at, &["owner"]) && tokens.is(at + 1, &["to"]) && !tokens.is(at - 1, &["column", "rename"])
+    });
+    tokens.is(0, &["grant", "revoke"])
+        || (tokens.is(0, &["alter"]) && (sets_owner || tokens.is(1, &["default"])))
+        || (tokens.is(0, &["comment"]) && tokens.is(2, &["extension", "schema"]))
+        || (tokens.is(0, &["create"]) && tokens.is(2, &["sqlite_sequence", "sqlite_stat1"]))
+}
+
+fn failure(sql: &str, error: &lockstep_database::Error) -> String {
+    let beginning =
+        String::from_iter(Vec::from_iter(sql.split_whitespace()).join(" ").chars().take(QUOTED_CHARS_MAX));
+    match error {
+        lockstep_database::Error::Statement { message, .. } => format!("`{beginning}`: {message}"),
+        other => format!("`{beginning}`: {other}"),
+    }
+}
+
+fn text(value: Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::Integer(number) => number.to_string(),
+        Value::Real(number) => number.to_string(),
+        Value::Text(text) => text,
+    }
+}
+
+fn random() -> String {
+    uuid::Uuid::new_v4().simple().to_string()
+}

@@ -1,0 +1,140 @@
+//! `lockstep change capture`: the SQL of a framework's pending migrations, as files.
+
+use super::files;
+use crate::context::Context;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::{engine_version, render};
+use lockstep_capture::{Base, Command, Error, File, State};
+use lockstep_core::Engine;
+use std::io::Write as _;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+
+#[derive(clap::Args, Debug)]
+pub(crate) struct Arguments {
+    /// Folder of the SQL files. It is created if it does not exist [default: the project's]
+    #[arg(value_name = "FOLDER")]
+    folder: Option<PathBuf>,
+    /// Write nothing, and exit with 1 if a file is missing or out of date
+    #[arg(long)]
+    check: bool,
+    /// Capture for this engine (postgres, mariadb, mysql, sqlite) without asking the cluster
+    #[arg(long, value_name = "ENGINE")]
+    engine: Option<Engine>,
+    /// Version of PostgreSQL to use if it is installed, e.g. 15 [default: the newest one]
+    #[arg(long, value_name = "VERSION", requires = "engine")]
+    engine_version: Option<String>,
+    /// SQL file with the present schema and the rows of the framework's own tables [default: an empty database]
+    #[arg(long, value_name = "FILE", requires = "engine")]
+    schema: Option<PathBuf>,
+    /// The framework's migrate command. It finds the database in DATABASE_URL or libpq's variables; in its arguments, {url}, {host},
+    /// {port}, {user}, {password} and {database} are filled in [default: the project's]
+    #[arg(value_name = "COMMAND", last = true)]
+    command: Vec<String>,
+}
+
+pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
+    let (folder, command) = folder_and_command(arguments, context)?;
+    let existing = files::read_if_any(folder)?;
+    let base = base(arguments, context).await?;
+    context.output.say(&format!("running `{}` on a throwaway copy of the schema", command.words.join(" ")));
+    let captured = lockstep_capture::capture(&base, command, &existing).await;
+    let captured = captured.map_err(|error| failure(&error, arguments))?;
+    captured.warnings.iter().for_each(|warning| context.output.say(&format!("warning: {warning}")));
+
+    let outdated = Vec::from_iter(captured.files.iter().filter(|file| file.state != State::UpToDate));
+    if !arguments.check {
+        outdated.iter().try_for_each(|file| write(folder, file))?;
+    }
+    context.output.print(&captured.files, |look| render::captured(folder, &captured.files, look))?;
+
+    if arguments.check && !outdated.is_empty() {
+        let message = format!("{} is out of date", folder.display());
+        return Err(
+            Failure::new(Exit::Failed, message).hint("run this command without --check, and commit the files")
+        );
+    }
+    if captured.files.iter().all(|file| file.undecided.is_none()) {
+        return Ok(Exit::Ok);
+    }
+    context.output.say("needs a decision: replace each `-- lockstep: undecided` line with SQL, or with `-- lockstep: skip REASON`");
+    Ok(Exit::NeedsDecision)
+}
+
+/// The project's own command runs in the project's directory.
+fn folder_and_command<'a>(
+    arguments: &'a Arguments,
+    context: &'a Context,
+) -> Result<(&'a Path, Command<'a>), Failure> {
+    let project = || {
+        context.project()?.filter(|project| !project.migrate.is_empty()).ok_or_else(|| {
+            Failure::usage("no project here has a migrate command")
+                .hint("name the folder and the command: lockstep change capture FOLDER -- COMMAND")
+        })
+    };
+    let folder = match &arguments.folder {
+        Some(folder) => folder,
+        None => &project()?.folder,
+    };
+    let command = match &arguments.command[..] {
+        [] => project().map(|project| Command { words: &project.migrate, directory: &project.root })?,
+        words => Command { words, directory: Path::new("") },
+    };
+    Ok((folder, command))
+}
+
+async fn base(arguments: &Arguments, context: &Context) -> Result<Base, Failure> {
+    if let Some(engine) = arguments.engine {
+        let version =
+            arguments.engine_version.as_deref().map(|text| engine_version::read(engine, text)).transpose()?;
+        let scripts = Vec::from_iter(arguments.schema.as_deref().map(files::text).transpose()?);
+        return Ok(Base { engine, version, scripts, may_be_incomplete: false });
+    }
+    let dump = async { Ok::<_, Failure>(context.client().await?.schema_dump().await?) }.await;
+    let dump = dump.map_err(|failure| match failure.exit {
+        Exit::NoQuorum => failure.hint("--engine and --schema capture without a cluster"),
+        _ => failure,
+    })?;
+    Ok(Base {
+        engine: dump.engine,
+        version: Some(dump.engine_version),
+        scripts: dump.scripts,
+        may_be_incomplete: true,
+    })
+}
+
+/// A file is either whole or unchanged.
+fn write(folder: &Path, file: &File) -> Result<(), Failure> {
+    let path = folder.join(&file.path);
+    let write = || {
+        std::fs::create_dir_all(folder)?;
+        let permissions = std::fs::Permissions::from_mode(0o666);
+        let mut temporary = tempfile::Builder::new().permissions(permissions).tempfile_in(folder)?;
+        temporary.write_all(file.text.as_bytes())?;
+        temporary.persist(&path).map(drop).map_err(|error| error.error)
+    };
+    write().map_err(|error| Failure::new(Exit::Failed, format!("cannot write {}: {error}", path.display())))
+}
+
+fn failure(error: &Error, arguments: &Arguments) -> Failure {
+    let failure = Failure::new(Exit::Failed, error.to_string());
+    match error {
+        Error::Schema(_) | Error::NotStarted { .. } => Failure::usage(failure.message),
+        Error::CommandFailed { .. } if arguments.schema.is_some() => failure.hint(
+            "if it repeats applied migrations, add the rows of the framework's own table to the schema file",
+        ),
+        Error::NotConnected => failure
+            .hint(
+                "make its settings read DATABASE_URL, or pass {url} in an argument: `-- env MY_URL={url} COMMAND`",
+            )
+            .hint("on SQLite, only Python programs can be captured"),
+        Error::Diverged { header, .. } => failure
+            .hint("move the file away, capture again, and repeat your edit")
+            .hint(format!("if the file is still right, make this its first line: {header}")),
+        Error::Stale { .. } => failure.hint("if the migration was removed or renamed, delete the file"),
+        Error::ReplayFailed { .. } | Error::ReplayDiffers(_) => failure
+            .hint("if you have edited a file, make it agree with its migration, or delete it and capture again"),
+        _ => failure,
+    }
+}

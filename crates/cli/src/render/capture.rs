@@ -1,0 +1,26 @@
+//! `change capture`.
+
+use super::look::{Look, Tone, cell, finish};
+use lockstep_capture::{File, State};
+use std::path::Path;
+
+/// One file a line.
+pub(crate) fn captured(folder: &Path, files: &[File], look: Look) -> String {
+    if files.is_empty() {
+        return "no migration is pending".to_owned();
+    }
+    let mut table = look.table(&["FILE", "STATE"]);
+    for file in files {
+        let state = match file.state {
+            State::New => "new",
+            State::Changed => "changed",
+            State::UpToDate => "up to date",
+        };
+        let state = match &file.undecided {
+            None => cell(Tone::Plain, state),
+            Some(cause) => cell(Tone::Strong, format!("{state}, undecided: {cause}")),
+        };
+        table.add_row([cell(Tone::Plain, folder.join(&file.path).display()), state]);
+    }
+    finish(table)
+}

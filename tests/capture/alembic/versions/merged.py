@@ -1,0 +1,6 @@
+revision = "merged"
+down_revision = ("inspects", "retries")
+
+
+def upgrade():
+    pass

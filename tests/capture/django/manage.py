@@ -1,0 +1,31 @@
+"""A Django project whose only setting of note is the database from DATABASE_URL. MIGRATIONS says how many it has."""
+
+import os
+import sys
+
+import dj_database_url
+import django
+import pymysql
+from django.conf import settings
+from django.core.management import execute_from_command_line
+from django.db.migrations.loader import MigrationLoader
+
+pymysql.install_as_MySQLdb()
+settings.configure(
+    DATABASES={"default": dj_database_url.config()},
+    INSTALLED_APPS=["django.contrib.contenttypes", "django.contrib.auth", "shop"],
+)
+django.setup()
+load_all = MigrationLoader.load_disk
+
+
+def load_release(loader):
+    load_all(loader)
+    last = int(os.environ["MIGRATIONS"])
+    for app, name in list(loader.disk_migrations):
+        if app == "shop" and int(name[:4]) > last:
+            del loader.disk_migrations[app, name]
+
+
+MigrationLoader.load_disk = load_release
+execute_from_command_line(sys.argv)

@@ -1,0 +1,1 @@
+"""Django creates content types only for an app that has this module."""

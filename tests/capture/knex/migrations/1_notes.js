@@ -1,0 +1,2 @@
+exports.up = (knex) => knex.schema.createTable("notes", (table) => table.increments());
+exports.down = () => {};
