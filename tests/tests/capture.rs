@@ -206,14 +206,14 @@ impl Shop {
         self.run(format!("release prepare shop {version} FOLDER {flags}").trim_end(), 0).await;
     }
 
-    /// Runs a command on the node's own database.
+    /// Runs a command on the node's own database, as a role that may create tables.
     async fn on_node(&self, line: &str) {
         let dsn = self.cluster.shards.agent_dsn(&node(1));
         let url = match self.engine {
             Engine::Sqlite => format!("sqlite:///{dsn}"),
             Engine::Postgres => {
                 let pairs = BTreeMap::from_iter(dsn.split(' ').filter_map(|pair| pair.split_once('=')));
-                format!("postgresql://{}@{}:{}/{}", pairs["user"], pairs["host"], pairs["port"], pairs["dbname"])
+                format!("postgresql://shop_owner@{}:{}/{}", pairs["host"], pairs["port"], pairs["dbname"])
             }
             Engine::Mariadb | Engine::Mysql => dsn,
         };

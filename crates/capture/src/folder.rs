@@ -4,6 +4,7 @@
 //! the file, and never overwrites an edit.
 
 use crate::Error;
+use crate::draft::Draft;
 use lockstep_core::Source;
 use lockstep_planner::source::{self, Change};
 use serde::Serialize;
@@ -48,14 +49,6 @@ pub enum State {
     Changed,
     /// The folder has it, as captured or edited.
     UpToDate,
-}
-
-/// A migration as captured.
-pub(crate) struct Draft {
-    pub(crate) migration: String,
-    /// The file below its first line.
-    pub(crate) body: String,
-    pub(crate) definitions: String,
 }
 
 /// The first line of a file.

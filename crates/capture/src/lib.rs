@@ -9,6 +9,7 @@
 mod clock;
 mod command;
 mod doubt;
+mod draft;
 mod effect;
 mod error;
 mod folder;
@@ -22,11 +23,12 @@ pub use command::Command;
 pub use error::Error;
 pub use folder::{File, State};
 
+use draft::{Draft, terminated};
 use folder::Folder;
 use lockstep_core::{Engine, Schema};
 use lockstep_planner::bookkeeping::recording_tables;
 use lockstep_planner::source::Change;
-use migration::{Run, terminated};
+use migration::Run;
 use permissions::{Changes, Snapshot};
 use sandbox::{Ids, Sandbox, Server};
 use std::collections::BTreeSet;
@@ -63,10 +65,13 @@ pub async fn capture(base: &Base, command: Command<'_>, existing: &[Change]) -> 
     let mut server = Server::start(base).await?;
     let sandbox = server.sandbox(Ids::Usual).await?;
     let mut warnings = Vec::from_iter(sandbox.refused.iter().map(|refused| format!("the copy lacks {refused}")));
-    let (applied, permissions) = (applied_migrations(&sandbox).await?, Snapshot::read(&sandbox).await?);
+    let schema = sandbox.schema().await?;
+    let applied = applied_migrations(&sandbox, &schema).await?;
+    let old_permissions = Snapshot::read(&sandbox, &schema).await?;
 
     let run = record(&sandbox, command).await?;
-    let (wanted, new_permissions) = (sandbox.schema().await?, Snapshot::read(&sandbox).await?);
+    let wanted = sandbox.schema().await?;
+    let new_permissions = Snapshot::read(&sandbox, &wanted).await?;
     warnings.extend(
         run.tables_written_outside
             .iter()
@@ -82,12 +87,12 @@ pub async fn capture(base: &Base, command: Command<'_>, existing: &[Change]) -> 
     }
 
     let mut folder = Folder::new(existing);
-    let mut permissions = Changes::between(base.engine, &permissions, &new_permissions);
+    let mut permissions = Changes::between(base.engine, &old_permissions, &new_permissions);
     for (mut migration, mut twin) in run.migrations.into_iter().zip(twin.migrations) {
         let writes = permissions.take_named(&migration.permission_words(base.engine));
         migration.replace_permission_writes(&writes);
         twin.replace_permission_writes(&writes);
-        folder.add_migration(migration.draft(&twin, base.engine))?;
+        folder.add_migration(Draft::of(base.engine, &migration, &twin))?;
     }
     let writes = permissions.statements(&folder.captured_permissions());
     folder.add_permissions(&Vec::from_iter(writes.iter().map(|text| terminated(base.engine, text))));
@@ -116,10 +121,10 @@ async fn record(sandbox: &Sandbox, command: Command<'_>) -> Result<Run, Error> {
 }
 
 /// The migrations that the tools' tables list.
-async fn applied_migrations(sandbox: &Sandbox) -> Result<BTreeSet<String>, Error> {
+async fn applied_migrations(sandbox: &Sandbox, schema: &Schema) -> Result<BTreeSet<String>, Error> {
     let mut applied = BTreeSet::new();
     for (table, key) in recording_tables() {
-        applied.extend(sandbox.rows(table, key).await?.iter().map(|row| row.join(".")));
+        applied.extend(sandbox.rows(schema, table, key).await?.iter().map(|row| row.join(".")));
     }
     Ok(applied)
 }

@@ -1,15 +1,12 @@
 //! Sorts the statements of a run into migrations. Each ends with the tool's write to its own table.
 
 use crate::Error;
-use crate::doubt::{self, Part};
 use crate::effect::{Effect, Verb};
-use crate::folder::Draft;
 use crate::recording::Statement;
 use crate::syntax::Tokens;
 use lockstep_core::Engine;
 use lockstep_planner::bookkeeping::{self, PERMISSION_TABLES, TOOL_SETTINGS_TABLES, recording_tables};
 use lockstep_planner::script::Text;
-use lockstep_planner::source::UNDECIDED;
 use lockstep_sql::{Kind, pieces};
 use std::collections::BTreeSet;
 
@@ -25,10 +22,10 @@ pub(crate) struct Run {
 #[derive(Default)]
 pub(crate) struct Migration {
     /// The tool's name for it.
-    id: String,
-    statements: Vec<Statement>,
+    pub(crate) id: String,
+    pub(crate) statements: Vec<Statement>,
     /// The writes to the tool's table.
-    records: Vec<String>,
+    pub(crate) records: Vec<String>,
 }
 
 fn is_recording_table(table: &str) -> bool {
@@ -108,33 +105,6 @@ impl Run {
 }
 
 impl Migration {
-    /// Its file. `twin` is the same migration in the second run.
-    pub(crate) fn draft(&self, twin: &Self, engine: Engine) -> Draft {
-        let (statements, twins) = (&self.statements, &twin.statements);
-        let mut lines = Vec::new();
-        for Part { positions, doubt } in doubt::parts(engine, statements, twins) {
-            lines.extend(doubt.as_ref().map(|cause| format!("-- {UNDECIDED}: the migration {cause}\n{ADVICE}")));
-            lines.extend(positions.filter_map(|at| match (&statements[at].effect, &doubt) {
-                (Effect::Read { .. }, None) => None,
-                (_, None) => Some(terminated(engine, &statements[at].text)),
-                (Effect::Read { tables }, Some(_)) => Some(comment(&format!("a query of {}", tables.join(", ")))),
-                (_, Some(_)) => {
-                    Some(comment(&doubt::without_differences(engine, &statements[at].text.sql, twins.get(at))))
-                }
-            }));
-        }
-        lines.dedup_by(|line, previous| line == previous && line.starts_with(SENT));
-        let records = Vec::from_iter(self.records.iter().map(|sql| format!("{sql};")));
-
-        let definitions = statements.iter().filter(|statement| statement.effect == Effect::Definition);
-        Draft {
-            migration: self.id.clone(),
-            body: [lines, records].concat().join("\n") + "\n",
-            definitions: Vec::from_iter(definitions.map(|statement| terminated(engine, &statement.text)))
-                .join("\n"),
-        }
-    }
-
     /// Rows that fill such a table belong to its definition: that is how frameworks rebuild a table on SQLite.
     fn has_just_created(&self, engine: Engine, table: &str) -> bool {
         let mut definitions =
@@ -177,31 +147,13 @@ impl Migration {
     }
 }
 
-const ADVICE: &str = "\
--- Replace the line above with SQL that does the same on every database, or with \"-- lockstep: skip REASON\".
--- On the empty copy, the migration sent:";
-
-/// Begins each line of a statement that is shown and not run.
-const SENT: &str = "--   | ";
-
-fn comment(text: &str) -> String {
-    Vec::from_iter(text.split(['\n', '\r']).map(|line| format!("{SENT}{line}").trim_end().to_owned())).join("\n")
-}
-
-/// With its directives and its semicolon.
-pub(crate) fn terminated(engine: Engine, text: &Text) -> String {
-    let directives: String = text.directives.iter().map(|directive| format!("-- {directive}\n")).collect();
-    let ends_in_comment = pieces(engine, &text.sql).last().is_some_and(|piece| piece.kind == Kind::Comment);
-    format!("{directives}{}{};", text.sql, if ends_in_comment { "\n" } else { "" })
-}
-
 fn without_returning(engine: Engine, sql: &str) -> String {
     let tokens = Tokens::of(engine, sql);
     let Some(keyword) = tokens.find(&["returning"]) else { return sql.to_owned() };
-    let mut left = keyword;
+    let mut tokens_taken = 0;
     let before = pieces(engine, sql).take_while(|piece| {
-        matches!(piece.kind, Kind::Blank | Kind::Comment)
-            || left.checked_sub(1).map(|fewer| left = fewer).is_some()
+        tokens_taken += usize::from(!matches!(piece.kind, Kind::Blank | Kind::Comment));
+        tokens_taken <= keyword
     });
     before.map(|piece| piece.text).collect::<String>().trim_end().to_owned()
 }

@@ -2,7 +2,7 @@
 
 use crate::Error;
 use crate::sandbox::Sandbox;
-use lockstep_core::Engine;
+use lockstep_core::{Engine, Schema};
 use lockstep_planner::bookkeeping::{PERMISSION_TABLES, REVERT_NOTHING};
 use lockstep_planner::script::Text;
 use lockstep_sql::{is_mysql, literal};
@@ -18,10 +18,11 @@ pub(crate) struct Snapshot {
 
 impl Snapshot {
     /// Empty for another framework.
-    pub(crate) async fn read(sandbox: &Sandbox) -> Result<Self, Error> {
+    pub(crate) async fn read(sandbox: &Sandbox, schema: &Schema) -> Result<Self, Error> {
         let [types, permissions] = PERMISSION_TABLES;
-        let types = sandbox.rows(types, &["id", "app_label", "model"]).await?;
-        let permissions = sandbox.rows(permissions, &["id", "content_type_id", "codename", "name"]).await?;
+        let types = sandbox.rows(schema, types, &["id", "app_label", "model"]).await?;
+        let permissions =
+            sandbox.rows(schema, permissions, &["id", "content_type_id", "codename", "name"]).await?;
         Ok(Self {
             types: types.into_iter().flat_map(TryFrom::try_from).collect(),
             permissions: permissions.into_iter().flat_map(TryFrom::try_from).collect(),

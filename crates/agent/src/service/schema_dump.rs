@@ -3,7 +3,7 @@
 use super::Context;
 use super::catalog::status_of;
 use lockstep_database::{Database, Error, dump};
-use lockstep_planner::bookkeeping::{PERMISSION_TABLES, recording_tables};
+use lockstep_planner::bookkeeping::{PERMISSION_TABLES, recording_tables, tables_named};
 use lockstep_proto::limits::{self, RESPONSE_BYTES_MAX};
 use lockstep_proto::{status, v1};
 use tonic::Status;
@@ -23,7 +23,7 @@ pub(super) async fn read(context: &Context) -> Result<v1::GetSchemaDumpResponse,
 async fn dump_of(database: &dyn Database) -> Result<v1::GetSchemaDumpResponse, Error> {
     let (mut scripts, schema) = (dump::definitions(database).await?, database.schema().await?);
     for wanted in recording_tables().map(|(table, _)| table).chain(PERMISSION_TABLES) {
-        for (name, table) in schema.tables.iter().filter(|(name, _)| name.rsplit('.').next() == Some(wanted)) {
+        for (name, table) in tables_named(&schema, wanted) {
             scripts.extend(dump::rows(database, name, table).await?);
         }
     }

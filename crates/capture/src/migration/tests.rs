@@ -1,5 +1,6 @@
-use super::{ADVICE, Run};
+use super::Run;
 use crate::Error;
+use crate::draft::{ADVICE, Draft};
 use crate::recording::tests::recorded;
 use lockstep_core::Engine::{self, Mariadb, Postgres, Sqlite};
 
@@ -9,7 +10,7 @@ const RECORD: &str = "INSERT INTO schema_migrations (version) VALUES ('1')";
 /// The file of one migration without its record. In the second run, `7` is `8`.
 fn body(engine: Engine, log: &str) -> String {
     let run = |log: &str| Run::of(engine, recorded(engine, &format!("{LOOK}|{log}|{RECORD}"))).unwrap();
-    let draft = run(log).migrations[0].draft(&run(&log.replace('7', "8")).migrations[0], engine);
+    let draft = Draft::of(engine, &run(log).migrations[0], &run(&log.replace('7', "8")).migrations[0]);
     let body = draft.body.strip_suffix(&format!("{RECORD};\n")).unwrap();
     body.replace(&format!("{ADVICE}\n"), "").trim_end().replace("-- lockstep: undecided: the migration", "??")
 }
@@ -85,7 +86,10 @@ fn statements_outside_of_migrations_are_named() {
     let log = format!("SELECT 1 FROM a|DELETE FROM b|c|{LOOK}|d|{RECORD}|SELECT 1 FROM e|DELETE FROM f|g");
     let run = Run::of(Postgres, recorded(Postgres, &log)).unwrap();
     assert_eq!(Vec::from_iter(&run.tables_written_outside), ["b", "f"]);
-    assert_eq!(run.migrations[0].draft(&run.migrations[0], Postgres).body, format!("c;\nd;\ng;\n{RECORD};\n"));
+    assert_eq!(
+        Draft::of(Postgres, &run.migrations[0], &run.migrations[0]).body,
+        format!("c;\nd;\ng;\n{RECORD};\n")
+    );
 
     let unknown = Run::of(Postgres, recorded(Postgres, "CREATE TABLE a ()|INSERT INTO migrations VALUES (1)"));
     assert!(matches!(unknown, Err(Error::UnknownTool(_))));

@@ -12,12 +12,13 @@ pub(crate) use address::Address;
 use crate::effect::Names;
 use crate::syntax::Tokens;
 use crate::{Base, Error};
+use lockstep_core::schema::Table;
 use lockstep_core::{Engine, Schema};
 use lockstep_database::local_postgres::{LocalPostgres, find_programs_of};
 use lockstep_database::local_server::{LocalServer, Settings};
 use lockstep_database::plain::{self, Connection, Value};
+use lockstep_planner::bookkeeping::tables_named;
 use lockstep_planner::script;
-use lockstep_sql::quote;
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
@@ -213,14 +214,20 @@ impl Sandbox {
         Ok(lockstep_database::connect(self.address.engine, &self.address.dsn())?.schema().await?)
     }
 
-    /// These columns of each row, as text. No rows if the table or a column does not exist.
-    pub(crate) async fn rows(&self, table: &str, columns: &[&str]) -> Result<Vec<Vec<String>>, Error> {
-        let columns =
-            Vec::from_iter(columns.iter().map(|column| format!("t.{}", quote(self.address.engine, column))));
-        match self.query(&format!("SELECT {} FROM {table} AS t", columns.join(", "))).await {
-            Err(Error::Database(lockstep_database::Error::Statement { .. })) => Ok(Vec::new()),
-            rows => rows,
+    /// These columns of each row, as text. No rows unless `schema` has such a table.
+    pub(crate) async fn rows(
+        &self,
+        schema: &Schema,
+        table: &str,
+        columns: &[&str],
+    ) -> Result<Vec<Vec<String>>, Error> {
+        let has_columns =
+            |found: &Table| columns.iter().all(|column| found.columns.iter().any(|own| own.name == *column));
+        let mut rows = Vec::new();
+        for (name, _) in tables_named(schema, table).filter(|(_, found)| has_columns(found)) {
+            rows.extend(self.query(&format!("SELECT {} FROM {name}", columns.join(", "))).await?);
         }
+        Ok(rows)
     }
 
     async fn query(&self, sql: &str) -> Result<Vec<Vec<String>>, Error> {
@@ -238,7 +245,9 @@ struct NameQueries {
 /// True for a statement of a dump about owners and rights, or about a table that SQLite creates itself.
 fn is_left_out(tokens: &Tokens<'_>) -> bool {
     let sets_owner = tokens.positions().any(|at| {
-        tokens.is(at, &["owner"]) && tokens.is(at + 1, &["to"]) && !tokens.is(at - 1, &["column", "rename"])
+        tokens.is(at, &["owner"])
+            && tokens.is(at + 1, &["to"])
+            && !tokens.is(at.wrapping_sub(1), &["column", "rename"])
     });
     tokens.is(0, &["grant", "revoke"])
         || (tokens.is(0, &["alter"]) && (sets_owner || tokens.is(1, &["default"])))

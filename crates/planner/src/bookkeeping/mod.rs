@@ -11,7 +11,7 @@ mod tools;
 mod written;
 
 pub use permissions::{PERMISSION_TABLES, REVERT_NOTHING};
-pub use record::{Record, TOOL_SETTINGS_TABLES, record, recording_tables};
+pub use record::{Record, TOOL_SETTINGS_TABLES, record, recording_tables, tables_named};
 
 use crate::catalog::Catalog;
 use crate::draft::{Drafts, Impact, add_missing, assertion, together};

@@ -1,9 +1,10 @@
 //! For a capture: the tables of the tools whose migrations are code, and the write with which each tool ends a migration.
 
 use super::written::{WRITTEN_TABLES, WrittenTable, last_name, value_after};
-use crate::name::joined;
+use crate::name::{bare, joined};
 use crate::tokens::{Reader, tokens};
-use lockstep_core::Engine;
+use lockstep_core::schema::Table;
+use lockstep_core::{Engine, Schema};
 use lockstep_sql::unquoted;
 
 /// Tables in which Rails and Knex keep a setting or a lock.
@@ -12,6 +13,11 @@ pub const TOOL_SETTINGS_TABLES: [&str; 2] = ["ar_internal_metadata", "knex_migra
 /// The tables that list applied migrations, each with the columns that identify one.
 pub fn recording_tables() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
     WRITTEN_TABLES.iter().map(|table| (table.name, table.key))
+}
+
+/// The tables with this name, in any namespace.
+pub fn tables_named<'a>(schema: &'a Schema, wanted: &'a str) -> impl Iterator<Item = (&'a String, &'a Table)> {
+    schema.tables.iter().filter(move |(name, _)| bare(name) == wanted)
 }
 
 /// A tool's write to such a table.
