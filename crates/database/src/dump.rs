@@ -65,3 +65,19 @@ pub async fn rows(database: &dyn Database, name: &str, table: &Table) -> Result<
     };
     Ok(rows.chunks(INSERT_ROWS_MAX).map(insert).collect())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Object, is_dumped};
+
+    #[test]
+    fn addresses_and_passwords_stay_with_the_agent() {
+        let is_kept = |kind: &str, name: &str| {
+            is_dumped(&Object { kind: kind.into(), name: name.into(), statements: Vec::new() })
+        };
+        for kind in ["SERVER", "SUBSCRIPTION", "USER MAPPING"] {
+            assert!(!is_kept(kind, "a") && !is_kept("COMMENT", &format!("{kind} a")), "{kind}");
+        }
+        assert!(is_kept("TABLE", "SERVER") && is_kept("COMMENT", "public.TABLE a"));
+    }
+}

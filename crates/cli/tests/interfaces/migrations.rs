@@ -21,7 +21,8 @@ fn directives_only_grow() {
     let mut facts = Facts::new();
     for form in error.lines().skip(1).filter_map(|line| line.trim().split("  ").next()) {
         let script = parse(form).unwrap_or_else(|error| panic!("`{form}` is listed, but refused: {error}"));
-        assert_eq!(script.statements[0].directives.len(), 1, "{form}");
+        let belongs_to_statement = !form.starts_with("skip");
+        assert_eq!(script.statements[0].directives.len(), usize::from(belongs_to_statement), "{form}");
         facts.insert(format!("-- lockstep: {form}"));
     }
     released::check("directives", &facts);

@@ -134,7 +134,15 @@ cluster audit";
 const OFFLINE_EXAMPLES: &str = "\
 cluster backup backup --config agent.toml
 cluster migrate --config agent.toml --data-dir empty --dry-run
-cluster recover --config agent.toml --reason lost";
+cluster recover --config agent.toml --reason lost
+change capture --engine sqlite";
+
+/// With a framework of one migration.
+const PROJECT: &str = r#"[project]
+app = "shop"
+folder = "captured"
+migrate = ["python3", "-c", "import sqlite3, sys; sqlite3.connect(sys.argv[1]).executescript(sys.argv[2])", "{database}",
+    "CREATE TABLE schema_migrations (version); INSERT INTO schema_migrations (version) VALUES ('1')"]"#;
 
 #[test]
 fn json_output_only_grows() {
@@ -185,6 +193,7 @@ fn real_output_has_the_shape_of_its_type() {
     EXAMPLES.lines().for_each(|line| check(&cluster, &line.replace("SESSION", &session.id().to_string())));
     cluster.stop();
     std::fs::create_dir(cluster.folder().join("empty")).unwrap();
+    std::fs::write(cluster.folder().join("lockstep.toml"), PROJECT).unwrap();
     OFFLINE_EXAMPLES.lines().for_each(|line| check(&cluster, line));
 
     std::fs::write(cluster.folder().join("refused.sql"), "VACUUM;").unwrap();

@@ -79,6 +79,11 @@ pub(super) fn is_checkpoint(file: &File) -> bool {
 /// The first line because of which the file's own tool would run something else than its SQL.
 pub(crate) fn unsupported(engine: Engine, file: &File) -> Option<(usize, Refused)> {
     let (is_of_liquibase, mut expands_variables) = (is_of_liquibase(file), false);
+    let lines = Vec::from_iter(file.text.lines());
+    let is_sql = |line: &&str| !line.trim().is_empty() && comment(line).is_none();
+    if let Some((number, _)) = skips(file).find(|(number, _)| lines.get(*number).is_some_and(is_sql)) {
+        return Some((number, Refused::SkipAboveStatement));
+    }
     let has_placeholders = is_of_liquibase || layout::is_of_flyway(&file.path);
     (1..).zip(file.text.lines()).find_map(|(number, line)| {
         let refused = match comment(line).as_deref() {

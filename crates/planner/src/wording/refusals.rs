@@ -62,6 +62,8 @@ messages! {
     NoConstraint { table, name }: "table {table} has no constraint {name}", "{CORRECT_NAME}";
     OperationWithoutSql: "Django runs Python code here, which is not in the file",
         "write that operation as SQL in the place of this comment, or `-- lockstep: skip REASON`";
+    SkipAboveStatement: "`skip` stands for code of the migration, and the statement below it would still run",
+        "remove that statement if it must not run; otherwise put an empty line before it";
     UndecidedMigration { cause }: "the capture has no SQL for this part: {cause}",
         "replace this line with SQL that does the same on every database, or with `-- lockstep: skip REASON`";
     Placeholder { name }: "the placeholder ${{{name}}} would reach the database as that text",
