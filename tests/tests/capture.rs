@@ -88,7 +88,7 @@ async fn django(engine: Engine) {
         shop.texts(&codenames("label")).await.contains(&"add_tag".to_owned()),
         "a renamed model keeps its permissions"
     );
-    assert_eq!(shop.capture(&migrate, 0).await, "no migration is pending\n");
+    assert_eq!(shop.capture(&migrate, 0).await, "the command ran no migration\n");
     shop.cluster.finish().await;
 }
 
@@ -107,11 +107,21 @@ async fn alembic_knex_and_rails_find_nothing_pending_afterwards() {
     );
     let rails = format!("/usr/bin/ruby {}", project("rails/migrate.rb"));
 
+    // A dump of a node also has the ledger's schema. Its files must equal those from the cluster.
+    let dump = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&dump, "CREATE SCHEMA lockstep; ALTER SCHEMA lockstep OWNER TO lockstep;").unwrap();
+    shop.run(
+        &format!("change capture FOLDER --engine postgres --schema {} -- {alembic}", dump.path().display()),
+        0,
+    )
+    .await;
+    shop.run(&format!("change capture FOLDER --check -- {alembic}"), 0).await;
+
     for (release, (command, count)) in [(alembic, 4), (knex, 6), (rails, 7)].into_iter().enumerate() {
         shop.capture(&command, 0).await;
         assert_eq!(shop.files().len(), count, "{:#?}", shop.files());
         shop.prepare(release + 2).await;
-        assert_eq!(shop.capture(&command, 0).await, "no migration is pending\n");
+        assert_eq!(shop.capture(&command, 0).await, "the command ran no migration\n");
     }
     assert_eq!(shop.texts("SELECT version_num FROM alembic_version").await, ["merged"]);
     assert_eq!(

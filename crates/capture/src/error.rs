@@ -36,7 +36,7 @@ pub enum Error {
     },
     /// The command used another database, or none.
     #[error("the command did not connect to the throwaway database, so it may have migrated another one")]
-    NotConnected,
+    NotConnected(lockstep_core::Engine),
     /// The command sent something that a migration file cannot hold.
     #[error("a statement of the command cannot be written to a file: {0}")]
     Unreadable(String),

@@ -75,7 +75,7 @@ pub async fn capture(base: &Base, command: Command<'_>, existing: &[Change]) -> 
     warnings.extend(
         run.tables_written_outside
             .iter()
-            .map(|table| format!("the command writes {table} outside of its migrations, which is not captured")),
+            .map(|table| format!("the command writes {table} outside of its migrations; if your databases need those rows, add them in a migration")),
     );
 
     let twin = match run.migrations.is_empty() {
@@ -110,7 +110,7 @@ async fn record(sandbox: &Sandbox, command: Command<'_>) -> Result<Run, Error> {
     command.run(&sandbox.address).await?;
     let log = sandbox.read_log().await?;
     if log.is_empty() {
-        return Err(Error::NotConnected);
+        return Err(Error::NotConnected(sandbox.address.engine));
     }
     let (engine, period) = (sandbox.address.engine, started..=SystemTime::now());
     let mut statements = recording::read(engine, &log, sandbox.names().await?)?;

@@ -36,12 +36,12 @@ const MOVE_SEQUENCES: &str = "DO $$ DECLARE s record; highest bigint; BEGIN
 END $$";
 
 /// Shifts the sequences that migrations create. It runs with the rights of their owner.
-const SHIFT_NEW_SEQUENCES: &str = "CREATE SCHEMA lockstep;
-    CREATE FUNCTION lockstep.shift() RETURNS event_trigger LANGUAGE plpgsql SET search_path = pg_catalog AS $$ BEGIN
+const SHIFT_NEW_SEQUENCES: &str = "CREATE SCHEMA lockstep_shift;
+    CREATE FUNCTION lockstep_shift.shift() RETURNS event_trigger LANGUAGE plpgsql SET search_path = pg_catalog AS $$ BEGIN
         PERFORM setval(objid, least(seqstart + {shift}, seqmax), false) FROM pg_event_trigger_ddl_commands()
         JOIN pg_sequence ON seqrelid = objid WHERE command_tag = 'CREATE SEQUENCE' AND seqincrement > 0;
     END $$;
-    CREATE EVENT TRIGGER lockstep_shift ON ddl_command_end EXECUTE FUNCTION lockstep.shift()";
+    CREATE EVENT TRIGGER lockstep_shift ON ddl_command_end EXECUTE FUNCTION lockstep_shift.shift()";
 
 pub(super) async fn create(server: &LocalPostgres, address: &Address) -> Result<(), Error> {
     let administrator = plain::connect(Postgres, &server.dsn("postgres")).await?;

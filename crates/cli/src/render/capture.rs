@@ -7,7 +7,7 @@ use std::path::Path;
 /// One file a line.
 pub(crate) fn captured(folder: &Path, files: &[File], look: Look) -> String {
     if files.is_empty() {
-        return "no migration is pending".to_owned();
+        return "the command ran no migration".to_owned();
     }
     let mut table = look.table(&["FILE", "STATE"]);
     for file in files {

@@ -124,11 +124,16 @@ fn failure(error: &Error, arguments: &Arguments) -> Failure {
         Error::CommandFailed { .. } if arguments.schema.is_some() => failure.hint(
             "if it repeats applied migrations, add the rows of the framework's own table to the schema file",
         ),
-        Error::NotConnected => failure
-            .hint(
+        Error::NotConnected(engine) => {
+            let failure = failure.hint(
                 "make its settings read DATABASE_URL, or pass {url} in an argument: `-- env MY_URL={url} COMMAND`",
-            )
-            .hint("on SQLite, only Python programs can be captured"),
+            );
+            if *engine == Engine::Sqlite {
+                failure.hint("on SQLite, only Python programs can be captured")
+            } else {
+                failure
+            }
+        }
         Error::Diverged { header, .. } => failure
             .hint("move the file away, capture again, and repeat your edit")
             .hint(format!("if the file is still right, make this its first line: {header}")),
