@@ -365,9 +365,9 @@ const TOOLS: [(&str, &str, &str); 7] = [
         "51_a",
     ),
     (
-        "__diesel_schema_migrations (version text); INSERT INTO __diesel_schema_migrations VALUES ('20260101120000')",
-        "2026-01-01-120000_a/up.sql 2026-01-02-120000_b/up.sql",
-        "2026-01-01-120000_a",
+        "__diesel_schema_migrations (version text); INSERT INTO __diesel_schema_migrations VALUES ('20260101120000000a')",
+        "2026-01-01-120000-000a_a/up.sql 2026-01-02-120000_b/up.sql",
+        "2026-01-01-120000-000a_a",
     ),
     (
         "__drizzle_migrations (created_at numeric); INSERT INTO __drizzle_migrations VALUES (1700000000000)",

@@ -53,7 +53,7 @@ impl Field {
             Self::Folder => text(path.split_once('/')?.0),
             Self::Digits => text(path.split(|one: char| !one.is_ascii_digit()).next()?),
             Self::Number => path.strip_suffix(".sql")?.split_once('_')?.0.parse::<i64>().ok()?.to_string(),
-            Self::DieselVersion => text(&path.split(['_', '/']).next()?.replace('-', "")),
+            Self::DieselVersion => text(&layout::diesel_version(path)),
             Self::Version => text(&version.strip_prefix('V')?.replace('_', ".")),
             Self::Description => text(&description.replace('_', " ")),
             Self::Sha256 => text(&change.source.sha256),

@@ -147,7 +147,10 @@ static READERS: [Reader; 11] = [
     Reader {
         tool: "diesel",
         table: "__diesel_schema_migrations",
-        lists: |history, change| history.has_file(change).filter(|_| change.file.path.ends_with("/up.sql")),
+        lists: |history, change| {
+            let folder = change.file.path.strip_suffix("/up.sql")?;
+            Some(history.applied.contains(&layout::diesel_version(folder)))
+        },
         ..PLAIN
     },
     Reader { tool: "django", table: "django_migrations", columns: &["app", "name"], id: "app, name", ..PLAIN },

@@ -90,7 +90,7 @@ pub(crate) fn kind(file: &str) -> Option<(&str, Part)> {
 /// The position that a name begins with.
 pub(super) fn position(name: &str) -> Option<Position> {
     let head = name.split(['_', ' ']).next()?;
-    if let Some(numbers) = diesel_version(head) {
+    if let Some(numbers) = diesel_position(head) {
         return Some(Position::Version(numbers));
     }
     let groups = Vec::from_iter(head.split(['-', '.']).take_while(|group| is_digits(group)));
@@ -103,11 +103,16 @@ pub(super) fn position(name: &str) -> Option<Position> {
 }
 
 /// The time stamp and the hexadecimal counter of `2026-11-22-193000-000a`.
-fn diesel_version(head: &str) -> Option<Vec<Number>> {
+fn diesel_position(head: &str) -> Option<Vec<Number>> {
     let (time, counter) = head.rsplit_once('-')?;
     let has_shape = head.split('-').map(str::len).eq([4, 2, 2, 6, 4]) && time.split('-').all(is_digits);
     let counter = u16::from_str_radix(counter, 16).ok().filter(|_| has_shape)?;
     Some(vec![Number::of(&time.replace('-', "")), Number::of(&counter.to_string())])
+}
+
+/// The version under which diesel records a migration: its name up to the first underscore, without dashes.
+pub(crate) fn diesel_version(path: &str) -> String {
+    path.split(['_', '/']).next().unwrap_or_default().replace('-', "")
 }
 
 /// The digits that a path begins with, without the dashes of a time stamp.
