@@ -1,20 +1,31 @@
 //! A connection that is kept for a moment, because the next step of a change will need one.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
-use tokio::sync::{Semaphore, SemaphorePermit};
-use tokio::time::Instant;
+use tokio::task::AbortHandle;
 
 /// An idle agent holds no spare connections.
 const IDLE_MAX: Duration = Duration::from_secs(5);
 
 /// Spare connections of this process: its databases may all be on one server.
-static ROOM: Semaphore = Semaphore::const_new(16);
+const SPARES_MAX: usize = 16;
+
+/// The tasks that hold them, oldest first. The oldest gives way: in a fleet, its database is done.
+static KEEPERS: Mutex<VecDeque<Weak<Keeper>>> = Mutex::new(VecDeque::new());
+
+/// A task that closes a connection when it ends.
+struct Keeper(AbortHandle);
+
+impl Drop for Keeper {
+    fn drop(&mut self) {
+        self.0.abort();
+    }
+}
 
 struct Kept<T> {
-    connection: T,
-    expiry: Instant,
-    _room: SemaphorePermit<'static>,
+    connection: Weak<Mutex<Option<T>>>,
+    _keeper: Arc<Keeper>,
 }
 
 /// At most one unused connection. Clones share it.
@@ -30,18 +41,48 @@ impl<T> Default for Spare<T> {
 impl<T: Send + 'static> Spare<T> {
     /// The server may have closed it meanwhile.
     pub(crate) fn take(&self) -> Option<T> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).take().map(|kept| kept.connection)
+        let kept = lock(&self.0).take()?;
+        lock(&*kept.connection.upgrade()?).take()
     }
 
     pub(crate) fn keep(&self, connection: T) {
-        let (Ok(runtime), Ok(_room)) = (tokio::runtime::Handle::try_current(), ROOM.try_acquire()) else { return };
-        let (slot, expiry) = (Arc::downgrade(&self.0), Instant::now() + IDLE_MAX);
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(Kept { connection, expiry, _room });
-        runtime.spawn(async move {
-            tokio::time::sleep_until(expiry).await;
-            if let Some(slot) = slot.upgrade() {
-                slot.lock().unwrap_or_else(PoisonError::into_inner).take_if(|kept| kept.expiry == expiry);
-            }
+        let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
+        let held = Arc::new(Mutex::new(Some(connection)));
+        let connection = Arc::downgrade(&held);
+        let task = runtime.spawn(async move {
+            tokio::time::sleep(IDLE_MAX).await;
+            drop(held);
         });
+        let keeper = Arc::new(Keeper(task.abort_handle()));
+        *lock(&self.0) = Some(Kept { connection, _keeper: Arc::clone(&keeper) });
+
+        let mut keepers = lock(&KEEPERS);
+        keepers.retain(|keeper| keeper.strong_count() > 0);
+        keepers.push_back(Arc::downgrade(&keeper));
+        if keepers.len() > SPARES_MAX
+            && let Some(oldest) = keepers.pop_front().and_then(|oldest| oldest.upgrade())
+        {
+            oldest.0.abort();
+        }
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{IDLE_MAX, SPARES_MAX, Spare};
+
+    #[tokio::test(start_paused = true)]
+    async fn the_newest_connections_are_kept_for_a_moment() {
+        let spares = Vec::from_iter((0..=SPARES_MAX).map(|_| Spare::default()));
+        spares.iter().for_each(|spare| spare.keep(()));
+        tokio::time::sleep(IDLE_MAX / 2).await;
+        assert_eq!([0, SPARES_MAX, SPARES_MAX].map(|at| spares[at].take()), [None, Some(()), None]);
+
+        tokio::time::sleep(IDLE_MAX).await;
+        assert_eq!(spares[SPARES_MAX - 1].take(), None);
     }
 }

@@ -97,6 +97,28 @@ async fn the_server_watches_the_network_of_a_step() {
     execute(&stand.claimed().await, &forward(1, alone(&[sql]))).await.unwrap();
 }
 
+#[tokio::test]
+async fn a_step_inherits_nothing_from_the_session_of_the_one_before() {
+    let stand = stand().await;
+    let database = stand.claimed().await;
+    let set_default = format!("ALTER DATABASE {} SET work_mem = '7MB'", stand.dsn.rsplit('=').next().unwrap());
+    let cases = [
+        ("SET work_mem = '9MB'", "current_setting('work_mem') <> '9MB'"),
+        ("CREATE TEMP TABLE left_over ()", "to_regclass('left_over') IS NULL"),
+        ("PERFORM pg_advisory_lock(7)", "NOT pg_advisory_unlock(7)"),
+        (
+            "EXECUTE 'PREPARE left_over AS SELECT'",
+            "NOT EXISTS (SELECT FROM pg_prepared_statements WHERE from_sql)",
+        ),
+        (&set_default, "current_setting('work_mem') = '7MB'"),
+    ];
+    let bodies = cases.iter().flat_map(|(change, holds)| [(*change).to_owned(), format!("ASSERT {holds}")]);
+    for (version, body) in (1..).zip(bodies) {
+        let step = forward(version, statements(&[&format!("DO $$ BEGIN {body}; END $$")]));
+        execute(&database, &step).await.unwrap_or_else(|error| panic!("{body}: {error}"));
+    }
+}
+
 /// Who may create functions in the application's schemas has nothing run by an agent that has no change to make.
 #[tokio::test]
 async fn own_queries_use_no_operator_of_others() {

@@ -3,9 +3,11 @@
 mod dsn;
 mod keys;
 mod libpq;
+mod reuse;
 
 pub use self::dsn::ignored_libpq_variables;
 use self::dsn::{Dsn, Wanted};
+pub(super) use self::reuse::{LoginState, Reusable};
 use super::clients::KnownEntries;
 use super::tls;
 use crate::dsn::{DataSource, Failure, Logins, Parsed as _};
@@ -56,6 +58,8 @@ pub(crate) struct Server {
     pub(super) options: Options,
     /// Left by the watchdog of the previous execution.
     pub(super) watcher: Spare<Arc<Client>>,
+    /// Left by the previous preflight or execution.
+    released: Spare<Reusable>,
     /// Left by the previous census.
     pub(super) known_entries: tokio::sync::Mutex<KnownEntries>,
     /// Host, port and database name.
@@ -82,6 +86,7 @@ impl Server {
             database: dsn.hosts[0].get_dbname().unwrap_or(user).to_owned(),
             options: options.clone(),
             watcher: Spare::default(),
+            released: Spare::default(),
             known_entries: tokio::sync::Mutex::default(),
             place: dsn.place(),
         })

@@ -27,19 +27,29 @@ pub(super) async fn execute(
     control: &Control,
 ) -> Result<Measurement, Error> {
     let mut run = Run::new(server, job, progress, control).await?;
+    let measurement = carry_out(&mut run).await?;
+    // Written rows may have fired triggers, whose compiled functions remember the types of columns.
+    if measurement.rows == 0 {
+        run.release().await;
+    }
+    Ok(measurement)
+}
+
+async fn carry_out(run: &mut Run<'_>) -> Result<Measurement, Error> {
+    let (server, job) = (run.server, run.job);
     if decision::may_need_nothing(job) && !run.write(&Decide).await?.is_due() {
         return Ok(run.measurement(0, 0));
     }
     match &job.action {
-        Action::Nothing => one_transaction(&mut run, &[]).await,
-        Action::Statements { statements, transactional: true } => one_transaction(&mut run, statements).await,
-        Action::Statements { statements, transactional: false } => one_by_one::run(&mut run, statements).await,
-        Action::Backfill(backfill) => backfill::run(&mut run, backfill).await,
+        Action::Nothing => one_transaction(run, &[]).await,
+        Action::Statements { statements, transactional: true } => one_transaction(run, statements).await,
+        Action::Statements { statements, transactional: false } => one_by_one::run(run, statements).await,
+        Action::Backfill(backfill) => backfill::run(run, backfill).await,
         Action::Assert { assertions } => {
             for assertion in assertions {
                 run.alone(preflight::assert_one(server, assertion)).await?;
             }
-            one_transaction(&mut run, &[]).await
+            one_transaction(run, &[]).await
         }
     }
 }

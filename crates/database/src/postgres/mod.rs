@@ -1,7 +1,7 @@
 //! PostgreSQL 13 and later.
 //!
 //! Four kinds of connections: one is kept for the claim (a session advisory lock lives as long as its connection), one is
-//! shared for short reads, one belongs to the probe, and each introspection, preflight and execution has its own (that of an introspection is kept briefly for the next). Locks of applications' tables are
+//! shared for short reads, one belongs to the probe, and each introspection, preflight and execution has its own, which is kept briefly for the next. Locks of applications' tables are
 //! waited for shortly and often, never long: everything queues behind a waiting `ALTER TABLE`.
 //!
 //! Deliberately absent: connection poolers that share a server's sessions (they break session locks; see [`pooler`]).

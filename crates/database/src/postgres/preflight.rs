@@ -22,20 +22,22 @@ pub(super) async fn preflight(server: &Server, step: &Step, limits: &Limits) -> 
 }
 
 async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obstacle>, Error> {
-    let client = server.connect().await?;
+    let connection = server.acquire().await?;
+    let client = &connection.client;
     let mut obstacles = Vec::new();
     for statements in statements_of(step) {
-        let checked = commits::check(&server.place, &client, &step.name, statements).await;
+        let checked = commits::check(&server.place, client, &step.name, statements).await;
         obstacles.extend(checked.err().map(|error| failed_look(&error)));
     }
-    obstacles.extend(standby(server, &client).await?);
-    obstacles.extend(rights::missing(server, &client, Some(&step.targets)).await?);
-    obstacles.extend(columns::full_tables(server, &client, &step.forward).await?);
-    obstacles.extend(old_transactions(server, &client, &step.targets, limits).await?);
-    obstacles.extend(prepared_transactions(server, &client, limits).await?);
+    obstacles.extend(standby(server, client).await?);
+    obstacles.extend(rights::missing(server, client, Some(&step.targets)).await?);
+    obstacles.extend(columns::full_tables(server, client, &step.forward).await?);
+    obstacles.extend(old_transactions(server, client, &step.targets, limits).await?);
+    obstacles.extend(prepared_transactions(server, client, limits).await?);
     for assertion in &step.preconditions {
-        obstacles.extend(violation(server, &client, assertion).await?.map(Violation::into_obstacle));
+        obstacles.extend(violation(server, client, assertion).await?.map(Violation::into_obstacle));
     }
+    server.release(connection).await;
     Ok(obstacles)
 }
 
@@ -105,10 +107,12 @@ async fn prepared_transactions(server: &Server, client: &Client, limits: &Limits
     Ok(rows.iter().map(describe).collect())
 }
 
-/// Fails when the assertion does not hold. On a connection of its own, which ends with it.
+/// Fails when the assertion does not hold. On a connection of its own.
 pub(super) async fn assert_one(server: &Server, assertion: &Assertion) -> Result<(), Error> {
-    let client = server.connect().await?;
-    let violation = violation(server, &client, assertion).await?;
+    let connection = server.acquire().await?;
+    let client = &connection.client;
+    let violation = violation(server, client, assertion).await?;
+    server.release(connection).await;
     violation.map_or(Ok(()), |violation| Err(violation.into_error(&server.place)))
 }
 

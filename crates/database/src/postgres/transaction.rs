@@ -1,6 +1,6 @@
 //! Transactions with short lock timeouts that are tried again, and statements that can be cancelled.
 
-use super::connect::{Server, commit_meaning, meaning};
+use super::connect::{LoginState, Reusable, Server, commit_meaning, meaning};
 use super::ledger;
 use super::lock_mode::LockMode;
 use super::lookout::TableHolders;
@@ -33,6 +33,7 @@ const CANCEL_RHYTHM: Duration = Duration::from_millis(20);
 pub(super) struct Run<'a> {
     pub(super) server: &'a Server,
     pub(super) client: Client,
+    login: LoginState,
     pub(super) job: &'a Job,
     pub(super) attempts: Attempts<'a>,
     pub(super) progress: &'a watch::Sender<Progress>,
@@ -119,7 +120,7 @@ impl<'a> Run<'a> {
         progress: &'a watch::Sender<Progress>,
         control: &'a Control,
     ) -> Result<Self, Error> {
-        let client = server.connect().await?;
+        let Reusable { client, login } = server.acquire().await?;
         set_lock_timeout(&client, &server.place, job.patience.lock_timeout).await?;
         client.batch_execute(END_WHEN_CUT_OFF).await.map_err(|error| meaning(&server.place, "SET", &error))?;
         if let Action::Backfill(Backfill { table, write: RowWrite::Copy(_), .. }) = &job.action {
@@ -134,7 +135,12 @@ impl<'a> Run<'a> {
         let watchdog = Watchdog::start(server, &client, job).await?;
         let attempts = Attempts::new(&job.patience, control, progress);
         let (prepared, tls) = (ledger::Prepared::default(), server.connector()?);
-        Ok(Self { server, client, job, attempts, progress, control, prepared, watchdog, tls })
+        Ok(Self { server, client, login, job, attempts, progress, control, prepared, watchdog, tls })
+    }
+
+    /// Leaves its connection to the next step.
+    pub(super) async fn release(self) {
+        self.server.release(Reusable { client: self.client, login: self.login }).await;
     }
 
     pub(super) fn again(&self) -> Again<'a> {

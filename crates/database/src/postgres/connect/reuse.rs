@@ -1,0 +1,64 @@
+//! Passes a connection on from a preflight to its execution, and on to the next step. A new server process with its empty caches costs
+//! more than most steps.
+
+use super::{SEARCH_PATH, SETTINGS, Server, meaning};
+use crate::error::Error;
+use std::time::Duration;
+use tokio::time::timeout;
+use tokio_postgres::{Client, SimpleQueryMessage};
+
+/// A connection that takes longer to answer is closed.
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// `DISCARD ALL`, except that the driver's own prepared statements stay.
+const RESET: &str = "CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ROLE; RESET ALL; UNLISTEN *;
+    SELECT pg_catalog.pg_advisory_unlock_all(); DISCARD PLANS; DISCARD TEMP; DISCARD SEQUENCES";
+
+/// The state that [`RESET`] does not refresh: settings of roles and databases, which only a login reads, and statements of `PREPARE`.
+const LOGIN_STATE: &str = "
+    SELECT pg_catalog.concat(s.setdatabase, ' ', s.setrole, s.setconfig) FROM pg_catalog.pg_db_role_setting s
+    WHERE s.setdatabase OPERATOR(pg_catalog.=) 0 OR s.setdatabase OPERATOR(pg_catalog.=)
+        (SELECT oid FROM pg_catalog.pg_database WHERE datname OPERATOR(pg_catalog.=) pg_catalog.current_database())
+    UNION ALL SELECT name FROM pg_catalog.pg_prepared_statements WHERE from_sql ORDER BY 1";
+
+/// A connection as [`Server::connect`] gives it. Dropping it closes it.
+pub(in crate::postgres) struct Reusable {
+    pub(in crate::postgres) client: Client,
+    pub(in crate::postgres) login: LoginState,
+}
+
+/// See [`LOGIN_STATE`].
+#[derive(PartialEq, Eq)]
+pub(in crate::postgres) struct LoginState(Vec<String>);
+
+impl Server {
+    /// The connection that was released last if it still equals a new one, or else a new one.
+    pub(in crate::postgres) async fn acquire(&self) -> Result<Reusable, Error> {
+        if let Some(kept) = self.released.take()
+            && let Ok(Ok(login)) = timeout(ANSWER_TIMEOUT, self.login_state(&kept.client)).await
+            && login == kept.login
+        {
+            return Ok(kept);
+        }
+        let client = self.connect().await?;
+        Ok(Reusable { login: self.login_state(&client).await?, client })
+    }
+
+    /// Only after work that has succeeded: no statement or transaction may be open.
+    pub(in crate::postgres) async fn release(&self, connection: Reusable) {
+        let reset = format!("{RESET}; {SETTINGS}; {SEARCH_PATH}");
+        if let Ok(Ok(())) = timeout(ANSWER_TIMEOUT, connection.client.batch_execute(&reset)).await {
+            self.released.keep(connection);
+        }
+    }
+
+    async fn login_state(&self, client: &Client) -> Result<LoginState, Error> {
+        let messages =
+            client.simple_query(LOGIN_STATE).await.map_err(|error| meaning(&self.place, LOGIN_STATE, &error))?;
+        let texts = messages.iter().filter_map(|message| match message {
+            SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
+            _ => None,
+        });
+        Ok(LoginState(texts.collect()))
+    }
+}
