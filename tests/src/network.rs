@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -69,15 +69,17 @@ impl Network {
         let Ok(proxy) = connection.local_addr() else { return };
         let mut rules = self.rules.subscribe();
         // Whoever is no agent is an operator's command. While somebody is cut off, it could be an agent that was not recognised.
-        let from = self.owner_of(caller, proxy);
-        let is_allowed = |rules: &Rules| match &from {
-            Some(from) => rules.allow(from, &to),
-            None => rules.isolated.is_empty(),
-        };
+        // The lookup reads all sockets of the machine, so it waits until the answer matters.
+        let from = LazyLock::new(|| self.owner_of(caller, proxy));
+        let is_allowed =
+            |rules: &Rules| rules.isolated.is_empty() || from.as_ref().is_some_and(|from| rules.allow(from, &to));
         if !is_allowed(&rules.borrow_and_update()) {
             return;
         }
         let Ok(mut onward) = TcpStream::connect(target).await else { return };
+        if connection.set_nodelay(true).and(onward.set_nodelay(true)).is_err() {
+            return;
+        }
         let cut = async {
             // An error means that the network is gone, and with it the test.
             let _ = rules.wait_for(|rules| !is_allowed(rules)).await;

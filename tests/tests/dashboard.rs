@@ -43,7 +43,7 @@ fn create(table: &str, name: &str, rows: u32) -> Spec {
     )
 }
 
-/// In such small batches, the backfill outlasts the story.
+/// The backfill outlasts the story, and leaves the processors to the browser.
 fn add_total(table: &str, name: &str) -> Spec {
     let alter = |clause: &str| statements(&[&format!("ALTER TABLE {table} {clause}")]);
     let write = RowWrite::Set("total = cents / 100.0".to_owned());
@@ -51,7 +51,7 @@ fn add_total(table: &str, name: &str) -> Spec {
         table: table.to_owned(),
         key: vec!["id".to_owned()],
         write,
-        only_where: None,
+        only_where: Some("pg_sleep(0.05) IS NOT NULL".to_owned()),
         batch_rows_max: 1,
     };
     let steps = vec![

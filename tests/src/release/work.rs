@@ -7,6 +7,7 @@ use crate::golden::Stand;
 use anyhow::{Context as _, Result, ensure};
 use lockstep_database::plain::{Connection, Value};
 use std::borrow::Cow;
+use std::collections::HashMap;
 
 /// A release of the application, with a connection of its own.
 pub(super) struct Release {
@@ -418,11 +419,13 @@ impl Release {
                 found.len(),
                 rows.len()
             );
+            let key_text = |row: &[Value]| format!("{:?}", Vec::from_iter(key.iter().map(|index| &row[*index])));
+            let by_key: HashMap<String, &Vec<Value>> =
+                found.iter().rev().map(|row| (key_text(row), row)).collect();
             let mut gone = Vec::new();
             for (position, row) in rows.iter_mut().enumerate() {
                 let Some(wanted) = key_of(table, row) else { continue };
-                let here = found.iter().find(|found| key.iter().map(|index| &found[*index]).eq(wanted.iter()));
-                match here {
+                match by_key.get(&format!("{wanted:?}")).copied() {
                     Some(found) => {
                         is_as_written(table, row, found)?;
                         // What moved by itself stays from now on. Parts of a second may have no place in the other form.
