@@ -7,7 +7,6 @@ use lockstep_core::Engine;
 use lockstep_database::local_server::{LocalServer, Settings};
 use lockstep_database::plain::{self, Connection};
 use lockstep_planner::{Target, name};
-use std::path::PathBuf;
 use std::sync::Arc;
 use tokio::sync::{Mutex, OnceCell};
 
@@ -17,19 +16,6 @@ const INSPECTOR: &str = "inspector";
 /// Beside those of [`grants`]: the inspector, and a second owner to hand things over to.
 const POSTGRES_ROLES: &str = "CREATE ROLE inspector LOGIN BYPASSRLS IN ROLE lockstep;
     CREATE ROLE shop_second; GRANT shop_second TO shop_owner";
-
-/// A file system in memory.
-const MEMORY: &str = "/dev/shm";
-
-/// Enough for the servers of all suites that run at once.
-const FREE_MEMORY_BYTES_MIN: u64 = 4 << 30;
-
-/// Goldens create and drop thousands of databases, which takes a quarter less time in memory.
-fn fastest_folder() -> PathBuf {
-    let has_room =
-        rustix::fs::statvfs(MEMORY).is_ok_and(|disk| disk.f_bavail * disk.f_frsize >= FREE_MEMORY_BYTES_MIN);
-    if has_room { MEMORY.into() } else { std::env::temp_dir() }
-}
 
 /// Where databases are made.
 #[derive(Clone, Debug)]
@@ -50,7 +36,7 @@ impl Ground {
     /// When a server is needed and not there; the text says what to install.
     #[must_use]
     pub fn start(target: Target) -> Self {
-        let directory = tempfile::Builder::new().prefix("lockstep-goldens-").tempdir_in(fastest_folder());
+        let directory = tempfile::Builder::new().prefix("lockstep-goldens-").tempdir();
         let directory = directory.expect("a directory can be made");
         // A server does not run as root, and must be able to walk down to its data.
         std::fs::set_permissions(directory.path(), std::os::unix::fs::PermissionsExt::from_mode(0o755))

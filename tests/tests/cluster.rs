@@ -137,6 +137,8 @@ stories! {
 }
 
 stories_of_agents! {
+    a_job_runs_once_on_each_database_and_again_after_a_restore in jobs,
+    the_old_release_is_warned_of_a_newer_alembic_version in upgrades,
     an_upgrade_outlives_its_command_and_is_finished in upgrades,
     a_release_is_rolled_back_through_the_meeting_point in upgrades,
     finish_fails_while_a_copy_lacks_a_late_write in upgrades,

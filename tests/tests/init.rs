@@ -144,7 +144,9 @@ async fn goose_project(engine: Engine) -> Shop {
 
 async fn release_with_only_a_version(shop: &Shop) {
     assert_eq!(shop.changes(), "0001_users");
-    shop.run("release prepare 2 --no-rehearsal --allow approval", 0, "shop 2 may start");
+    shop.run("release prepare 2 --no-rehearsal", 8, "--allow approval");
+    shop.write("lockstep.toml", &format!("{}allow = ['approval']\n", shop.read("lockstep.toml")));
+    shop.run("release prepare 2 --no-rehearsal", 0, "shop 2 may start");
     shop.run("release deployed 2", 0, "release shop 2 deployed");
     shop.run("release finish 2", 0, "shop 2 keeps no older release");
     for node in NODES {
@@ -285,6 +287,7 @@ async fn the_project_file_gives_defaults_and_flags_win() {
         "{project}"
     );
 
+    shop.run("release add 1 --migrations sql-migrations", 0, "release shop 1 added");
     shop.run("release prepare 1", 0, "shop 1 may start");
     shop.write("sql-migrations/0001_tags.sql", "CREATE TABLE tags (id integer PRIMARY KEY);");
     shop.write("src/deep/file", "");

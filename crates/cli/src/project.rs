@@ -23,6 +23,8 @@ pub(crate) struct Project {
     pub(crate) migrate: Vec<String>,
     /// Client addresses of agents. May be empty.
     pub(crate) endpoints: Vec<String>,
+    /// Codes of the decisions that `release prepare` accepts for every release.
+    pub(crate) allow: Vec<String>,
 }
 
 /// The file as it is written. An agent's settings may have the same file name, and have no table `project`.
@@ -41,6 +43,8 @@ struct Keys {
     migrate: Vec<String>,
     #[serde(default)]
     endpoints: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    allow: Vec<String>,
 }
 
 impl Project {
@@ -72,18 +76,18 @@ impl Project {
             return Ok(None);
         }
 
-        let Document { project: Keys { app, folder, migrate, endpoints } } =
-            toml::from_str(&text).map_err(|error| {
+        let Document { project: Keys { app, folder, migrate, endpoints, allow } } = toml::from_str(&text)
+            .map_err(|error| {
                 let line = error.span().map_or(0, |span| text[..span.start].matches('\n').count()) + 1;
                 Failure::usage(format!("{}: line {line}: {}", path.display(), error.message()))
             })?;
-        Ok(Some(Self { root: root.to_owned(), app, folder: root.join(folder), migrate, endpoints }))
+        Ok(Some(Self { root: root.to_owned(), app, folder: root.join(folder), migrate, endpoints, allow }))
     }
 
     /// The text of the file, for a project in the working directory.
     pub(crate) fn to_toml(&self) -> Result<String, Failure> {
-        let Self { app, folder, migrate, endpoints, .. } = self.clone();
-        let text = toml::to_string(&Document { project: Keys { app, folder, migrate, endpoints } })
+        let Self { app, folder, migrate, endpoints, allow, .. } = self.clone();
+        let text = toml::to_string(&Document { project: Keys { app, folder, migrate, endpoints, allow } })
             .map_err(|error| Failure::usage(format!("cannot write {FILE}: {error}")))?;
         Ok(format!("# Defaults for the `lockstep` command. Commit this file: it holds no secrets.\n{text}"))
     }

@@ -37,6 +37,7 @@ pub enum RemedyKind {
     RepairClock,
     /// SQL for a node's database, which ends the session that holds a lock.
     EndDatabaseSession,
+    RunJob,
 }
 
 impl RemedyKind {
@@ -51,6 +52,7 @@ impl RemedyKind {
             Self::RollBackChange => "lockstep change rollback",
             Self::ApplyChange => "lockstep change apply",
             Self::BaselineChange => "lockstep change baseline",
+            Self::RunJob => "lockstep change job",
             Self::ShowChange => "lockstep change show",
             Self::ShowNode => "lockstep node show",
             Self::ListNodes => "lockstep node list",

@@ -102,6 +102,8 @@ pub enum CauseKind {
     BreaksRelease,
     /// The cluster has not proved its nodes' schemas since a recovery.
     Unproved,
+    /// A job has not run on a node's database.
+    Job,
 }
 
 /// The kind of a blocker.

@@ -23,6 +23,7 @@ pub(crate) fn advance(state: &mut State, context: &mut Context<'_>) {
         note_repaired(state);
         note_proved(state);
         state.forget_finished_changes();
+        state.forget_settled_job_runs();
         if !move_one(state, context) && !start_one(state, context) {
             return;
         }

@@ -24,6 +24,7 @@ pub mod footprint;
 pub mod gate;
 pub mod ids;
 pub mod in_flight;
+pub mod job;
 pub mod limits;
 pub mod message;
 pub mod node;

@@ -19,6 +19,9 @@ pub struct Progress {
     pub last_error: Option<String>,
     /// Why the work waits; empty while nothing throttles it.
     pub stop_reasons: Vec<Stop>,
+    /// True: the node catches up, and its next version waits for a [job](crate::job).
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub awaits_job: bool,
     /// Over the last few seconds.
     pub rows_per_second: u64,
     /// Rows in finished batches.

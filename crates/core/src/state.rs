@@ -72,6 +72,9 @@ pub struct State {
     /// See [`State::trial`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) trials: BTreeMap<Version, Trial>,
+    /// Recorded runs of [jobs](crate::job) that a node's ledger may not show yet.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) job_runs: BTreeSet<(NodeId, Version)>,
     /// Sessions that carry on although their lease ran out, and when that was.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) silent_sessions: BTreeMap<SessionId, Timestamp>,

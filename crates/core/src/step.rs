@@ -97,6 +97,9 @@ pub struct Step {
     /// What it is expected to take; `None` where nobody tried it on rows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prediction: Option<Prediction>,
+    /// The name of a [job](crate::job) that must run on a node's database before the node executes this step. Needs format 13.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub job: Option<String>,
 }
 
 /// What a step takes of one node's database, projected from what it took on a sample of that node's rows.
@@ -130,6 +133,7 @@ impl Step {
             is_scaffolding: false,
             restores_at_once: false,
             is_point_of_no_return: false,
+            job: None,
             can_follow_release: false,
             is_housekeeping: false,
             is_heavy: false,
@@ -250,6 +254,10 @@ impl Step {
         let actions = [Some(&self.forward), self.revert.as_ref()];
         if is_switch && actions.iter().flatten().any(|action| **action != Action::Nothing) {
             return Some(Flaw::SwitchWithStatements { phase: self.phase });
+        }
+        let is_empty = actions.iter().all(|action| *action == Some(&Action::Nothing));
+        if self.job.as_ref().is_some_and(|job| !crate::job::is_name(job) || !is_empty) {
+            return Some(Flaw::Job);
         }
         actions.iter().flatten().find_map(|action| action.problem())
     }

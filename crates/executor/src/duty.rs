@@ -63,6 +63,13 @@ pub enum Duty {
     Revert(Job),
     /// Bring a database that is late, or that holds a version which the cluster has reverted, one version on.
     CatchUp(Job),
+    /// A late database cannot go on until an operator's [job](lockstep_core::job) has run on it.
+    AwaitJob {
+        /// The version of the job's step.
+        version: Version,
+        /// Name of the job.
+        name: String,
+    },
     /// A replica: the effect comes by replication.
     AwaitReplication {
         /// Which version it waits for.

@@ -23,7 +23,12 @@ impl Slots {
     pub(crate) fn queue(&self, lane: Lane, duty: &Duty) -> Option<Arc<Semaphore>> {
         if matches!(
             duty,
-            Duty::Idle | Duty::End | Duty::Observe { .. } | Duty::AwaitReplication { .. } | Duty::Stop { .. }
+            Duty::Idle
+                | Duty::End
+                | Duty::Observe { .. }
+                | Duty::AwaitReplication { .. }
+                | Duty::AwaitJob { .. }
+                | Duty::Stop { .. }
         ) {
             return None;
         }

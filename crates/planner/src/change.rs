@@ -48,6 +48,7 @@ fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
 ///
 /// See [`Error`]; never retryable. A plan file is refused.
 pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mut Catalog) -> Result<Plan, Error> {
+    refuse_unsupported(target, changes)?;
     let (mut all, mut remarks, mut bookkeeping) = (Script::default(), Vec::new(), Bookkeeping::default());
     for change in changes {
         let shown = &change.file.shown;
@@ -81,6 +82,7 @@ pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mu
 }
 
 fn of_script(target: Target, change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
+    refuse_unsupported(target, std::slice::from_ref(change))?;
     let (script, remarks) = read(target, change)?;
     // Written statements stay in place: separate changes keep their order only where their footprints meet.
     let mut bookkeeping = Bookkeeping::default();
@@ -90,12 +92,23 @@ fn of_script(target: Target, change: &Change, catalog: &mut Catalog) -> Result<P
     Ok(Plan { remarks, ..plan })
 }
 
+/// Names each SQL file whose own tool would run something else than its statements.
+fn refuse_unsupported(target: Target, changes: &[Change]) -> Result<(), Error> {
+    let mut refusals =
+        changes.iter().filter(|change| change.language == Language::Sql).filter_map(|Change { file, .. }| {
+            let (line, refused) = annotations::unsupported(target.engine, file)?;
+            Some(Error::refused(target, &file.shown, (line.into(), refused)))
+        });
+    let Some(mut first) = refusals.next() else { return Ok(()) };
+    if let Error::Refused { others, .. } = &mut first {
+        others.extend(refusals);
+    }
+    Err(first)
+}
+
 /// The statements of a change, and the remarks on its files.
 fn read(target: Target, change: &Change) -> Result<(Script, Vec<String>), Error> {
     let File { shown, text, .. } = &change.file;
-    if let Some((line, refused)) = annotations::unsupported(target.engine, &change.file) {
-        return Err(Error::refused(target, shown, (line.into(), refused)));
-    }
     let mut script = plan::read(target, shown, text)?;
     script.statements = code::substituted(change, script.statements);
     let blank = if change.in_folder.is_checkpoint { "a checkpoint of the files before it" } else { "empty" };

@@ -157,7 +157,7 @@ impl<'a> Claims<'a> {
 
     /// Adds what a statement needs; `None` if nobody can say what that is.
     fn add(&mut self, statement: &Statement, drafts: &Drafts) -> Option<()> {
-        if let Some(touched) = statement.touches() {
+        if let Some(touched) = statement.touches().or(drafts.job_tables().filter(|tables| !tables.is_empty())) {
             self.writes.extend(named(self.engine, touched));
             return Some(());
         }

@@ -86,6 +86,7 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
         is_scaffolding: true,
         restores_at_once: true,
         is_point_of_no_return: true,
+        job: Some("fill_slugs".to_owned()),
         can_follow_release: true,
         is_housekeeping: true,
         is_heavy: true,
@@ -231,6 +232,7 @@ fn progress() -> view::NodeProgress {
         node_name: "shard-1".into(),
         age_ms: 250,
         work: Progress {
+            awaits_job: true,
             version: Some(Version(7)),
             activity: Activity::Executing,
             rows_done: 10,

@@ -22,6 +22,12 @@ pub fn declaration(files: &[Change], changes: &[ChangeSummary], mut declared: De
     declared
 }
 
+/// The declaration of a release that is prepared again, with no file pending. `release finish` stays in force.
+pub fn repeated(declared: Declaration, known: Option<&Declaration>) -> Declaration {
+    let is_finished = known.is_some_and(|known| known.keeps == 0);
+    if is_finished { Declaration { keeps: 0, ..declared } } else { declared }
+}
+
 /// The earlier texts of repeatable migrations. The release knows them, although it no longer has their files.
 fn replaced_repeatables(files: &[Change], changes: &[ChangeSummary]) -> Vec<String> {
     let is_own = |name: &String| files.iter().any(|file| file.name == *name);

@@ -18,7 +18,7 @@ mod unfinished;
 mod upgrade;
 
 pub use context::{Cluster, Grouping, PlanContext, Planned, needs_schema};
-pub use declaration::{NEEDS_MAX, declaration};
+pub use declaration::{NEEDS_MAX, declaration, repeated};
 pub use plan::{Basis, ClusterCheck, Conflict, Plan, Rehearsal, RevertByHand, add_rehearsal};
 pub use rejection::{Problem, Refusal, Rejection};
 pub use review::{Concern, concerns};

@@ -6,6 +6,7 @@ use std::ffi::OsStr;
 use std::hash::{BuildHasher as _, RandomState};
 use std::path::Path;
 use std::process::Command;
+use std::time::Instant;
 
 /// Cluster tests stop an agent at exact points of its work; the code for that is in no other build.
 pub(crate) const TEST_FEATURES: [&str; 2] = ["--features", "lockstep-cli/failpoints"];
@@ -21,7 +22,9 @@ pub(crate) fn verify() -> Result<()> {
 pub(crate) fn check() -> Result<()> {
     cargo(&["fmt", "--all", "--check"], &[])?;
     cargo(&["clippy", "--workspace", "--all-targets"], &TEST_FEATURES_THEN_DENY)?;
-    run(command("cargo", &["doc", "--workspace", "--no-deps", "--quiet"], &[]).env("RUSTDOCFLAGS", "-D warnings"))?;
+    // With the examples, the libraries have the features that clippy has just checked them with.
+    let doc = ["doc", "--workspace", "--no-deps", "--quiet", "--lib", "--bins", "--examples"];
+    run(command("cargo", &doc, &TEST_FEATURES).env("RUSTDOCFLAGS", "-D warnings"))?;
     let deny = tools::from_conda_forge("deny", &[CARGO_DENY])?.join("cargo-deny");
     run(&mut command(deny, &["--locked", "check", "licenses", "bans", "sources"], &[]))?;
     lint::check()?;
@@ -115,7 +118,9 @@ pub(crate) fn run(command: &mut Command) -> Result<()> {
         .collect();
     let shown = words.join(" ");
     eprintln!("+ {shown}");
+    let started = Instant::now();
     let status = command.status().with_context(|| format!("cannot start {shown}"))?;
+    eprintln!("+ took {} s", started.elapsed().as_secs());
     if !status.success() {
         bail!("{shown} ended with {status}");
     }

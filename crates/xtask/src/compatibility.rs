@@ -63,6 +63,7 @@ pub(crate) fn compatibility(names: &[String]) -> Result<()> {
     }
     let is_wanted = |name: &str| names.is_empty() || names.iter().any(|wanted| wanted == name);
     let mut failed = Vec::new();
+    let memory = crate::test::folder_in_memory();
     for (name, server, release, skipped) in RELEASES.iter().filter(|(name, ..)| is_wanted(name)) {
         let bin = tools::from_conda_forge(&format!("server-{name}"), &[&format!("{}={release}", server.package)])?;
         run(Command::new(bin.join(server.program)).arg("--version"))?;
@@ -72,6 +73,7 @@ pub(crate) fn compatibility(names: &[String]) -> Result<()> {
         adapter.extend(skipped.iter().flat_map(|test| ["--skip", test]));
         for suites in [shared, adapter] {
             let mut tests = command("cargo", &["test", "--workspace", "--no-fail-fast"], &TEST_FEATURES);
+            tests.envs(memory.as_ref().map(|folder| ("TMPDIR", folder.path())));
             let outcome = run(tests.args(suites).env(server.variable, &bin));
             failed.extend(outcome.err().map(|error| format!("{} {release}: {error}", server.package)));
         }

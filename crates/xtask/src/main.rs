@@ -76,6 +76,12 @@ enum Chore {
         #[arg(long, default_value = "sqlite", value_parser = ["sqlite", "postgres", "mariadb"])]
         engine: String,
     },
+    /// Upgrades real applications on three PostgreSQL databases under traffic, and rolls them back
+    Applications {
+        /// Without a name, all
+        #[arg(value_parser = ["mlflow", "wagtail", "redmine"])]
+        names: Vec<String>,
+    },
     /// Runs a benchmark and prints its figures
     Bench {
         /// Which
@@ -121,6 +127,7 @@ fn main() -> anyhow::Result<()> {
         Chore::Mutants => mutants::check(),
         Chore::Soak { minutes, seed, engine } => chore::soak(minutes, seed, &engine),
         Chore::Upgrade { commit, program, engine } => upgrade::upgrade(&commit, program.as_deref(), &engine),
+        Chore::Applications { names } => test::applications(&names),
         Chore::Bench { name, rest } => chore::bench(&name, &rest),
         Chore::Rule { engine, about, name } => rule::create(release::root(), &engine, &about, &name),
         Chore::Release { dry_run, profile } => release::release(&profile, dry_run),

@@ -6,6 +6,11 @@
 use crate::chore::{TEST_FEATURES, command, run};
 use crate::{servers, tools};
 use anyhow::Result;
+use rustix::fs::{StatVfsMountFlags, statvfs};
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::{Path, PathBuf};
+use tempfile::TempDir;
 
 /// Reads what is planned for PostgreSQL.
 const SQUAWK: &str = "squawk-cli==2.70.0";
@@ -24,6 +29,12 @@ const NODE_FRAMEWORKS: [&str; 2] = ["knex@3.3.0", "pg@8.23.1"];
 /// How many tests of one program run at once.
 const THREADS: &str = "RUST_TEST_THREADS";
 
+/// A file system in memory.
+const MEMORY: &str = "/dev/shm";
+
+/// Enough for the servers of all tests that run at once.
+const FREE_MEMORY_BYTES_MIN: u64 = 4 << 30;
+
 /// Runs all tests, or those that `arguments` select for `cargo test`.
 pub(crate) fn test(arguments: &[String]) -> Result<()> {
     servers::set_up()?;
@@ -31,18 +42,46 @@ pub(crate) fn test(arguments: &[String]) -> Result<()> {
     tools::from_pypi("python-frameworks", &PYTHON_FRAMEWORKS)?;
     tools::from_npm("node-frameworks", &NODE_FRAMEWORKS)?;
     // The cluster tests start agents as processes of their own: the program must be there before they run.
-    run(&mut command("cargo", &["build", "--workspace", "--bins", "--tests", "--examples"], &TEST_FEATURES))?;
+    let program = build()?;
     let mut tests = command("cargo", &["test", "--workspace", "--no-fail-fast"], &TEST_FEATURES);
     if std::env::var_os(THREADS).is_none() {
         // Most tests wait for part of their time.
         tests.env(THREADS, (std::thread::available_parallelism()?.get() + 1).to_string());
     }
+    let memory = folder_in_memory();
+    tests.envs(memory.as_ref().map(|folder| ("TMPDIR", folder.path())));
     run(tools::add_node(tests.args(arguments))?)?;
-    if arguments.is_empty() { clients() } else { Ok(()) }
+    if arguments.is_empty() { clients(&program) } else { Ok(()) }
 }
 
-/// The packages for other languages, against the program that the tests have built. It lies beside this one.
-fn clients() -> Result<()> {
-    let program = std::env::current_exe()?.with_file_name("lockstep");
+/// Agents sync each write, and goldens create thousands of databases. `None`: `TMPDIR` is set, or the memory does not suit.
+pub(crate) fn folder_in_memory() -> Option<TempDir> {
+    let memory = statvfs(MEMORY).ok().filter(|_| std::env::var_os("TMPDIR").is_none())?;
+    if memory.f_bavail * memory.f_frsize < FREE_MEMORY_BYTES_MIN
+        || memory.f_flag.contains(StatVfsMountFlags::NOEXEC)
+    {
+        return None;
+    }
+    let folder = tempfile::tempdir_in(MEMORY).ok()?;
+    // As /tmp: servers run as other users.
+    std::fs::set_permissions(folder.path(), Permissions::from_mode(0o1777)).ok()?;
+    Some(folder)
+}
+
+/// Runs the stories of these real applications, or of all.
+pub(crate) fn applications(names: &[String]) -> Result<()> {
+    servers::set_up()?;
+    let program = build()?;
+    run(command("python3", &["tests/applications/real/run.py"], &[]).args(names).env("LOCKSTEP_PROGRAM", program))
+}
+
+/// Builds the tests and the program, and returns the program's path. Without the tests, the libraries would get other features.
+fn build() -> Result<PathBuf> {
+    run(&mut command("cargo", &["build", "--workspace", "--bins", "--tests", "--examples"], &TEST_FEATURES))?;
+    Ok(std::env::current_exe()?.with_file_name("lockstep"))
+}
+
+/// The packages for other languages.
+fn clients(program: &Path) -> Result<()> {
     run(tools::add_node(command("bash", &["clients/check"], &[]).env("LOCKSTEP_PROGRAM", program))?)
 }

@@ -103,8 +103,13 @@ impl Story<'_> {
         self.run("pipeline", &self.apply("migrations --skip 0006_email --skip 0007_notes")).await;
     }
 
-    /// One change is rolled back, one cancelled, and one fails.
+    /// Two changes are rolled back, one cancelled, and one fails.
     async fn withdraw_changes(&self) {
+        self.run("pipeline", &self.apply("withdrawn/recount.sql --detach")).await;
+        self.run("pipeline", "change job recount -- true {node}").await;
+        self.run("pipeline", "change rollback recount --reason unused").await;
+        self.wait_status("recount", "rolled_back").await;
+
         self.run("pipeline", &self.apply("withdrawn/fax.sql --urgent")).await;
         self.run("pipeline", "change rollback fax --reason unused").await;
         self.wait_status("fax", "rolled_back").await;

@@ -7,7 +7,7 @@
 //! * `-- nowhere`: queries that return no row in the end, after these writes.
 //!
 //! Lines before the first part say what else is expected: `-- gap: CODE` for each reason why both releases cannot run, `-- refused: TEXT`,
-//! `-- hazard: CODE`, and `-- steps: NUMBER`. Lines `-- rows: TABLE NUMBER` are those of a golden.
+//! `-- hazard: CODE`, `-- no hazard: CODE`, and `-- steps: NUMBER`. Lines `-- rows: TABLE NUMBER` are those of a golden.
 
 use super::{Upgrade, forward, meeting_point, outline};
 use crate::golden::{Ground, run_script, sizes};
@@ -81,6 +81,7 @@ impl Case {
         let messages = plan.statements.iter().flat_map(|statement| &statement.messages);
         let codes = Vec::from_iter(messages.map(|message| message.code.as_str()));
         ensure!(self.expected("hazard").iter().all(|code| codes.contains(code)), "other hazards: {codes:?}");
+        ensure!(!self.expected("no hazard").iter().any(|code| codes.contains(code)), "more hazards: {codes:?}");
         let steps = plan.change.steps.len().to_string();
         ensure!(self.expected("steps").iter().all(|count| *count == steps), "{steps} steps");
         Ok(())

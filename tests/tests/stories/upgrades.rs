@@ -1,11 +1,11 @@
 //! `release prepare`, `release finish` and `release rollback`, from a folder to the databases and back.
 
+use super::shop::{BLOCKED, NEEDS_DECISION, Shop};
 use lockstep_client::view::Upgrade;
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
-use lockstep_core::release::ReleaseName;
 use lockstep_database::plain::Value;
-use lockstep_tests::cluster::{Cluster, node};
+use lockstep_tests::cluster::node;
 use lockstep_tests::wait::PATIENCE;
 
 const NOTES: &str = "CREATE TABLE notes (id integer PRIMARY KEY, body text);";
@@ -16,9 +16,6 @@ const TRIGGER: &str = "CREATE TRIGGER audit AFTER UPDATE ON notes BEGIN SELECT 1
 
 /// Fires the trigger, so it needs an approval before the deployment.
 const BACKFILL: &str = "-- lockstep: backfill title = body\nALTER TABLE notes ADD COLUMN title text;";
-
-const BLOCKED: i32 = 4;
-const NEEDS_DECISION: i32 = 8;
 
 pub(crate) async fn an_upgrade_outlives_its_command_and_is_finished(engine: Engine) {
     let mut shop = Shop::start(engine).await;
@@ -31,7 +28,7 @@ pub(crate) async fn an_upgrade_outlives_its_command_and_is_finished(engine: Engi
     assert!(said.contains("shop 2: the old and the new release can both run"), "{said}");
     shop.assert_untouched().await;
     let prepare = format!("release prepare shop 2 FOLDER {}", flags_to_add(&said));
-    assert!(prepare.contains("--allow approval"), "{said}");
+    assert!(prepare.contains("approval"), "{said}");
 
     // No step can run while an agent is down, so the command is killed before the first one.
     let (follower, client) = (shop.cluster.follower().await, shop.cluster.client().await);
@@ -54,6 +51,8 @@ pub(crate) async fn an_upgrade_outlives_its_command_and_is_finished(engine: Engi
     let said = shop.run("release finish shop 2", 0).await;
     assert!(said.contains("retention time"), "{said}");
     shop.query("SELECT mail FROM users").await;
+    shop.run(&prepare, 0).await;
+    assert!(!shop.run("release list", 0).await.contains("kept"), "a repeated `prepare` has undone `finish`");
 
     let said = shop.run("release finish shop 2 --now --reason stable", 0).await;
     assert!(said.contains("all its changes have settled"), "{said}");
@@ -190,6 +189,24 @@ pub(crate) async fn finish_fails_while_a_copy_lacks_a_late_write(engine: Engine)
     shop.cluster.finish().await;
 }
 
+pub(crate) async fn the_old_release_is_warned_of_a_newer_alembic_version(engine: Engine) {
+    let shop = Shop::start(engine).await;
+    shop.write(
+        "1_a",
+        "CREATE TABLE alembic_version (version_num text); INSERT INTO alembic_version (version_num) VALUES ('a');",
+    );
+    shop.prepare("1").await;
+    shop.write("2_b", &format!("{NOTES} UPDATE alembic_version SET version_num='b' WHERE version_num = 'a';"));
+    shop.prepare("2").await;
+
+    assert!(shop.run("release check shop 1", 0).await.contains("newer version into alembic_version"));
+    shop.run("release check shop 1 --strict", BLOCKED).await;
+    shop.run("release check shop 2 --strict", 0).await;
+    shop.run("release rollback shop 2 --reason slow", 0).await;
+    shop.run("release check shop 1 --strict", 0).await;
+    shop.cluster.finish().await;
+}
+
 pub(crate) async fn a_folder_of_flyway_runs_as_it_is(engine: Engine) {
     let shop = Shop::start(engine).await;
     let view = |number| format!("DROP VIEW IF EXISTS answer;\nCREATE VIEW answer AS SELECT {number} AS number;\n");
@@ -237,56 +254,4 @@ pub(crate) async fn a_thousand_inserts_are_applied_and_rolled_back(engine: Engin
 fn flags_to_add(said: &str) -> String {
     let flags = said.lines().find_map(|line| line.split_once("to accept it, add: "));
     flags.unwrap_or_else(|| panic!("no flags are named: {said}")).1.to_owned()
-}
-
-/// An application whose release 1 is deployed, and its folder of migrations.
-struct Shop {
-    cluster: Cluster,
-    folder: tempfile::TempDir,
-}
-
-impl Shop {
-    async fn start(engine: Engine) -> Self {
-        let cluster =
-            Cluster::start_configured(engine, 3, 3, "change.retention = '24h'".parse().expect("TOML")).await;
-        let shop = Self { cluster, folder: tempfile::tempdir().expect("there is room for temporary files") };
-        shop.run("release add shop 1", 0).await;
-        shop.run("release deployed shop 1", 0).await;
-        shop
-    }
-
-    fn write(&self, name: &str, sql: &str) {
-        std::fs::write(self.folder.path().join(format!("{name}.sql")), sql).expect("the folder is ours");
-    }
-
-    /// The folder, as that of release 2.
-    fn upgrade(&self) -> Upgrade {
-        let files = lockstep_client::read_migrations(self.folder.path()).expect("the folder is ours");
-        Upgrade::new(ReleaseName { app: "shop".to_owned(), version: "2".to_owned() }, files)
-    }
-
-    /// Runs the program, checks its exit code, and returns what it has printed.
-    async fn run(&self, line: &str, expected: i32) -> String {
-        let line = format!("{line} --timeout 60s").replace("FOLDER", &self.folder.path().display().to_string());
-        let (code, said) = self.cluster.program(&line.split(' ').collect::<Vec<_>>()).await;
-        assert_eq!(code, Some(expected), "{line}: {said}");
-        said
-    }
-
-    /// Prepares a release, and accepts all that needs a decision.
-    async fn prepare(&self, version: &str) -> String {
-        let plan = self.cluster.client().await.plan_upgrade(&self.upgrade()).await.expect("a plan");
-        let allow = String::from_iter(plan.decisions.iter().map(|risk| format!(" --allow {}", risk.code)));
-        self.run(&format!("release prepare shop {version} FOLDER{allow}"), 0).await
-    }
-
-    async fn query(&self, sql: &str) -> Vec<Vec<Value>> {
-        let rows = self.cluster.shards.connect(&node(1)).await.query(sql, &[]).await;
-        rows.unwrap_or_else(|error| panic!("{sql}: {error}"))
-    }
-
-    async fn assert_untouched(&self) {
-        assert!(!self.run("change list", 0).await.contains("upgrade-"));
-        assert!(!self.run("release list --all", 0).await.contains("shop 2"));
-    }
 }

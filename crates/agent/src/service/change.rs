@@ -11,7 +11,7 @@ use lockstep_core::change::Spec;
 use lockstep_core::rehearsal;
 use lockstep_core::{ChangeId, Command, LogIndex, Refusal, Reply, State, Version};
 use lockstep_proto::v1::change_service_server::ChangeService;
-use lockstep_proto::view::Unchanged;
+use lockstep_proto::view::{JobRun, Unchanged};
 use lockstep_proto::{convert, status, v1};
 use std::sync::Arc;
 use std::time::Duration;
@@ -266,6 +266,27 @@ impl ChangeService for Changes {
         };
         let (revision, unchanged) = self.order(request, command).await?;
         Ok(Response::new(v1::AcceptChangeResponse { revision, unchanged }))
+    }
+
+    async fn get_job(&self, request: Request<v1::GetJobRequest>) -> Result<Response<v1::GetJobResponse>, Status> {
+        let _permit = self.context.admit_call()?;
+        let name = request.into_inner().name;
+        self.context.read().await?;
+        let job = self.context.look(|state, around| view::job::job(state, &name, around));
+        let unknown = || status::not_found(&format!("no submitted change has a job named `{name}`"));
+        Ok(Response::new(job.ok_or_else(unknown)?.into()))
+    }
+
+    async fn record_job(
+        &self,
+        request: Request<v1::RecordJobRequest>,
+    ) -> Result<Response<v1::RecordJobResponse>, Status> {
+        let command = |m: v1::RecordJobRequest| {
+            let JobRun { node, version } = m.run.unwrap_or_default().into();
+            (m.request_id, Command::RecordJob { job: m.name, node, version })
+        };
+        let (revision, unchanged) = self.order(request, command).await?;
+        Ok(Response::new(v1::RecordJobResponse { revision, unchanged }))
     }
 
     async fn rollback_change(

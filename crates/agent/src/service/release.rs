@@ -47,11 +47,9 @@ fn start(state: &State, name: &ReleaseName, around: &Surroundings) -> Result<Sta
         }),
         false => state.release(name).map_err(|refusal| status::from_refusal(&refusal)),
     }?;
-    Ok(Start {
-        release: release.name.clone(),
-        blockers: state.start_blockers(release),
-        warnings: view::cluster::uncovered(state, around),
-    })
+    let mut warnings = view::cluster::uncovered(state, around);
+    warnings.extend(view::release::replaced_version(state, release));
+    Ok(Start { release: release.name.clone(), blockers: state.start_blockers(release), warnings })
 }
 
 #[tonic::async_trait]

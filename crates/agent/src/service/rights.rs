@@ -39,6 +39,8 @@ const TABLE: &[(&str, Right)] = &[
     ("/lockstep.v1.ChangeService/AcceptChange", OPERATOR),
     ("/lockstep.v1.ChangeService/RollbackChange", OPERATOR),
     ("/lockstep.v1.ChangeService/RetryChange", OPERATOR),
+    ("/lockstep.v1.ChangeService/GetJob", OPERATOR),
+    ("/lockstep.v1.ChangeService/RecordJob", OPERATOR),
     ("/lockstep.v1.ChangeService/ListVersions", VIEWER),
     ("/lockstep.v1.ChangeService/GetVersion", VIEWER),
     ("/lockstep.v1.ChangeService/ListToolHistories", OPERATOR),

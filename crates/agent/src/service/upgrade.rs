@@ -100,8 +100,15 @@ impl Upgrades {
         }
 
         let changes = self.context.look(|state, _| view::change::summaries(state));
-        let (release, declaration) =
+        let (release, mut declaration) =
             (upgrade.release.clone(), declaration(&files, &changes, upgrade.declaration.clone()));
+        if plan.is_none() {
+            let known = self
+                .context
+                .consensus
+                .with_state(|state| Some(state.release_named(&release)?.declaration.clone()));
+            declaration = lockstep_rollout::repeated(declaration, known.as_ref());
+        }
         self.context
             .propose(Uuid::now_v7().to_string(), caller.clone(), Command::AddRelease { release, declaration })
             .await?;

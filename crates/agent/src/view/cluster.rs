@@ -6,6 +6,7 @@ use super::member::{LEFT_BEHIND, REJOIN, member};
 use lockstep_core::advice::{Advice, RemedyKind};
 use lockstep_core::change::{self, StepStatus};
 use lockstep_core::in_flight::RevertReason;
+use lockstep_core::message::Remedy;
 use lockstep_core::node::{Node, Status};
 use lockstep_core::notice::Outbox;
 use lockstep_core::objects::listed;
@@ -240,11 +241,11 @@ fn stuck<'a>(state: &'a State, around: &'a Surroundings) -> impl Iterator<Item =
     state.nodes().values().filter(|node| !node.is_active()).filter_map(|node| {
         let work = around.told_of(node)?.work.iter().find(|work| work.activity == Activity::CatchingUp)?;
         let message = format!("{} cannot run version {}: {}", node.name, work.version?, work.last_error.as_ref()?);
-        Some(warning(
-            "catching_up",
-            &message,
-            "fix that in its database, and send it no requests until it is active",
-        ))
+        let remedy = match super::job::awaited_by(state, work) {
+            Some(job) => advice!("send it no requests until it is active; ", Remedy::RunJob { job }.advice()),
+            None => "fix that in its database, and send it no requests until it is active".into(),
+        };
+        Some(warning("catching_up", &message, remedy))
     })
 }
 

@@ -7,6 +7,7 @@ use crate::soft::NodeReport;
 use lockstep_core::advice::{Advice, RemedyCommand, RemedyKind};
 use lockstep_core::blocker::{self, Blocker, CauseKind, Subject};
 use lockstep_core::limits::Stop;
+use lockstep_core::message::Remedy;
 use lockstep_core::node::Node;
 use lockstep_core::progress::{Activity, LockHolder, Progress};
 use lockstep_core::{ChangeId, Engine, NodeId, SessionId, State, Version, advice};
@@ -125,6 +126,8 @@ fn explain_node(
         let engine = state.cluster().map(|cluster| cluster.engine);
         let advice = work.blockers.first().map(|holder| end_session(holder, engine));
         let advice = advice.or_else(|| awaits_standby.then(|| STANDBY_REMEDY.into()));
+        let advice =
+            advice.or_else(|| super::job::awaited_by(state, work).map(|job| Remedy::RunJob { job }.advice()));
         if let Some(advice) = advice.or_else(|| remedy_of(&work.stop_reasons).map(Advice::from)) {
             blocker.advise(advice);
         }

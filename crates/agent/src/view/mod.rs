@@ -5,6 +5,7 @@ pub(crate) mod announcement;
 pub(crate) mod change;
 pub(crate) mod cluster;
 pub(crate) mod gate;
+pub(crate) mod job;
 pub(crate) mod member;
 pub(crate) mod progress;
 pub(crate) mod release;

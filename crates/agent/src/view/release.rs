@@ -1,8 +1,10 @@
 //! Releases and connections.
 
+use lockstep_core::change::{StepRecord, StepStatus};
 use lockstep_core::connection::{Attribution, Connections};
 use lockstep_core::release::{Liveness, Release};
 use lockstep_core::{LogIndex, State};
+use lockstep_planner::bookkeeping::replaced_version_table;
 use lockstep_proto::view;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,6 +53,28 @@ impl<'a> Releases<'a> {
             blocks: blocked.map(|change| change.name.clone()).collect(),
         }
     }
+}
+
+/// Alembic's table has only the newest version, and some applications refuse to start unless it is their own. Only the operator knows
+/// whether this one does.
+pub(crate) fn replaced_version(state: &State, release: &Release) -> Option<view::Warning> {
+    let (change, table) = state.changes().values().rev().find_map(|change| {
+        let is_in_effect = |record: &&StepRecord| {
+            matches!(record.status, StepStatus::Settled { .. }) && record.rollback_of.is_none()
+        };
+        let table =
+            change.steps.iter().filter(is_in_effect).find_map(|record| replaced_version_table(&record.step))?;
+        Some((change, table))
+    })?;
+    if release.declaration.compatibility.knows_all(&change.name, &change.files) {
+        return None;
+    }
+    let message = format!(
+        "{} has written a newer version into {table}: if {} checks it, it cannot start",
+        change.name, release.name
+    );
+    let remedy = "keep its running processes alive, or roll the newer release back first";
+    Some(view::Warning::new("version_replaced", &message, remedy))
 }
 
 fn releases_of<'a, 'b>(attribution: &'b Attribution<'a>) -> &'b [&'a Release] {

@@ -13,6 +13,7 @@ use crate::output::talk;
 use futures_util::{Stream, StreamExt};
 use lockstep_client::{Client, Error, Kind};
 use lockstep_core::LogIndex;
+use lockstep_core::message::Remedy;
 use lockstep_proto::view::Change;
 use screen::Screen;
 use snapshot::Snapshot;
@@ -48,7 +49,8 @@ pub(crate) struct Follow<'a> {
     pub(crate) name: &'a str,
     /// What ends it.
     pub(crate) target: Target,
-    /// True when it was submitted just now: an agent that lags may not know it yet.
+    /// True when it was submitted just now: an agent that lags may not know it yet. The caller is also the one to run its jobs, so
+    /// these end the wait.
     pub(crate) is_new: bool,
     /// What it shows on the way.
     pub(crate) shows: Shows,
@@ -117,6 +119,12 @@ impl Follow<'_> {
     }
 
     fn judge(&self, context: &Context, view: &Change, screen: &mut Screen) -> Option<Exit> {
+        if let Some(job) = target::awaited_job(view).filter(|_| self.is_new) {
+            screen.clear();
+            let remedy = Remedy::RunJob { job };
+            talk(&format!("{} waits for job {job}\nhint: run `{remedy}`, then repeat this command", self.name));
+            return Some(Exit::Blocked);
+        }
         let exit = match self.target.verdict(view) {
             Verdict::Open => return None,
             Verdict::Reached => Exit::Ok,

@@ -1,6 +1,6 @@
 //! What a follower waits for. Pure.
 
-use lockstep_core::blocker::{Blocker, Subject};
+use lockstep_core::blocker::{Blocker, CauseKind, Subject};
 use lockstep_core::change::Status;
 use lockstep_core::in_flight::Stage;
 use lockstep_proto::view::Change;
@@ -93,6 +93,13 @@ pub(crate) fn awaits_clients(view: &Change) -> bool {
     view.in_flight.as_ref().is_some_and(|flight| !flight.stage.is_confirmed())
         && view.status != Status::Reverting
         && view.gate.iter().flat_map(|gate| &gate.gate.blockers).any(is_client)
+}
+
+/// The job that some node of the change waits for.
+pub(super) fn awaited_job(view: &Change) -> Option<&str> {
+    let gate = &view.gate.as_ref()?.gate;
+    let is_due = gate.blockers.iter().any(|blocker| blocker.cause == Some(CauseKind::Job));
+    view.change.steps.get(gate.step)?.step.job.as_deref().filter(|_| is_due)
 }
 
 fn is_client(blocker: &Blocker) -> bool {

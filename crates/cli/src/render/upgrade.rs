@@ -8,6 +8,7 @@ use lockstep_core::release::ReleaseName;
 use lockstep_core::{Step, Timestamp};
 use lockstep_presentation::file_range;
 use lockstep_proto::view::Gate;
+use std::collections::BTreeSet;
 
 /// Where lines are broken when the width of the terminal is not known.
 const COLUMNS: u16 = 100;
@@ -51,15 +52,21 @@ fn verdict(release: &ReleaseName, upgrade: &Upgrade, look: Look) -> Vec<String> 
     ]
 }
 
-/// The text of the first occurrence stands for all: they differ only in names.
+/// Codes whose occurrences differ in more than names.
+const WITH_OWN_REASONS: [&str; 4] = ["approval", "job", "locks_all_rows", "revert_by_hand"];
+
+/// The text of the first occurrence stands for those that differ only in names.
 fn risk(risk: &Risk, look: Look) -> String {
     let mut places: Vec<&str> = risk.occurrences.iter().map(|one| one.place.as_str()).collect();
     places.dedup();
-    let text = risk.occurrences.first().map(|first| one_line(&first.text)).unwrap_or_default();
+    let mut seen = BTreeSet::new();
+    let texts = risk.occurrences.iter().map(|one| &one.text).filter(|text| seen.insert(*text));
+    let shown = texts.take(if WITH_OWN_REASONS.contains(&risk.code.as_str()) { NAMES_SHOWN_MAX } else { 1 });
+    let lines = Vec::from_iter(shown.map(|text| hanging("    ", &one_line(text), look.width)));
     let times =
         if risk.occurrences.len() > 1 { format!(", {} times", risk.occurrences.len()) } else { String::new() };
     let title = hanging("  ", &format!("{}{times} ({})", risk.code, shortened(&places)), look.width);
-    format!("{}\n{}", look.paint(Tone::Care, &title), hanging("    ", &text, look.width))
+    format!("{}\n{}", look.paint(Tone::Care, &title), lines.join("\n"))
 }
 
 fn details(upgrade: &Upgrade, look: Look) -> Vec<String> {
@@ -156,6 +163,14 @@ mod tests {
         assert!(screen.lines().count() <= 30 && !screen.contains("acknowledge"), "{screen}");
         let screen = short("ALTER TABLE users ADD COLUMN a text; ALTER TABLE users ADD COLUMN b text");
         assert_eq!(screen.matches("a prepared `SELECT *").count(), 1, "{screen}");
+    }
+
+    #[test]
+    fn each_reason_for_an_approval_is_shown() {
+        let sql = "ALTER TABLE users ALTER mail TYPE varchar; DELETE FROM users";
+        let release = ReleaseName { app: "shop".to_owned(), version: "2".to_owned() };
+        let screen = upgrade(&release, &Upgrade::of(sample::upgrade_plan(&[("0002_mail", sql)])), Look::PLAIN);
+        assert!(screen.contains("clients have prepared") && screen.contains("it cannot be reverted"), "{screen}");
     }
 
     #[test]

@@ -21,8 +21,14 @@ fn directives_only_grow() {
     let mut facts = Facts::new();
     for form in error.lines().skip(1).filter_map(|line| line.trim().split("  ").next()) {
         let script = parse(form).unwrap_or_else(|error| panic!("`{form}` is listed, but refused: {error}"));
-        let belongs_to_statement = !form.starts_with("skip");
-        assert_eq!(script.statements[0].directives.len(), usize::from(belongs_to_statement), "{form}");
+        let is_job = form.starts_with("job");
+        let belongs_to_statement = !form.starts_with("skip") && !is_job;
+        assert_eq!(script.statements.len(), 1 + usize::from(is_job), "{form}");
+        assert_eq!(
+            script.statements.last().unwrap().directives.len(),
+            usize::from(belongs_to_statement),
+            "{form}"
+        );
         facts.insert(format!("-- lockstep: {form}"));
     }
     released::check("directives", &facts);

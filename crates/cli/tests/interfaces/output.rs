@@ -24,6 +24,7 @@ const PRINTED: &[(&str, &[&str])] = &[
     ("change baseline", NO_JSON),
     ("change cancel", ORDER),
     ("change capture", &["Vec<lockstep_capture::File>"]),
+    ("change job", NO_JSON),
     ("change list", &["Vec<lockstep_client::view::ChangeSummary>"]),
     ("change pause", ORDER),
     ("change plan", &["Vec<lockstep_rollout::Plan>", "lockstep_rollout::Refusal"]),

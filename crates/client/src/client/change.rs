@@ -208,6 +208,31 @@ impl Client {
         Ok(ordered(answer.revision, answer.unchanged))
     }
 
+    /// The databases on which a job must run now.
+    ///
+    /// # Errors
+    ///
+    /// [`crate::Kind::NotFound`] when no change has such a job.
+    pub async fn job(&self, name: &str) -> Result<view::Job, Error> {
+        const OPERATION: &str = "get job";
+        let (call, message) = (self.reading(OPERATION), v1::GetJobRequest { name: name.to_owned() });
+        let answer = self.call(call, message, send!(changes, get_job)).await?;
+        read(OPERATION, "answer", Some(answer.message))
+    }
+
+    /// Records that a job has run on one database.
+    ///
+    /// # Errors
+    ///
+    /// [`crate::Kind::Denied`] without the operator role, [`crate::Kind::NotNow`] when its change no longer waits for it.
+    pub async fn record_job(&self, name: &str, run: view::JobRun) -> Result<Ordered, Error> {
+        let request_id = self.next_request_id();
+        let call = self.writing("record job", &request_id);
+        let message = v1::RecordJobRequest { request_id, name: name.to_owned(), run: Some(run.into()) };
+        let answer = self.call(call, message, send!(changes, record_job)).await?.message;
+        Ok(ordered(answer.revision, answer.unchanged))
+    }
+
     /// Has the settled steps of a change undone. With `force` also if other changes are built on top of it, or some of its steps have no
     /// revert: those stay.
     ///

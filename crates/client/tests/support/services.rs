@@ -71,6 +71,8 @@ impl ChangeService for Fake {
         accept_change: AcceptChangeRequest => AcceptChangeResponse,
         rollback_change: RollbackChangeRequest => RollbackChangeResponse,
         retry_change: RetryChangeRequest => RetryChangeResponse,
+        get_job: GetJobRequest => GetJobResponse,
+        record_job: RecordJobRequest => RecordJobResponse,
         list_versions: ListVersionsRequest => ListVersionsResponse,
         get_version: GetVersionRequest => GetVersionResponse,
     }

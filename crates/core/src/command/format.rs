@@ -12,12 +12,13 @@
 
 use super::{Command, Reply};
 use crate::ids::AgentId;
+use crate::job::JOBS_FORMAT;
 use crate::message::{Action, Refusal};
 use crate::state::{Context, State};
 use std::collections::BTreeSet;
 
 /// The newest format that this program reads, and that of the clusters that it bootstraps.
-pub const FORMAT: u32 = 12;
+pub const FORMAT: u32 = 13;
 
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
@@ -44,6 +45,8 @@ impl Command {
         match self {
             Self::Bootstrap { candidate, .. } => candidate.command_format.max(OLDEST_FORMAT),
             Self::RaiseFormat { format, .. } => (*format).max(11),
+            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. } if spec.has_job() => JOBS_FORMAT,
+            Self::RecordJob { .. } => JOBS_FORMAT,
             Self::SubmitUpgrade { .. } => 12,
             // This list is complete: a new command gets a new format.
             Self::CreateToken { .. }

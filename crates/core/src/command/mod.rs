@@ -9,6 +9,7 @@ mod connection;
 mod drift;
 mod format;
 mod hold;
+mod job;
 mod node;
 mod notice;
 mod recover;
@@ -358,6 +359,15 @@ pub enum Command {
         /// Name of the change.
         change: String,
     },
+    /// An operator's command has carried out a [job](crate::job) on one database.
+    RecordJob {
+        /// Name of the job.
+        job: String,
+        /// Name of the node.
+        node: String,
+        /// The version of the job's step. After a rollback, the job runs again under another version.
+        version: Version,
+    },
     /// A time has come that the state waits for: its stamp says so, and the command is void when it does not.
     Wake {},
     /// The leader says what a receiver of notices wants to know of.
@@ -645,6 +655,7 @@ impl Command {
                 rollback::rollback(state, context, change, reason, *force)
             }
             Self::RetryChange { change } => retry::retry(state, context, change),
+            Self::RecordJob { job, node, version } => job::record(state, context, job, node, *version),
             Self::Wake {} => retention::wake(state, context),
             Self::Subscribe { channel, occasions } => notice::subscribe(state, context, *channel, occasions),
             Self::RecordBlocked { change } => notice::record_blocked(state, context, *change),

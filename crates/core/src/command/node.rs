@@ -108,6 +108,7 @@ pub(super) fn hand_over(state: &mut State, context: &Context<'_>, from: AgentId,
 }
 
 fn forget_reports(state: &mut State, id: NodeId) {
+    state.forget_job_runs_of(id);
     for flight in state.flights.values_mut() {
         match &mut flight.stage {
             Stage::Preparing { reports } => {
@@ -207,6 +208,7 @@ pub(super) fn quarantine(
     if is_new {
         let topic = Topic::Node { node: node.name.clone(), reason: reason.to_owned() };
         state.post(context.at, Occasion::Quarantined, &topic);
+        state.forget_job_runs_of(id);
     }
     context.events.push(Event::NodeQuarantined { node: id });
     state.forget_readiness(|_| true, |node| node == id);

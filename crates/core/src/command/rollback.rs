@@ -188,6 +188,7 @@ impl Step {
             is_scaffolding: false,
             restores_at_once: false,
             is_point_of_no_return: false,
+            job: None,
             can_follow_release: false,
             is_housekeeping: false,
             is_heavy: matches!(self.revert, Some(step::Action::Backfill(_))),

@@ -80,6 +80,8 @@ pub enum Action {
     RollBack { change: String, force: bool },
     #[display("retry change {change}")]
     Retry { change: String },
+    #[display("record that job {job} has run on {node}")]
+    RecordJob { job: String, node: String },
 
     #[display("open a session")]
     OpenSession,

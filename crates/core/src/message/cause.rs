@@ -52,6 +52,8 @@ pub enum Cause {
     ControlGroup { soak_ms: u64 },
     #[display("has not executed yet")]
     NotExecuted,
+    #[display("job {job} has not run on its database")]
+    Job { job: String },
     #[display("cannot execute, keeps trying: {failure}")]
     CannotExecute { failure: Reason },
     #[display("the version has not reached this replica by replication yet")]
@@ -116,6 +118,7 @@ impl Cause {
             Self::NotReady { .. } | Self::NotReadyWithoutReason => CauseKind::NotReady,
             Self::Canary { .. } | Self::ControlGroup { .. } => CauseKind::Soaking,
             Self::NotExecuted => CauseKind::NotExecuted,
+            Self::Job { .. } => CauseKind::Job,
             Self::CannotExecute { .. } => CauseKind::CannotExecute,
             Self::NotReplicated | Self::RevertNotReplicated => CauseKind::NotReplicated,
             Self::NotReverted | Self::ReplacementNotReverted => CauseKind::NotReverted,

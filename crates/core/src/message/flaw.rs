@@ -48,6 +48,8 @@ pub enum Flaw {
     NameTaken,
     #[display("phase {phase} carries no statements")]
     SwitchWithStatements { phase: Phase },
+    #[display("a job has no statements, and its name has up to 63 letters, digits, `_`, `-` and `.`")]
+    Job,
     #[display("statement {number} is empty")]
     EmptyStatement { number: usize },
     #[display("it has no statements")]

@@ -18,6 +18,7 @@ pub enum Remedy<'a> {
     ShowChange { change: &'a str },
     LetPass { change: &'a str },
     FixOrAccept { change: &'a str },
+    RunJob { job: &'a str },
 
     StartAgent,
     ShowNode { node: &'a str },
@@ -67,6 +68,7 @@ impl Remedy<'_> {
             Self::LetPass { change } => {
                 advice!("wait, or let this one pass: ", Kind::PauseChange.of(change).with_reason())
             }
+            Self::RunJob { job } => Kind::RunJob.of(job).with("-- COMMAND").into(),
             Self::FixOrAccept { change } => advice!(
                 "fix what it names; if it cannot be fixed: ",
                 Kind::AcceptChange.of(change).with_reason(),

@@ -43,6 +43,10 @@ pub enum Situation {
     )]
     DriftDiffers { node: String, objects: Vec<String>, others: Vec<String> },
 
+    #[display(
+        "version {version} does not wait for it; lockstep change list shows whether its change was cancelled"
+    )]
+    JobNotDue { version: Version },
     #[display("{ending}")]
     Ended { ending: Ending },
     #[display("{ending}; {}lockstep change retry {change} runs it again", only_if(later, "once that is done, "))]

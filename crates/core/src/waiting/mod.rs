@@ -144,7 +144,12 @@ impl State {
                 let mut unexecuted = self
                     .fit(change)
                     .filter(is_due)
-                    .map(move |node| unexecuted(node, change, failures, since))
+                    .map(move |node| match self.awaited_job(node, flight.version) {
+                        Some(job) => {
+                            of_node(node, Cause::Job { job: job.to_owned() }, Remedy::RunJob { job }, since)
+                        }
+                        None => unexecuted(node, change, failures, since),
+                    })
                     .peekable();
                 // Nodes do not execute while the change is held; what they have executed already is no reason to wait.
                 let held = unexecuted.peek().is_some().then(|| self.held(change));

@@ -19,6 +19,7 @@ mod golden;
 mod helper;
 mod history;
 mod invariants;
+mod jobs;
 mod limits;
 mod make;
 mod nodes_drift;

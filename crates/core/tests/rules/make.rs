@@ -81,13 +81,13 @@ pub(crate) fn footprint(objects: &[&str]) -> Footprint {
 
 /// A step as `[name=]phase` with marks behind: `!` cannot be undone, `?` needs approval, `~` too, for a reason of its own, `+` clients must understand it,
 /// `>` waits for older releases and breaks none, `<` can follow the new release, `^` is scaffolding, `*` comes back at once, `%` is housekeeping,
-/// `$` is a point of no return.
+/// `$` is a point of no return, `@` is a job.
 pub(crate) fn step(text: &str) -> Step {
-    let plain = text.trim_end_matches(['!', '?', '~', '+', '^', '*', '%', '>', '<', '$']);
+    let plain = text.trim_end_matches(['!', '?', '~', '+', '^', '*', '%', '>', '<', '$', '@']);
     let (name, phase) = plain.split_once('=').unwrap_or((plain, plain));
     let phase = Phase::ALL.into_iter().find(|known| known.name() == phase).expect("a phase");
     let marks = &text[plain.len()..];
-    let (forward, revert) = actions(phase);
+    let (forward, revert) = if marks.contains('@') { (Action::Nothing, Action::Nothing) } else { actions(phase) };
     Step {
         name: name.to_owned(),
         phase,
@@ -105,6 +105,7 @@ pub(crate) fn step(text: &str) -> Step {
         is_scaffolding: marks.contains('^'),
         restores_at_once: marks.contains('*'),
         is_point_of_no_return: marks.contains('$'),
+        job: marks.contains('@').then(|| name.to_owned()),
         can_follow_release: marks.contains('<'),
         is_housekeeping: marks.contains('%'),
         is_heavy: phase == Phase::Backfill,

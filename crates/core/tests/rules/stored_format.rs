@@ -217,6 +217,19 @@ fn an_upgrade_is_read_as_it_was_written() {
     assert_eq!(read, written);
 }
 
+#[test]
+fn a_job_that_has_run_on_some_nodes_replays_to_the_same_state() {
+    let mut world = World::default();
+    world.run(
+        "cluster 2\nsubmit users slugs=backfill@\nid r1: job slugs shard-1 v1\nall ready v1\njob slugs shard-1 v1",
+    );
+    let (commands, stored): (Vec<(LogIndex, Stamped)>, State) =
+        serde_json::from_str(&read("job-13.json", &(&world.commands, &world.state))).expect("it is readable");
+    let mut state = State::default();
+    commands.iter().for_each(|(index, stamped)| drop(state.apply(*index, stamped)));
+    assert_eq!(state, stored);
+}
+
 /// A history that leaves something in every field of the state, in front of each stage.
 const HISTORIES: [(&str, &str); 6] = [
     ("state-idle-1.json", "pass v2"),

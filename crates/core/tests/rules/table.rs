@@ -474,6 +474,7 @@ impl World {
                 let step = words.after("step").map(str::to_owned);
                 Command::ApproveStep { change, step, now }
             }
+            "job" => Command::RecordJob { job: change, node: words.at(2).to_owned(), version: words.version(3) },
             "retry" => Command::RetryChange { change },
             "wake" => return (Role::Agent, Command::Wake {}),
             "pause" => Command::HoldChange { change, hold, reason },

@@ -70,7 +70,7 @@ impl Place<'_> {
             return Duty::ReportExecuted { version };
         }
         let awaits_canary = self.state.trial(version).is_some_and(|trial| trial.node != self.node.id);
-        if awaits_canary || self.has_drift(entry) {
+        if awaits_canary || self.has_drift(entry) || self.state.awaited_job(self.node, version).is_some() {
             return Duty::Idle;
         }
         Duty::Execute(job::forward(self.state, entry, confirm))

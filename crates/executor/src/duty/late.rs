@@ -32,9 +32,12 @@ impl Place<'_> {
         let missing = self.missing().filter_map(|entry| Some((self.state.confirmation(entry)?, entry)));
         let (confirm, entry) = missing.min_by_key(|(confirm, _)| *confirm)?;
         let job = job::forward(self.state, entry, confirm);
-        Some(Duty::CatchUp(match detour::skipped(self.state, self.ledger, entry) {
-            Some(fence) => Job { action: Action::Nothing, targets: Vec::new(), fence, ..job },
-            None => job,
-        }))
+        if let Some(fence) = detour::skipped(self.state, self.ledger, entry) {
+            return Some(Duty::CatchUp(Job { action: Action::Nothing, targets: Vec::new(), fence, ..job }));
+        }
+        Some(match self.state.awaited_job(self.node, entry.version) {
+            Some(name) => Duty::AwaitJob { version: entry.version, name: name.to_owned() },
+            None => Duty::CatchUp(job),
+        })
     }
 }

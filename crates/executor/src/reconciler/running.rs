@@ -12,6 +12,7 @@ use crate::repeated::Repeated;
 use crate::surroundings::look;
 use lockstep_core::canary::Observation;
 use lockstep_core::in_flight::{Measurement, Obstacle};
+use lockstep_core::message::Cause;
 use lockstep_core::node::{Node, Role};
 use lockstep_core::progress::{Activity, Progress};
 use lockstep_core::{LogIndex, State, Version};
@@ -382,6 +383,14 @@ impl Running {
             Duty::AwaitReplication { version, .. } => {
                 self.show(Activity::AwaitingReplication, Some(*version));
                 Next::After(attempts::jittered(self.parts.settings.replication_interval))
+            }
+            Duty::AwaitJob { version, name } => {
+                self.show(Activity::CatchingUp, Some(*version));
+                self.update_progress(|progress| {
+                    progress.awaits_job = true;
+                    progress.last_error = Some(Cause::Job { job: name.clone() }.to_string());
+                });
+                Next::After(self.parts.settings.drift_interval)
             }
             Duty::ReportExecuted { version } => self.report_executed(duty, *version).await,
             Duty::ReportReverted { version } => self.report_reverted(duty, *version).await,

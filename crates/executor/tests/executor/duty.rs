@@ -350,6 +350,7 @@ impl Cluster {
             Duty::Execute(work) => format!("execute {}", self.describe_work(work)),
             Duty::Revert(work) => format!("revert {}", self.describe_work(work)),
             Duty::CatchUp(work) => format!("catch up {}", self.describe_work(work)),
+            Duty::AwaitJob { version, name } => format!("await job {name} {version}"),
             Duty::AwaitReplication { version, kind } => format!("await {} {version}", direction(*kind)),
             Duty::ReportExecuted { version } => format!("report executed {version}"),
             Duty::ReportReverted { version, .. } => format!("report reverted {version}"),

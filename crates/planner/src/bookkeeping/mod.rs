@@ -15,6 +15,7 @@ pub use record::{Record, TOOL_SETTINGS_TABLES, record, recording_tables, tables_
 
 use crate::catalog::Catalog;
 use crate::draft::{Drafts, Impact, add_missing, assertion, together};
+use crate::name::bare;
 use crate::plan::{Explained, Note, Plan};
 use crate::script::{Line, Statement};
 use crate::source::Change;
@@ -149,4 +150,12 @@ fn uses_rows_of(engine: Engine, statement: &Statement, table: &str) -> bool {
     let words = plain_words(engine, &statement.sql);
     let says = |word: &str| words.iter().any(|said| said == word);
     says(table) && (words[0] != "create" || says("select"))
+}
+
+/// The table that holds only the newest version, if the step writes one.
+#[must_use]
+pub fn replaced_version_table(step: &Step) -> Option<&String> {
+    let has_only_heads =
+        |name: &&String| WRITTEN_TABLES.iter().any(|table| table.has_only_heads && table.name == bare(name));
+    step.targets.iter().find(has_only_heads)
 }

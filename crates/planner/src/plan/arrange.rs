@@ -140,7 +140,7 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
         }
         _ => false,
     };
-    is_alike && fit
+    is_alike && fit && one.job.is_none() && other.job.is_none()
 }
 
 /// The name of a step must fit into the command that approves it, with the number that [`number_equal_names`] may add.

@@ -1,7 +1,7 @@
 //! Has each statement planned by its engine's rules, and joins those that only make sense together.
 
 use super::lost_writes::{self, Copies, Names};
-use super::{Target, data_hazards, recreate_table, replace_index, replace_object};
+use super::{Target, compatible, data_hazards, recreate_table, replace_index, replace_object};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts};
 use crate::name;
@@ -44,6 +44,8 @@ pub(super) fn draft<'a>(
     let mut rest = statements;
     while let Some(statement) = rest.first() {
         let (taken, drafts) = rules::plan(target, rest, catalog);
+        let is_compatible = rest[..taken].iter().any(|statement| statement.says(&Directive::Compatible));
+        let drafts = if is_compatible { drafts.map(compatible::apply) } else { drafts };
         let mut drafts = drafts.map_err(|refused| Refusals {
             first: Box::new((statement.line.clone(), refused)),
             others: later_refusals(target, &rest[taken.max(1)..], catalog),

@@ -1,6 +1,7 @@
 //! What a plan says of each written statement.
 
 use super::drafting::Drafted;
+use super::replace_index::is_built_first;
 use super::{Explained, Message, MessageKind, arrange};
 use crate::draft::{Draft, Drafts};
 use crate::script::Statement;
@@ -28,6 +29,9 @@ pub(super) fn explain(written: &[Statement], drafted: Drafted<'_>, steps: &[Draf
         if drafts.steps.iter().any(drops_unique_index_late) {
             drafts.warn(Hazard::UniqueUntilDropped);
         }
+        drafts
+            .hazards
+            .retain(|hazard| !matches!(hazard, Hazard::UniqueGap { old, new } if is_built_first(steps, old, new)));
         drafts.steps.clear();
         match &mut parts[statement.position] {
             Some(earlier) => earlier.append(drafts),
@@ -51,7 +55,10 @@ impl Explained {
         Self {
             line: statement.line.clone(),
             file: statement.line.file.as_deref().map(str::to_owned),
-            sql: statement.sql.clone(),
+            sql: statement
+                .job()
+                .map_or_else(|| statement.sql.clone(), |(name, _)| format!("-- lockstep: job {name}")),
+            is_job: statement.job().is_some(),
             messages: messages(&prevented, &hazards, &notices),
             as_written,
             prevented,

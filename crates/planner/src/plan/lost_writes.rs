@@ -50,6 +50,22 @@ struct Source {
     loss: Option<Loss>,
 }
 
+impl Source {
+    fn new((copy, statement): (usize, &Statement), name: &str, table: &Table, columns: BTreeSet<String>) -> Self {
+        Self {
+            copy,
+            line: statement.line.clone(),
+            destination: None,
+            names: [name.to_owned(), name.to_owned()],
+            table: table.clone(),
+            columns,
+            renamed: BTreeMap::new(),
+            misses_inserts: true,
+            loss: None,
+        }
+    }
+}
+
 /// What later statements drop of a [`Source`].
 struct Loss {
     /// The position of the first one.
@@ -135,6 +151,9 @@ impl Copies {
         catalog: &Catalog,
         drafts: &mut Drafts,
     ) {
+        if let Some(tables) = drafts.job_tables() {
+            return self.note_job((at, &statements[0]), tables, names, catalog);
+        }
         self.add_tables(&drafts.touches);
         let words =
             Vec::from_iter(statements.iter().flat_map(|statement| plain_words(self.engine, &statement.sql)));
@@ -175,19 +194,8 @@ impl Copies {
         let count = self.sources.len();
         for (name, table) in sources.filter_map(|name| catalog.schema.tables.get_key_value(name)) {
             let columns = of_table(names, name).filter(is_read).map(|(_, column)| column.clone()).collect();
-            let (line, names, table) = (statements[0].line.clone(), [name.clone(), name.clone()], table.clone());
-            let destination = written.clone();
-            self.sources.push(Source {
-                copy: at,
-                line,
-                destination,
-                names,
-                table,
-                columns,
-                misses_inserts,
-                renamed: BTreeMap::new(),
-                loss: None,
-            });
+            let source = Source::new((at, &statements[0]), name, table, columns);
+            self.sources.push(Source { destination: written.clone(), misses_inserts, ..source });
         }
         let hazard = match copying.filter(|_| self.sources.len() > count) {
             Some(Copying::Insert) => Some(Hazard::InsertMissesWrites),
@@ -195,6 +203,17 @@ impl Copies {
             Some(Copying::Update) | None => None,
         };
         add_missing(&mut drafts.hazards, hazard);
+    }
+
+    /// A job may copy any column that the old release writes. No `tables`: of any table.
+    fn note_job(&mut self, job: (usize, &Statement), tables: &[String], names: &Names, catalog: &Catalog) {
+        let is_source =
+            |name: &String| (tables.is_empty() || tables.contains(name)) && !catalog.is_created_here(name);
+        for (name, table) in catalog.schema.tables.iter().filter(|(name, _)| is_source(name)) {
+            let columns = of_table(names, name).map(|(_, column)| column.clone());
+            let in_use = columns.filter(|column| !catalog.is_column_created_here(name, column));
+            self.sources.push(Source::new(job, name, table, in_use.collect()));
+        }
     }
 
     /// Adds a hazard if the statement drops what an earlier one has copied. `before` and `now` have the names of the tables that it touches.

@@ -4,6 +4,7 @@ mod access;
 mod arrange;
 mod bystanders;
 mod candidate;
+mod compatible;
 mod data_hazards;
 mod drafting;
 mod explain;
@@ -65,7 +66,7 @@ impl Plan {
             one.code.as_ref().zip(next.code.as_ref()).is_some_and(|(one, next)| Arc::ptr_eq(one, next))
         };
         let written = self.statements.chunk_by(are_of_one_block).map(|statements| &statements[0]);
-        let texts = written.flat_map(|one| {
+        let texts = written.filter(|one| !one.is_job).flat_map(|one| {
             [one.code.as_deref().unwrap_or(&one.sql)].into_iter().chain(one.renames.iter().map(String::as_str))
         });
         texts.map(str::to_owned).collect()
@@ -139,6 +140,9 @@ pub struct Explained {
     /// The `DO` block or call that has executed it on a copy of the schema. Its statements share the text.
     #[serde(skip)]
     pub code: Option<Arc<str>>,
+    /// True: it is the comment that declares a job, and no SQL.
+    #[serde(skip)]
+    pub is_job: bool,
 }
 
 /// A hazard or a notice, for programs.

@@ -6,7 +6,7 @@
 use super::access::{Access, ColumnEdit, Edit};
 use super::arrange::{self, Placed};
 use super::drafting::Drafted;
-use crate::draft::{Draft, Drafts, Finish, Role};
+use crate::draft::{Draft, Drafts, Finish, Role, Swap};
 use crate::rules::outline::Rights;
 use lockstep_core::footprint::{Claim, Footprint, Object};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
@@ -35,6 +35,10 @@ impl<'a> Operation<'a> {
 
     pub(super) fn has_steps(&self) -> bool {
         !self.drafts.steps.is_empty()
+    }
+
+    pub(super) fn is_job(&self) -> bool {
+        self.drafts.job_tables().is_some()
     }
 
     /// True when its late steps are late only by preference, as the drop of a plain index is.
@@ -76,6 +80,10 @@ impl<'a> Operation<'a> {
     pub(super) fn can_overtake(&self, earlier: &Self) -> bool {
         if earlier.late.is_empty() || self.updates_function_of(earlier) || self.is_beside(earlier) {
             return true;
+        }
+        // A job is code of the new release, which runs before those steps too.
+        if self.is_job() {
+            return !earlier.late.iter().any(|placed| arrange::is_needed(&placed.draft));
         }
         let is_unknown = self.access.footprint.is_none() || earlier.access.footprint.is_none();
         let changes_its_rights = earlier.access.rights == Rights::OfAnyObject || self.shares_rights(earlier);
@@ -245,7 +253,10 @@ impl<'a> Operation<'a> {
                 is_client || !self.shares_objects(earlier)
             }
             Finish::DropIndex => {
-                edits_only(&is_used_by_earlier, ATTRIBUTES)
+                // The server keeps the indexes of a column that only gets more room.
+                let only_widens = self.late.is_empty()
+                    && self.drafts.steps.iter().any(|draft| draft.swap == Some(Swap::InPlace));
+                (only_widens || edits_only(&is_used_by_earlier, ATTRIBUTES))
                     && !self.replaces_any_of(earlier)
                     && !self.written().any(|own| earlier.written().any(|other| own.overlaps(other)))
             }

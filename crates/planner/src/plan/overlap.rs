@@ -9,13 +9,13 @@ use super::candidate::Candidate;
 use super::drafting::{self, Drafted};
 use super::operation::Operation;
 use super::schedule::{Schedule, Wait};
-use super::{Gap, Target, arrange};
+use super::{Gap, Target, arrange, compatible};
 use crate::catalog::Catalog;
 use crate::draft::Effect;
 use crate::footprint::Created;
 use crate::rules::rewrite;
 use crate::script::Statement;
-use crate::wording::{GapCause, message};
+use crate::wording::{DROP_KEY_EARLY, GapCause, message};
 use std::ops::RangeInclusive;
 
 /// How often the statements are planned, at most.
@@ -160,5 +160,6 @@ fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked
 
     let steps = earlier.late.iter().map(|placed| &placed.draft);
     let step = steps.min_by_key(|draft| arrange::is_switch(draft)).map_or("", |draft| &draft.step.name);
-    message!(GapCause DependsOnLateStep { step, line })
+    let edit = if compatible::only_drops_indexes(earlier.drafts) { DROP_KEY_EARLY } else { "" };
+    message!(GapCause DependsOnLateStep { step, line, edit })
 }

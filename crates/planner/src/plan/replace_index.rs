@@ -38,3 +38,12 @@ fn unique(drafts: &Drafts, is_drop: bool) -> Option<&IndexWork> {
     let mut works = drafts.steps.iter().filter_map(|draft| draft.index.as_ref());
     works.find(|work| work.is_unique && work.is_drop == is_drop)
 }
+
+/// True when the final order of the steps builds the index `new` before it drops `old`.
+pub(super) fn is_built_first(steps: &[Draft], old: &str, new: &str) -> bool {
+    let is = |draft: &Draft, name: &str, is_drop: bool| {
+        draft.index.as_ref().is_some_and(|work| work.name == name && work.is_drop == is_drop)
+    };
+    let built = steps.iter().rposition(|draft| is(draft, new, false));
+    built.zip(steps.iter().position(|draft| is(draft, old, true))).is_some_and(|(built, dropped)| built < dropped)
+}

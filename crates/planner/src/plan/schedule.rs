@@ -46,7 +46,10 @@ impl<'a> Schedule<'a> {
             for (before, earlier) in self.operations[..at].iter().enumerate().filter(|_| operation.has_steps()) {
                 let (its_round, its_wait) = (self.rounds[before], self.waits[before]);
                 // Late steps keep their order, so an operation with some follows even one that it can overtake.
-                let is_bound = !earlier.early.is_empty() || !operation.late.is_empty();
+                let is_bound = match operation.is_job() {
+                    true => earlier.early.iter().any(|placed| arrange::is_needed(&placed.draft)),
+                    false => !earlier.early.is_empty() || !operation.late.is_empty(),
+                };
                 let earliest = if !operation.can_overtake(earlier) {
                     wait = wait.or(its_wait).or(Some(Wait { blocker: before, blocked: at }));
                     its_round + 1

@@ -5,6 +5,7 @@ mod batchable;
 mod calls;
 pub(crate) mod copied_rows;
 mod dialect;
+mod job;
 mod mysql;
 pub(crate) mod outline;
 mod postgres;
@@ -33,6 +34,9 @@ use std::collections::BTreeSet;
 /// What to do for the first of the statements that are left, and how many it takes together: some engines write one thing in
 /// several statements. The catalog is moved on to after them.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
+    if let Some((name, tables)) = rest[0].job() {
+        return (1, job::plan(target.engine, name, tables, catalog));
+    }
     let outline = Outline::of(target.engine, &rest[0]);
     let writes_rows = outline.writes.iter().any(|written| written.write != Write::Truncate);
     if writes_rows && let Some(function) = asks_its_session(target.engine, &rest[0].sql) {
@@ -45,6 +49,9 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
     };
     let (taken, mut planned) =
         if outline.writes.is_empty() { by_engine(catalog) } else { catalog.while_writing(by_engine) };
+    if let Some((name, _)) = rest[..taken].iter().find_map(Statement::job) {
+        return (taken, Err(refusal!(JobInsideGroup { name })));
+    }
     if outline.writes.is_empty() || outline.is_block {
         catalog.sharing_rows = None;
     }

@@ -2,6 +2,7 @@
 
 use super::Error;
 use super::body::depth_after;
+use super::directive::is_job;
 use super::limits::{Exceeded, NESTING_MAX, STATEMENT_BYTES_MAX, STATEMENTS_MAX};
 use lockstep_core::Engine;
 use lockstep_sql::{Kind, is_mysql};
@@ -25,6 +26,9 @@ impl Piece<'_> {
         Error { line: self.line, problem: format!("`{sql}` {problem}") }
     }
 }
+
+/// Stands for a job wherever the statements of a file are run as they are.
+const JOB_SQL: &str = "SELECT 1";
 
 /// Cuts a text.
 pub(super) fn cut(engine: Engine, text: &str) -> Result<Vec<Piece<'_>>, Error> {
@@ -67,8 +71,12 @@ impl<'a> Cutter<'a> {
 
     fn piece(&mut self) -> Result<Option<Piece<'a>>, Error> {
         let mut comments = self.comments_above()?;
-        while is_mysql(self.engine) && self.takes_delimiter()? {
+        while !ends_with_job(&comments) && is_mysql(self.engine) && self.takes_delimiter()? {
             comments = self.comments_above()?;
+        }
+        if let Some(job) = comments.pop_if(|(_, text)| is_job(text)) {
+            refuse_directives(&comments)?;
+            return Ok(Some(Piece { sql: JOB_SQL.into(), line: job.0, comments: vec![job] }));
         }
         if self.rest().is_empty() {
             return refuse_directives(&comments).map(|()| None);
@@ -93,6 +101,11 @@ impl<'a> Cutter<'a> {
                         depth = depth_after(self.engine, depth, &words, &word);
                     }
                     words.push(word);
+                }
+                Kind::Comment if self.line_comment().map(comment_text).is_some_and(is_job) => {
+                    return Err(self.error(
+                        "the job stands inside a statement: end the statement above it with `;`".to_owned(),
+                    ));
                 }
                 // No operator and no name has one outside of quotes.
                 Kind::Symbol if piece.text == "\\" => {
@@ -135,11 +148,14 @@ impl<'a> Cutter<'a> {
             // `pg_dump` writes these around a dump, to keep `psql` from running commands in it. They do not affect the schema.
             let is_fence = rest.starts_with("\\restrict ") || rest.starts_with("\\unrestrict ");
             if let Some(comment) = self.line_comment() {
-                let text = comment.trim_start_matches(['-', '#']).trim();
+                let text = comment_text(comment);
                 if super::skip_reason(text).is_none() {
                     comments.push((self.line, text.to_owned()));
                 }
                 self.advance(comment.len());
+                if is_job(text) {
+                    return Ok(comments);
+                }
             } else if self.engine == Engine::Postgres && is_fence {
                 self.advance(rest.find('\n').unwrap_or(rest.len()));
             } else if let Some(comment) = self.comment()
@@ -211,6 +227,14 @@ impl<'a> Cutter<'a> {
         let command = self.rest().split(char::is_whitespace).next().unwrap_or_default();
         self.error(format!("`{command}` is a command of {shell}, not SQL: take it out"))
     }
+}
+
+fn comment_text(comment: &str) -> &str {
+    comment.trim_start_matches(['-', '#']).trim()
+}
+
+fn ends_with_job(comments: &[(usize, String)]) -> bool {
+    comments.last().is_some_and(|(_, text)| is_job(text))
 }
 
 /// The line of the first directive.

@@ -14,14 +14,22 @@ const FORMS: &str = "
     as COLUMN using EXPRESSION back EXPRESSION   name of the new form of a column, and how values go to and fro
     revert STATEMENT                       what undoes the statement; several are done in the order in which they stand
     irreversible                           nothing undoes the statement, and that is accepted
+    compatible                             both releases work with and without the statement
     opaque                                 run the statement unchanged, though the planner does not understand it
     touches NAME, NAME                     tables and other objects that an opaque statement has to do with
+    job NAME                               wait here until `lockstep change job NAME` has run on every database
+    job NAME touches TABLE, TABLE          the same, for a job that uses only these tables
     skip REASON                            the code of a captured migration is left out here, on purpose";
 
 /// The reason in a comment `lockstep: skip REASON`. Unlike the other directives, it belongs to no statement.
 pub(crate) fn skip_reason(comment: &str) -> Option<&str> {
     let (verb, reason) = comment.strip_prefix(PREFIX)?.trim().split_once(char::is_whitespace)?;
     (verb == "skip").then(|| reason.trim())
+}
+
+/// True for a comment `lockstep: job ...`, which stands in the place of a statement.
+pub(super) fn is_job(comment: &str) -> bool {
+    comment.strip_prefix(PREFIX).and_then(|text| text.split_whitespace().next()) == Some("job")
 }
 
 /// What a directive says.
@@ -50,12 +58,21 @@ pub enum Directive {
     },
     /// `irreversible`: nothing undoes the statement, and that is accepted.
     Irreversible,
+    /// `compatible`: both releases work with and without the statement.
+    Compatible,
     /// `opaque`: the statement is run unchanged.
     Opaque,
     /// `touches NAME, NAME`: what an opaque statement has to do with; changes of anything else need not wait for it.
     Touches {
         /// As the catalog names them.
         names: Vec<String>,
+    },
+    /// `job NAME [touches TABLE, TABLE]`: an operator's command runs here.
+    Job {
+        /// Name of the job.
+        name: String,
+        /// All tables that it reads or writes, as written. Empty: any.
+        tables: Vec<String>,
     },
 }
 
@@ -92,10 +109,21 @@ fn parse(engine: Engine, text: &str) -> Option<Directive> {
         }
         "revert" => Some(Directive::Revert { statement: filled(without_ending(engine, rest)?)? }),
         "irreversible" if rest.is_empty() => Some(Directive::Irreversible),
+        "compatible" if rest.is_empty() => Some(Directive::Compatible),
         "opaque" if rest.is_empty() => Some(Directive::Opaque),
         "touches" => {
             let names = names(engine, rest)?;
             (!names.is_empty()).then_some(Directive::Touches { names })
+        }
+        "job" => {
+            let (name, tables) = match rest.split_once(char::is_whitespace) {
+                None => (rest, Vec::new()),
+                Some((name, more)) if let Some(Directive::Touches { names }) = parse(engine, more.trim()) => {
+                    (name, names)
+                }
+                Some(_) => return None,
+            };
+            lockstep_core::job::is_name(name).then(|| Directive::Job { name: name.to_owned(), tables })
         }
         _ => None,
     }

@@ -152,6 +152,22 @@ mod tests {
     }
 
     #[test]
+    fn a_job_stands_between_statements() {
+        for (text, expected) in [
+            ("DROP TABLE a;\r\n-- lockstep: job fill\r\nDROP TABLE b", "DROP TABLE a; SELECT 1; DROP TABLE b"),
+            ("DROP TABLE a\n-- lockstep: job fill", "line 2: the job stands inside a statement"),
+            (
+                "-- lockstep: irreversible\n-- lockstep: job fill",
+                "line 1: the directive stands above no statement",
+            ),
+            ("-- lockstep: job fill the slugs", "line 1: `job fill the slugs` is no directive"),
+            ("-- lockstep: job $(fill)", "line 1: `job $(fill)` is no directive"),
+        ] {
+            check(Engine::Postgres, text, expected);
+        }
+    }
+
+    #[test]
     fn text_that_is_no_text_is_named() {
         check(Engine::Postgres, "SELECT\n 1\0", "line 2: a NUL character");
     }

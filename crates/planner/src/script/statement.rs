@@ -39,7 +39,9 @@ pub enum Kind {
 impl Statement {
     pub(super) fn of(engine: Engine, piece: &Piece<'_>) -> Result<Self, Error> {
         let directives = piece.comments.iter().filter_map(|(line, text)| Directive::read(engine, *line, text));
-        let directives: Vec<Directive> = directives.collect::<Result<_, _>>()?;
+        let mut directives: Vec<Directive> = directives.collect::<Result<_, _>>()?;
+        // No statement is rewritten across a job.
+        directives.extend(matches!(directives[..], [Directive::Job { .. }]).then_some(Directive::Opaque));
         let problems = directives.iter().filter_map(|directive| column_not_named(directive, &piece.sql));
         let expressions = directives.iter().flat_map(Directive::expressions);
         let mut problems = problems.chain(expressions.filter_map(|text| not_one_expression(engine, text)));
@@ -113,6 +115,14 @@ impl Statement {
     pub(crate) fn touches(&self) -> Option<&[String]> {
         self.directives.iter().find_map(|directive| match directive {
             Directive::Touches { names } => Some(&names[..]),
+            _ => None,
+        })
+    }
+
+    /// The name and the tables of the job that it stands for.
+    pub(crate) fn job(&self) -> Option<(&str, &[String])> {
+        self.directives.iter().find_map(|directive| match directive {
+            Directive::Job { name, tables } => Some((name.as_str(), &tables[..])),
             _ => None,
         })
     }

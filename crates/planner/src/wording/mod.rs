@@ -63,7 +63,11 @@ macro_rules! notice {
 
 pub use hazards::Hazard;
 pub use notices::Notice;
-pub(crate) use {gaps::GapCause, hazard, message, notice, refusal, refusals::Refused};
+pub(crate) use {
+    gaps::{DROP_KEY_EARLY, GapCause},
+    hazard, message, notice, refusal,
+    refusals::Refused,
+};
 
 /// Every code, after `refusal`, `hazard`, `note` or `gap`.
 pub fn codes() -> impl Iterator<Item = (&'static str, String)> {

@@ -60,12 +60,13 @@ messages! {
     NewNameExists { shown, name }: "{shown} already exists", "choose another name";
     NoColumn { table, column }: "table {table} has no column `{column}`", "{CORRECT_NAME}";
     NoConstraint { table, name }: "table {table} has no constraint {name}", "{CORRECT_NAME}";
+    JobInsideGroup { name }: "this statement runs together with those behind job {name}", "move the job above or below them";
     OperationWithoutSql: "Django runs Python code here, which is not in the file",
-        "write that operation as SQL in the place of this comment, or `-- lockstep: skip REASON`";
+        "write that operation as SQL in the place of this comment, or `-- lockstep: job NAME`, or `-- lockstep: skip REASON`";
     SkipAboveStatement: "`skip` stands for code of the migration, and the statement below it would still run",
         "remove that statement if it must not run; otherwise put an empty line before it";
     UndecidedMigration { cause }: "the capture has no SQL for this part: {cause}",
-        "replace this line with SQL that does the same on every database, or with `-- lockstep: skip REASON`";
+        "replace this line with SQL that does the same on every database, with `-- lockstep: job NAME`, or with `-- lockstep: skip REASON`";
     Placeholder { name }: "the placeholder ${{{name}}} would reach the database as that text",
         "fill in its value; if you mean the text, build it from two strings";
     ToolInstruction { instruction, tool }: "`{instruction}` tells {tool} what to run, and Lockstep does not evaluate it",

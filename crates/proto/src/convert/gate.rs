@@ -41,7 +41,8 @@ same_variants!(
     NotSubmitted,
     NotInEffect,
     BreaksRelease,
-    Unproved
+    Unproved,
+    Job
 );
 same_variants!(
     v1::RemedyKind,
@@ -72,7 +73,8 @@ same_variants!(
     ShowGates,
     ShowStatus,
     RepairClock,
-    EndDatabaseSession
+    EndDatabaseSession,
+    RunJob
 );
 
 impl From<RemedyCommand> for v1::RemedyCommand {

@@ -8,6 +8,7 @@ mod cluster;
 mod facts;
 mod gate;
 mod in_flight;
+mod job;
 mod limits;
 mod progress;
 mod rehearsal;

@@ -49,6 +49,7 @@ impl From<Step> for v1::Step {
             can_follow_release: step.can_follow_release,
             is_housekeeping: step.is_housekeeping,
             is_heavy: step.is_heavy,
+            job: step.job,
             approval_reason: step.approval_reason,
             prediction: step.prediction.map(Into::into),
         }
@@ -85,6 +86,7 @@ impl TryFrom<v1::Step> for Step {
             can_follow_release: step.can_follow_release,
             is_housekeeping: step.is_housekeeping,
             is_heavy: step.is_heavy,
+            job: step.job,
             needs_approval: step.needs_approval,
             approval_reason: step.approval_reason,
             prediction: step.prediction.map(Into::into),

@@ -58,7 +58,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     if captured.files.iter().all(|file| file.undecided.is_none()) {
         return Ok(Exit::Ok);
     }
-    context.output.say("needs a decision: replace each `-- lockstep: undecided` line with SQL, or with `-- lockstep: skip REASON`");
+    context.output.say("needs a decision: replace each `-- lockstep: undecided` line with SQL, `-- lockstep: job NAME` or `-- lockstep: skip REASON`");
     Ok(Exit::NeedsDecision)
 }
 

@@ -9,6 +9,7 @@ mod capture;
 pub(super) mod cluster;
 pub(super) mod files;
 mod housekeeping;
+mod job;
 pub(super) mod known;
 mod list;
 pub(super) mod missing;
@@ -51,6 +52,8 @@ pub(crate) enum Command {
     Wait(wait::Arguments),
     /// Approve the next step of a change
     Approve(approve::Arguments),
+    /// Run your own command on each database that waits for a job
+    Job(job::Arguments),
     /// Pause a change. A revert in progress continues
     Pause(pause::Arguments),
     /// Resume a paused change, or give up a rollback that failed
@@ -77,6 +80,7 @@ pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Fai
         Command::Watch(arguments) => watch::run(&arguments, context).await,
         Command::Wait(arguments) => wait::run(&arguments, context).await,
         Command::Approve(arguments) => approve::run(&arguments, context).await,
+        Command::Job(arguments) => job::run(&arguments, context).await,
         Command::Pause(arguments) => pause::run(&arguments, context).await,
         Command::Resume(arguments) => resume::run(&arguments, context).await,
         Command::Cancel(arguments) => cancel::run(&arguments, context).await,

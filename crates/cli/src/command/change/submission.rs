@@ -10,6 +10,7 @@ use crate::view::{Basis, Plan};
 use lockstep_client::{Client, Submitted};
 use lockstep_core::Footprint;
 use lockstep_core::canary::Canary;
+use lockstep_core::job::JOBS_FORMAT;
 use lockstep_core::limits::{self, Limits};
 use lockstep_planner::source::Change;
 use lockstep_rollout::known::Known;
@@ -211,6 +212,9 @@ impl<'a> Submission<'a> {
         mut plan: Plan,
         approves_preparation: bool,
     ) -> Result<Submitted, Failure> {
+        if plan.planned.change.has_job() {
+            refuse_older_format(self.client).await?;
+        }
         let footprint = plan.planned.change.footprint.clone();
         if plan.basis != Basis::ByHand {
             self.others.check(self.client, &mut plan.planned.change).await?;
@@ -219,6 +223,18 @@ impl<'a> Submission<'a> {
         self.others.add_own(submitted.change, footprint);
         Ok(submitted)
     }
+}
+
+/// An older agent would accept the step without its job.
+async fn refuse_older_format(client: &Client) -> Result<(), Failure> {
+    if client.status().await?.format.is_some_and(|format| format.current >= JOBS_FORMAT) {
+        return Ok(());
+    }
+    Err(Failure::new(
+        Exit::Failed,
+        format!("a job needs a cluster of format {JOBS_FORMAT}, and nothing was submitted"),
+    )
+    .hint("upgrade all agents; lockstep cluster status shows the format"))
 }
 
 /// Follows a change that may have been submitted just now.

@@ -137,7 +137,14 @@ fn new_project(arguments: &Arguments, context: &Context) -> Result<Project, Fail
         .app
         .clone()
         .unwrap_or_else(|| plain_name(&directory.file_name().unwrap_or_default().to_string_lossy()));
-    Ok(Project { root: PathBuf::new(), app, folder: found.folder, migrate: found.migrate, endpoints: Vec::new() })
+    Ok(Project {
+        root: PathBuf::new(),
+        app,
+        folder: found.folder,
+        migrate: found.migrate,
+        endpoints: Vec::new(),
+        allow: Vec::new(),
+    })
 }
 
 /// The file wins, so a flag that contradicts it would be lost.

@@ -73,7 +73,13 @@ impl DeclarationFlags {
 
 pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit, Failure> {
     let release = arguments.name.release(context)?;
-    let (files, client) = (files::read(&arguments.migrations, None)?, context.client().await?);
+    // The first release of a project has no captured files yet.
+    let project = context
+        .project()?
+        .map(|project| &project.folder)
+        .filter(|folder| folder.is_dir() && files::has_no_files(folder));
+    let folders = Vec::from_iter(arguments.migrations.iter().filter(|folder| Some(*folder) != project).cloned());
+    let (files, client) = (files::read(&folders, None)?, context.client().await?);
     for change in files.iter().rev().take(NEEDS_MAX) {
         refuse_namesake(change, known::namesake(&client, &change.name).await?.as_ref())?;
     }

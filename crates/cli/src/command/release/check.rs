@@ -24,6 +24,9 @@ pub(crate) struct Arguments {
     /// Ask about an older release [default version: the one that ran before the newest]
     #[arg(long)]
     rollback: bool,
+    /// Exit with 4 for a warning too: a database that has not joined or is catching up, or a newer version in alembic_version
+    #[arg(long)]
+    strict: bool,
     /// Wait until it may start, or until --timeout has passed
     #[arg(long)]
     wait: bool,
@@ -45,9 +48,13 @@ pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit,
     loop {
         let start = check(&client, &release, arguments.hold).await?;
         let may_wait = arguments.wait && context.patience().is_none_or(|patience| begun.elapsed() < patience);
-        if start.blockers.is_empty() || !may_wait {
+        let passes = start.blockers.is_empty() && (start.warnings.is_empty() || !arguments.strict);
+        if passes || !may_wait {
             context.output.print(&start, |look| render::start(&start, look))?;
-            return Ok(if start.blockers.is_empty() { Exit::Ok } else { Exit::Blocked });
+            if !passes && start.blockers.is_empty() {
+                context.output.say("--strict fails the check because of these warnings");
+            }
+            return Ok(if passes { Exit::Ok } else { Exit::Blocked });
         }
         let text = render::start(&start, stderr_look());
         if text != shown {

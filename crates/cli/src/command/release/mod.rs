@@ -65,9 +65,13 @@ pub(super) fn refuse_request_id(context: &Context) -> Result<(), Failure> {
     Ok(())
 }
 
+async fn releases(client: &Client) -> Result<Vec<view::Release>, Failure> {
+    collect(usize::MAX, |page| async move { client.list_releases(&page).await }).await
+}
+
 /// All releases of an application, newest first, and the position of this one among them.
 async fn lineage(client: &Client, name: &ReleaseName) -> Result<(Vec<view::Release>, usize), Failure> {
-    let mut releases = collect(usize::MAX, |page| async move { client.list_releases(&page).await }).await?;
+    let mut releases = releases(client).await?;
     releases.retain(|release| release.name.app == name.app);
     match releases.iter().position(|release| release.name == *name) {
         Some(position) => Ok((releases, position)),

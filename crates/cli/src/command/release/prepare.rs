@@ -3,7 +3,7 @@
 //! The submission carries all approvals that the deployment waits for, so the upgrade goes on if this command is killed.
 
 use super::add::DeclarationFlags;
-use super::{Name, check, refuse_request_id};
+use super::{Name, check, refuse_request_id, releases};
 use crate::command::change::submission::{Flags, Submission, follow};
 use crate::command::change::{confirm, files, is_interactive, known, missing};
 use crate::context::Context;
@@ -158,17 +158,20 @@ impl Preparation<'_> {
         self.report.upgrade = Some(upgrade.clone());
         obstacles::refuse_gap(&upgrade.plan)?;
 
-        let undecided = upgrade.undecided(&self.arguments.allow);
+        let project = self.context.project()?.filter(|project| project.app == self.report.release.app);
+        let allowed = [&self.arguments.allow[..], project.map_or(&[], |project| &project.allow)].concat();
+        let undecided = upgrade.undecided(&allowed);
         if undecided.is_empty() || (is_interactive() && !self.arguments.yes) {
             return Ok(plans);
         }
         self.show(&upgrade);
-        let flags: Vec<String> = undecided.iter().map(|code| format!("--allow {code}")).collect();
         let problem = format!(
-            "the upgrade needs a decision, and nothing was changed; to accept it, add: {}",
-            flags.join(" ")
+            "the upgrade needs a decision, and nothing was changed; to accept it, add: --allow {}",
+            undecided.join(",")
         );
-        Err(Failure::new(Exit::NeedsDecision, problem).hint("or run the command in a terminal, without --yes"))
+        Err(Failure::new(Exit::NeedsDecision, problem)
+            .hint("or run the command in a terminal, without --yes")
+            .hint("`allow` in lockstep.toml accepts hazards that never concern your application"))
     }
 
     fn show(&self, upgrade: &Upgrade) {
@@ -180,7 +183,11 @@ impl Preparation<'_> {
     }
 
     async fn declare(&self) -> Result<(), Failure> {
-        let declaration = self.arguments.declared.declaration(self.client, self.files).await?;
+        let mut declaration = self.arguments.declared.declaration(self.client, self.files).await?;
+        if self.report.upgrade.is_none() {
+            let known = releases(self.client).await?.into_iter().find(|known| known.name == self.report.release);
+            declaration = lockstep_rollout::repeated(declaration, known.map(|known| known.declaration).as_ref());
+        }
         self.client.add_release(&self.report.release, declaration).await?;
         Ok(())
     }

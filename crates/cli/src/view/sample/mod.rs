@@ -107,6 +107,7 @@ pub(crate) fn progress() -> NodeProgress {
 
 fn backfill() -> Progress {
     Progress {
+        awaits_job: false,
         version: Some(Version(8)),
         activity: Activity::Executing,
         last_error: None,

@@ -61,6 +61,14 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
     }
 }
 
+/// The catalog's name of a table as a statement would write it.
+pub(super) fn table_key(written: &str) -> Option<String> {
+    match sql::parse(&format!("TRUNCATE {written}")).ok()? {
+        sql::Statement::Truncate { tables, .. } => Some(table_name::Name::of(tables.first()?).key()),
+        _ => None,
+    }
+}
+
 fn plan_next(rule: &mut RuleContext<'_>, rest: &[Statement]) -> (usize, Planned) {
     let rule = &mut RuleContext { statement: &rest[0], later: &rest[1..], catalog: rule.catalog, ..*rule };
     identity::from_serial(rule, rest).unwrap_or_else(|| match alter_type::merged(rest) {

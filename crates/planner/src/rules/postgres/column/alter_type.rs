@@ -137,13 +137,14 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Result<(
         return Ok((at_once(rule, change), false));
     }
     // A type without COLLATE resets the collation, and the server would rebuild indexes under its lock.
-    let keeps_values_and_order = using.is_none() && Attributes::of(existing).collation.is_none();
+    let keeps_values_and_order = using.is_none_or(|using| only_casts_to(rule.catalog, column, to, using))
+        && Attributes::of(existing).collation.is_none();
     if keeps_values_and_order && existing.data_type == to {
         return Ok((nothing(found, notice!(AlreadySet { name: shown, state: to })), false));
     }
     shadow::refuse_used(rule, found, column)?;
     if keeps_values_and_order && is_widening(&existing.data_type, to) {
-        return Ok((widened(rule, change), false));
+        return Ok((widened(rule, Retyping { using: None, ..change }), false));
     }
     let is_handed_over = found.primary_key_over(column).is_some() || move_sequence::is_numbered(existing);
     // The table would have to stay empty until the old release has left, while the new one runs.
@@ -310,6 +311,18 @@ fn is_same_expression(written: &Expression, directed: &str) -> bool {
     }
     syntax::expression(directed)
         .is_some_and(|directed| is_same_sql(&unbracketed(written), &unbracketed(&directed)))
+}
+
+/// True for `USING column::type` with the new type itself, as Django and Knex write it.
+fn only_casts_to(catalog: &Catalog, column: &str, to: &str, using: &Expression) -> bool {
+    match &using.kind {
+        ExpressionKind::Cast { data_type, .. } if types::printed(catalog, data_type) != to => false,
+        ExpressionKind::Parenthesized(operand) | ExpressionKind::Cast { operand, .. } => {
+            only_casts_to(catalog, column, to, operand)
+        }
+        ExpressionKind::Name(name) => name == column,
+        _ => false,
+    }
 }
 
 /// True for the column itself, and for casts of it.

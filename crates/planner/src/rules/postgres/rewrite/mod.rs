@@ -3,6 +3,7 @@
 mod enums;
 mod fills;
 mod net_effect;
+mod new_types;
 mod renames;
 
 use crate::catalog::Catalog;
@@ -23,7 +24,8 @@ pub(crate) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Sta
         simplified.extend(key_drops(statement, statements, catalog));
         simplified.extend(split(statement).unwrap_or_else(|| vec![statement.clone()]));
     }
-    fills::merged(net_effect::of(enums::simplified(&simplified, catalog)), catalog)
+    let left = net_effect::of(enums::simplified(&simplified, catalog));
+    fills::merged(new_types::merged(left, catalog), catalog)
 }
 
 /// See [`crate::rules::rewrite::unblocked`].

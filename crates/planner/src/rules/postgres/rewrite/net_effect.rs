@@ -26,10 +26,16 @@ pub(super) fn of(statements: Vec<Statement>) -> Vec<Statement> {
     for (at, statement) in statements.iter().enumerate() {
         let Some((table, passing)) = Passing::of(statement).filter(|_| is_kept[at]) else { continue };
         let mut later = statements.iter().enumerate().skip(at + 1).filter(|(other, _)| is_kept[*other]);
-        let found =
-            later.find(|(_, later)| passing.is_ended_by(&table, later) || passing.may_matter_to(&table, later));
+        let mut passes_update = false;
+        let found = later.find(|(_, later)| {
+            let is_update = matches!(passing, Passing::NoDefault(_)) && is_update_without_defaults(later);
+            passes_update |= is_update;
+            !is_update && (passing.is_ended_by(&table, later) || passing.may_matter_to(&table, later))
+        });
         let Some((end, ending)) = found.filter(|(_, later)| passing.is_ended_by(&table, later)) else { continue };
         match passing {
+            // A trigger of that UPDATE may insert rows, whose values count unless the column goes.
+            _ if passes_update && !matches!(single_action(ending), Some((_, TableAction::DropColumn { .. }))) => {}
             // Within one file, a constraint that comes and goes is there to check the rows.
             Passing::Constraint(_) | Passing::Index(_) if ending.line.file == statement.line.file => {}
             Passing::Constraint(_) | Passing::Index(_) => (is_kept[at], is_kept[end]) = (false, false),
@@ -37,6 +43,11 @@ pub(super) fn of(statements: Vec<Statement>) -> Vec<Statement> {
         }
     }
     statements.into_iter().zip(is_kept).filter_map(|(statement, is_kept)| is_kept.then_some(statement)).collect()
+}
+
+fn is_update_without_defaults(statement: &Statement) -> bool {
+    matches!(statement.parsed(), Some(sql::Statement::Update(_)))
+        && !lex(&statement.sql).iter().any(|token| token.is_word("default"))
 }
 
 /// When the first statement adds a column that a later file drops: the positions of these two, and of those that alter the column.
@@ -78,7 +89,7 @@ pub(super) fn is_plain_definition(statement: &Statement) -> bool {
     is_plain && statement.directives.is_empty()
 }
 
-fn may_use_column(statement: &Statement, table: &Name, column: &str) -> bool {
+pub(super) fn may_use_column(statement: &Statement, table: &Name, column: &str) -> bool {
     let tokens = lex(&statement.sql);
     let names = |name: &str| tokens.iter().any(|token| token.names(name));
     names(&table.name) && (names(column) || matches!(statement.parsed(), Some(sql::Statement::CreateTable(_))))

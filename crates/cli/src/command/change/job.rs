@@ -1,0 +1,172 @@
+//! `lockstep change job`: runs the operator's command for each database that waits for a job, and records each success.
+
+use crate::command::release::refuse_request_id;
+use crate::context::Context;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
+use lockstep_client::Client;
+use lockstep_client::view::{Job, JobRun, JobStatus};
+use std::collections::BTreeSet;
+use std::num::NonZeroUsize;
+use std::process::Stdio;
+use std::time::Duration;
+
+/// Between two looks at a job that is not due.
+const PAUSE: Duration = Duration::from_millis(200);
+
+/// A job usually settles within this many looks after its last run.
+const SILENT_LOOKS: u32 = 15;
+
+/// A migration file declares a job with `-- lockstep: job NAME`. Repeating this command skips the databases that are done.
+/// A run that was interrupted starts again, so COMMAND must be safe to repeat.
+#[derive(clap::Args, Debug)]
+pub(crate) struct Arguments {
+    /// Name of the job
+    #[arg(value_name = "JOB")]
+    name: String,
+    /// Run it only for this node
+    #[arg(long, value_name = "NODE")]
+    node: Vec<String>,
+    /// Run it for this many databases at once
+    #[arg(long, value_name = "COUNT", default_value_t = NonZeroUsize::MIN)]
+    parallel: NonZeroUsize,
+    /// The program and its arguments. {node} becomes the name of the node, and must select its database
+    #[arg(last = true, required = true, value_name = "COMMAND")]
+    command: Vec<String>,
+}
+
+const NODE_PLACEHOLDER: &str = "{node}";
+
+pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
+    refuse_request_id(context)?;
+    let (name, client) = (&arguments.name, context.client().await?);
+    arguments.check_nodes(&client).await?;
+
+    let mut runner = Runner { arguments, context, client: &client, started: 0 };
+    let mut looks = 0;
+    loop {
+        let Job { change, status, due } = runner.run_due().await?;
+        let hint = format!("lockstep change show {change} says why");
+        match status {
+            _ if !due.is_empty() && !arguments.node.is_empty() => {
+                context.output.say(&format!("job {name} is done there; databases left: {}", due.len()));
+                return Ok(Exit::Ok);
+            }
+            JobStatus::Settled => {
+                context.output.say(&format!("job {name} is done on every database that waited for it"));
+                return Ok(Exit::Ok);
+            }
+            JobStatus::Abandoned => {
+                return Err(
+                    Failure::new(Exit::Failed, format!("{change} no longer waits for job {name}")).hint(hint)
+                );
+            }
+            JobStatus::Unfinished if looks == SILENT_LOOKS => {
+                context.output.say(&format!("waiting for {change}; {hint}"));
+            }
+            JobStatus::Unfinished => {}
+        }
+        looks += 1;
+        tokio::select! {
+            () = tokio::time::sleep(PAUSE) => {}
+            () = context.timed_out() => {
+                return Err(Failure::new(Exit::NotYet, format!("job {name} has not settled")).hint(hint));
+            }
+        }
+    }
+}
+
+impl Arguments {
+    fn selects(&self, node: &String) -> bool {
+        self.node.is_empty() || self.node.contains(node)
+    }
+
+    /// A command that ignores the node would change one database again and again, and all would count as done.
+    async fn check_nodes(&self, client: &Client) -> Result<(), Failure> {
+        let members = client.status().await?.members;
+        let nodes = members.iter().map(|member| &member.node);
+        let primaries = Vec::from_iter(nodes.filter(|node| node.is_primary()).map(|node| &node.name));
+        if let Some(unknown) = self.node.iter().find(|name| !primaries.contains(name)) {
+            return Err(Failure::usage(format!("no primary node is named `{unknown}`"))
+                .hint("lockstep node list shows all"));
+        }
+
+        let names_node = self.command.iter().any(|word| word.contains(NODE_PLACEHOLDER));
+        if !names_node && primaries.iter().filter(|name| self.selects(name)).count() > 1 {
+            return Err(Failure::usage(
+                "the command has no {node}, so it would use the same database for every node",
+            )
+            .hint("pass {node} in an argument: `-- env DATABASE_URL=postgres://HOST/{node} COMMAND`")
+            .hint("or run it for one node at a time, with --node"));
+        }
+        Ok(())
+    }
+}
+
+/// One invocation.
+struct Runner<'a> {
+    arguments: &'a Arguments,
+    context: &'a Context,
+    client: &'a Client,
+    /// Runs so far.
+    started: usize,
+}
+
+impl Runner<'_> {
+    /// Returns the job once it is due on no selected node. It asks before each run, so a pause or a cancellation stops it.
+    async fn run_due(&mut self) -> Result<Job, Failure> {
+        let Self { arguments, context, client, .. } = *self;
+        let (mut running, mut in_progress) = (FuturesUnordered::new(), BTreeSet::new());
+        let failure = loop {
+            let job = match client.job(&arguments.name).await {
+                Ok(job) => job,
+                Err(error) => break error.into(),
+            };
+            let is_next = |run: &&JobRun| arguments.selects(&run.node) && !in_progress.contains(*run);
+            let waiting = Vec::from_iter(job.due.iter().filter(is_next).cloned());
+            let total = self.started + waiting.len();
+            for run in waiting.into_iter().take(arguments.parallel.get() - running.len()) {
+                self.started += 1;
+                context
+                    .output
+                    .say(&format!("job {} on {} ({} of {total})", arguments.name, run.node, self.started));
+                in_progress.insert(run.clone());
+                running.push(run_one(arguments, client, run));
+            }
+            match running.next().await {
+                None => return Ok(job),
+                Some(Ok(run)) => in_progress.remove(&run),
+                Some(Err(failure)) => break failure,
+            };
+        };
+
+        // The other commands finish, and their work is recorded.
+        while let Some(ended) = running.next().await {
+            if let Err(other) = ended {
+                context.output.say(&other.message);
+            }
+        }
+        Err(failure)
+    }
+}
+
+async fn run_one(arguments: &Arguments, client: &Client, run: JobRun) -> Result<JobRun, Failure> {
+    let mut words = arguments.command.iter().map(|word| word.replace(NODE_PLACEHOLDER, &run.node));
+    let program = words.next().unwrap_or_default();
+    let mut command = tokio::process::Command::new(&program);
+    command.args(words).stdin(Stdio::null()).env_remove("LOCKSTEP_TOKEN").env_remove("LOCKSTEP_TOKEN_FILE");
+
+    let status =
+        command.status().await.map_err(|error| Failure::usage(format!("cannot start {program}: {error}")))?;
+    if !status.success() {
+        return Err(Failure::new(
+            Exit::Failed,
+            format!("job {} failed on {} ({status})", arguments.name, run.node),
+        )
+        .hint("fix that, and repeat this command: it skips the databases that are done"));
+    }
+    client.record_job(&arguments.name, run.clone()).await?;
+    Ok(run)
+}

@@ -1,0 +1,8 @@
+-- The new release works with both types, so the swap follows the deployment.
+CREATE TABLE person (id int NOT NULL PRIMARY KEY, a int NOT NULL, b int);
+INSERT INTO person VALUES (1, 10, 100), (2, 20, 200);
+-- file
+-- lockstep: compatible
+ALTER TABLE person MODIFY b bigint;
+-- both releases
+INSERT INTO person VALUES (3, 30, 300);
