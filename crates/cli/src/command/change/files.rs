@@ -123,7 +123,7 @@ fn check_named(path: &Path) -> Result<(), Failure> {
     let is_checked = |part: &&Path| {
         part.is_relative()
             || here.as_ref().is_some_and(|here| here.parent().is_some() && part.starts_with(here))
-            || (*part == path && !part.starts_with("/dev") && !part.starts_with("/proc"))
+            || (*part == path && !["/dev/stdin", "/dev/fd", "/proc"].iter().any(|stream| part.starts_with(stream)))
     };
     // With a slash at its end, a path means the target of the link.
     let plain: PathBuf = path.components().collect();
