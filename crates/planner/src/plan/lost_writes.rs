@@ -168,7 +168,9 @@ impl Copies {
         if copying.is_none() || is_late {
             return;
         }
-        let written = drafts.subject().cloned();
+        let is_insert = |one: &Statement| matches!(one.parsed(), Some(postgres::Statement::Insert(_)));
+        let fills_several = statements.len() > 1 && statements.iter().all(is_insert);
+        let written = drafts.subject().filter(|_| !fills_several).cloned();
         let named: BTreeSet<&String> = words.iter().filter_map(|word| self.tables.get(word)).flatten().collect();
         let is_column = |word: &str| {
             named

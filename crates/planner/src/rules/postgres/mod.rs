@@ -13,6 +13,7 @@ mod object;
 pub(super) mod outline;
 mod procedural;
 pub(crate) mod references;
+mod related_copies;
 pub(super) mod rewrite;
 mod swap;
 pub(crate) mod sync;
@@ -54,7 +55,8 @@ use lockstep_sql::postgres as sql;
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
     let mut rule = RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
     let together = views_around::plan(&mut rule, rest, plan_next)
-        .or_else(|| trigger_functions::plan(&mut rule, rest, plan_next));
+        .or_else(|| trigger_functions::plan(&mut rule, rest, plan_next))
+        .or_else(|| related_copies::plan(&mut rule, rest, plan_next));
     match together.or_else(|| temporary::plan(&rule, rest)) {
         Some((count, drafts)) => (count, Ok(drafts)),
         None => plan_next(&mut rule, rest),
