@@ -6,6 +6,7 @@ use lockstep_core::rehearsal::{self, Outcome, Problem};
 use lockstep_core::step::Prediction;
 use lockstep_core::upgrade::{UpgradeFile, steps_before_deployment};
 use lockstep_core::{Engine, Step, Version};
+use lockstep_planner::bookkeeping::is_permission_insertion;
 use lockstep_planner::draft::{Lock, Stall};
 use lockstep_planner::plan::Note;
 use lockstep_planner::script::Line;
@@ -153,6 +154,7 @@ impl RevertByHand {
     pub fn all(engine: Engine, text: &str) -> Vec<Self> {
         let statements = script::parse(engine, text).into_iter().flat_map(|script| script.statements);
         statements
+            .filter(|statement| !statement.directives.is_empty() && !is_permission_insertion(engine, statement))
             .flat_map(|statement| {
                 statement.reverts().into_iter().map(move |sql| Self { line: statement.line.clone(), sql })
             })

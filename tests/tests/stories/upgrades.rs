@@ -202,8 +202,14 @@ pub(crate) async fn the_old_release_is_warned_of_a_newer_alembic_version(engine:
     assert!(shop.run("release check shop 1", 0).await.contains("newer version into alembic_version"));
     shop.run("release check shop 1 --strict", BLOCKED).await;
     shop.run("release check shop 2 --strict", 0).await;
-    shop.run("release rollback shop 2 --reason slow", 0).await;
+
+    shop.run("release deployed shop 2", 0).await;
+    shop.run("release rollback shop 2 --reason slow", BLOCKED).await;
     shop.run("release check shop 1 --strict", 0).await;
+    assert_eq!(shop.query("SELECT * FROM alembic_version").await, [[Value::from("a")]]);
+    shop.run("release deployed shop 1", 0).await;
+    shop.cluster.wait_for("2_b", Status::RolledBack).await;
+    assert_eq!(shop.query("SELECT * FROM alembic_version").await, [[Value::from("a")]]);
     shop.cluster.finish().await;
 }
 

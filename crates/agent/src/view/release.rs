@@ -59,12 +59,10 @@ impl<'a> Releases<'a> {
 /// whether this one does.
 pub(crate) fn replaced_version(state: &State, release: &Release) -> Option<view::Warning> {
     let (change, table) = state.changes().values().rev().find_map(|change| {
-        let is_in_effect = |record: &&StepRecord| {
-            matches!(record.status, StepStatus::Settled { .. }) && record.rollback_of.is_none()
-        };
-        let table =
-            change.steps.iter().filter(is_in_effect).find_map(|record| replaced_version_table(&record.step))?;
-        Some((change, table))
+        let is_settled = |record: &&StepRecord| matches!(record.status, StepStatus::Settled { .. });
+        let mut settled = change.steps.iter().rev().filter(is_settled);
+        let (last, table) = settled.find_map(|record| Some((record, replaced_version_table(&record.step)?)))?;
+        last.rollback_of.is_none().then_some((change, table))
     })?;
     if release.declaration.compatibility.knows_all(&change.name, &change.files) {
         return None;

@@ -53,7 +53,7 @@ fn verdict(release: &ReleaseName, upgrade: &Upgrade, look: Look) -> Vec<String> 
 }
 
 /// Codes whose occurrences differ in more than names.
-const WITH_OWN_REASONS: [&str; 4] = ["approval", "job", "locks_all_rows", "revert_by_hand"];
+const WITH_OWN_REASONS: [&str; 5] = ["approval", "job", "locks_all_rows", "revert_by_hand", "violations_fail"];
 
 /// The text of the first occurrence stands for those that differ only in names.
 fn risk(risk: &Risk, look: Look) -> String {

@@ -4,13 +4,14 @@
 //! footprint: every change would otherwise wait for the one before it.
 
 mod fields;
+mod heads;
 pub mod history;
 mod permissions;
 mod record;
 mod tools;
 mod written;
 
-pub use permissions::{PERMISSION_TABLES, REVERT_NOTHING};
+pub use permissions::{PERMISSION_TABLES, REVERT_NOTHING, is_permission_insertion};
 pub use record::{Record, TOOL_SETTINGS_TABLES, record, recording_tables, tables_named};
 
 use crate::catalog::Catalog;
@@ -21,6 +22,7 @@ use crate::script::{Line, Statement};
 use crate::source::Change;
 use crate::tokens::plain_words;
 use crate::wording::hazard;
+use heads::Heads;
 use lockstep_core::Engine;
 use lockstep_core::step::{Assertion, Phase, Step};
 use lockstep_core::upgrade::steps_before_deployment;
@@ -36,6 +38,7 @@ struct Entry {
     /// A condition for the row that it adds, and for the row that it removes.
     adds: Option<String>,
     removes: Option<String>,
+    heads: Option<Heads>,
     line: Line,
     /// True: the statement stands in a file.
     is_written: bool,
@@ -129,9 +132,14 @@ impl Bookkeeping {
         let steps = &mut plan.change.steps;
         let at = steps_before_deployment(steps);
         let phase = steps[..at].last().map_or(Phase::Expand, |last| last.phase.min(Phase::Validate));
-        let (forward, mut revert): (Vec<_>, Vec<_>) =
-            self.entries.into_iter().map(|entry| (entry.forward, entry.revert)).unzip();
-        revert.reverse();
+        let heads = Heads::replaced_by(&self.entries);
+        let forward = Vec::from_iter(self.entries.iter().map(|entry| entry.forward.clone()));
+        let others = self
+            .entries
+            .into_iter()
+            .rev()
+            .filter(|entry| heads.as_ref().is_none_or(|heads| heads.table != entry.table));
+        let revert = Vec::from_iter(others.map(|entry| entry.revert).chain(heads.iter().flat_map(Heads::revert)));
         let step = Step::new(format!("record in {table}"), phase, together(forward), Some(together(revert)));
         steps.insert(at, Step { targets: tables, ..step });
         steps[0].preconditions.extend(self.preconditions);
@@ -139,6 +147,15 @@ impl Bookkeeping {
         let files = lines.iter().filter_map(|line| line.file.as_deref().map(str::to_owned)).collect();
         let why = "The migration tool counts the files as applied from here on.".to_owned();
         plan.notes.insert(at, Note { lines, files, why, impact: Impact::default(), is_opaque: false });
+
+        if let Some(heads) = heads {
+            let name = format!("keep the version in {}", heads.table);
+            let step = Step::new(name, phase, together(heads.forward()), Some(together(heads.revert())));
+            steps.insert(at + 1, Step { targets: vec![heads.table], can_follow_release: true, ..step });
+            let why = "Nothing changes; a rollback restores the old version here, before the old release returns."
+                .to_owned();
+            plan.notes.insert(at + 1, Note { why, ..plan.notes[at].clone() });
+        }
     }
 }
 

@@ -27,6 +27,12 @@ pub(super) fn take_from(engine: Engine, statements: &mut Vec<Statement>) -> Vec<
     taken
 }
 
+/// True for such an insertion. Its revert is the capture's, not the author's.
+#[must_use]
+pub fn is_permission_insertion(engine: Engine, statement: &Statement) -> bool {
+    insertion(engine, statement).is_some()
+}
+
 /// `None` unless the statement adds the rows that are missing, and changes no others.
 fn insertion(engine: Engine, statement: &Statement) -> Option<Entry> {
     let table = Outline::of(engine, statement).writes.into_iter().next()?.table;
@@ -45,6 +51,7 @@ fn insertion(engine: Engine, statement: &Statement) -> Option<Entry> {
         revert: REVERT_NOTHING.to_owned(),
         adds: None,
         removes: None,
+        heads: None,
         line: statement.line.clone(),
         is_written: true,
     })

@@ -171,6 +171,7 @@ impl Tool {
             revert,
             adds: Some(key),
             removes: None,
+            heads: None,
             line: line.clone(),
             is_written: false,
         })

@@ -1,6 +1,6 @@
 //! Tools whose migrations are code. Their writes to their own table stand in the SQL that they print or log.
 
-use super::Entry;
+use super::{Entry, Heads};
 use crate::name::{self, joined};
 use crate::rules::outline::Outline;
 use crate::script::Statement;
@@ -54,46 +54,55 @@ impl WrittenTable {
 
         let verb = rest.one_of(&["insert into", "update", "delete from"])?;
         last_name(&mut rest)?;
-        let row = |value: &str| Some(format!("{key} = {value}"));
-        let (revert, adds, removes) = match verb {
+        let (revert, added, removed) = match verb {
             "insert into" => {
                 let rows = self.inserted_rows(&mut rest)?;
-                (format!("DELETE FROM {table} WHERE {rows}"), Some(rows), None)
+                (format!("DELETE FROM {table} WHERE {}", self.condition(&rows)?), rows, Vec::new())
             }
             _ if !self.has_only_heads => return None,
             "update" => {
                 let (new, old) = (value_after("set", key, &mut rest)?, value_after("where", key, &mut rest)?);
-                (format!("UPDATE {table} SET {key} = {old} WHERE {key} = {new}"), row(&new), row(&old))
+                (format!("UPDATE {table} SET {key} = {old} WHERE {key} = {new}"), vec![vec![new]], vec![vec![old]])
             }
             _ => {
                 let old = value_after("where", key, &mut rest)?;
-                (format!("INSERT INTO {table} ({key}) VALUES ({old})"), None, row(&old))
+                (format!("INSERT INTO {table} ({key}) VALUES ({old})"), Vec::new(), vec![vec![old]])
             }
         };
+        let heads =
+            || Heads { table: table.clone(), column: key, removed: removed.concat(), added: added.concat() };
         rest.is_empty().then(|| Entry {
             table: table.clone(),
             forward,
             revert,
-            adds,
-            removes,
+            adds: self.condition(&added),
+            removes: self.condition(&removed),
+            heads: self.has_only_heads.then(heads),
             line: statement.line.clone(),
             is_written: true,
         })
     }
 
-    /// Takes `(columns) VALUES rows`, and returns a condition for these rows.
-    fn inserted_rows(&self, rest: &mut Reader<'_>) -> Option<String> {
+    /// Takes `(columns) VALUES rows`, and returns the key of each row.
+    fn inserted_rows(&self, rest: &mut Reader<'_>) -> Option<Vec<Vec<String>>> {
         let (columns, mut rows) = (rest.group()?.items(), Vec::new());
         while rest.word("values") || rest.symbol(",") {
             let values = rest.group()?.items();
-            let equals = |key: &&str| {
+            let literal = |key: &&str| {
                 let at = columns.iter().position(|column| matches!(column.rest, [name] if name.names(key)))?;
                 let mut value = *values.get(at)?;
-                Some(format!("{key} = {}", value.literal().filter(|_| value.is_empty())?))
+                value.literal().filter(|_| value.is_empty())
             };
-            rows.push(self.key.iter().map(equals).collect::<Option<Vec<_>>>()?);
+            rows.push(self.key.iter().map(literal).collect::<Option<Vec<_>>>()?);
         }
-        (!rows.is_empty()).then(|| joined(rows, " OR ", |row| row.join(" AND ")))
+        Some(rows)
+    }
+
+    /// A condition for the rows with these keys, if there are any.
+    fn condition(&self, rows: &[Vec<String>]) -> Option<String> {
+        let equals =
+            |row| joined(std::iter::zip(self.key, row), " AND ", |(key, value)| format!("{key} = {value}"));
+        (!rows.is_empty()).then(|| joined(rows, " OR ", equals))
     }
 }
 
