@@ -229,12 +229,26 @@ impl Cluster {
     /// When it does not run.
     pub fn restart_with_tenants(&mut self, agent: &str, tenants: &[&str]) {
         self.kill(agent);
+        self.configure_tenants(agent, tenants);
+        self.start_agent(agent, &[]);
+    }
+
+    /// Has a running agent reload its settings, with these databases beside its own.
+    ///
+    /// # Panics
+    ///
+    /// When it does not run.
+    pub fn reload_with_tenants(&mut self, agent: &str, tenants: &[&str]) {
+        self.configure_tenants(agent, tenants);
+        self.agent(agent).signal("HUP").expect("it runs");
+    }
+
+    fn configure_tenants(&mut self, agent: &str, tenants: &[&str]) {
         self.tenants.insert(agent.to_owned(), tenants.iter().map(ToString::to_string).collect());
         let written = std::fs::read_to_string(self.agent(agent).configuration()).expect("it was written");
         let mut settings: toml::Table = written.parse().expect("it is TOML");
         settings.insert("database".to_owned(), self.databases(agent));
         self.agent(agent).configure(settings).expect("the configuration can be written");
-        self.start_agent(agent, &[]);
     }
 
     /// Starts an agent that does not run, with these variables in its environment.

@@ -56,6 +56,11 @@ async fn a_thousand_inserts_are_applied_and_rolled_back() {
     stories::upgrades::a_thousand_inserts_are_applied_and_rolled_back(lockstep_core::Engine::Postgres).await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn tenants_come_and_go_without_a_restart() {
+    stories::tenants::tenants_come_and_go_without_a_restart().await;
+}
+
 // Where whoever waits for a table stands in a queue.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_reader_in_the_way_is_named_on_postgres() {

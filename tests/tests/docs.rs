@@ -277,6 +277,11 @@ impl Machines {
                 fs::copy(self.root(machine).join(file), self.translate(other, target))
                     .unwrap_or_else(|error| panic!("{place}: {error}"));
             }
+            ["systemctl", "reload", "lockstep"] => {
+                let sent =
+                    Command::new("kill").args(["-HUP", &self.agents[&example.machine].id().to_string()]).status();
+                assert!(sent.is_ok_and(|status| status.success()), "{place}");
+            }
             ["systemctl", verb, "lockstep"] => {
                 if verb != "start" {
                     self.stop_agent(machine);

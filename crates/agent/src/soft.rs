@@ -118,6 +118,14 @@ impl Teller {
         }))
     }
 
+    /// Lists exactly these databases from now on.
+    pub(crate) fn list<'a>(&self, names: impl Iterator<Item = &'a String>) {
+        self.0.send_modify(|report| {
+            let mut known = std::mem::take(&mut report.nodes);
+            report.nodes = names.map(|name| (name.clone(), known.remove(name).unwrap_or_default())).collect();
+        });
+    }
+
     pub(crate) fn of(&self, node: &str) -> NodeTeller {
         NodeTeller { teller: self.clone(), node: node.to_owned() }
     }
@@ -134,12 +142,11 @@ impl Teller {
     /// Runs for as long as the agent.
     pub(crate) async fn publish(self, consensus: Consensus) {
         let mut reports = self.0.subscribe();
-        let pause = PUBLISH_INTERVAL * (1 + reports.borrow().nodes.len() as u32 / 50);
         loop {
             let report =
                 AgentReport { clock_warning: consensus.clock_warning(), ..reports.borrow_and_update().clone() };
             consensus.publish_soft(serde_json::to_vec(&report).expect("texts and numbers always serialise"));
-            tokio::time::sleep(pause).await;
+            tokio::time::sleep(PUBLISH_INTERVAL * (1 + report.nodes.len() as u32 / 50)).await;
             let _ = tokio::time::timeout(CLOCK_INTERVAL, reports.changed()).await;
         }
     }

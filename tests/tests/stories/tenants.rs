@@ -5,6 +5,7 @@ use lockstep_core::Engine;
 use lockstep_core::change::Status;
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::plan::{ALL_PHASES, add_column, all_phases};
+use lockstep_tests::wait;
 
 fn has_active(status: &ClusterStatus, nodes: usize) -> bool {
     status.members.len() == nodes && status.members.iter().all(|member| member.node.is_active())
@@ -61,7 +62,11 @@ pub(crate) async fn a_database_moves_to_another_agent(engine: Engine) {
     add(&mut cluster, &node(2), &["stays", "moves"]).await;
     cluster.wait_status("both have joined", |status| has_active(status, 5)).await;
 
-    cluster.restart_with_tenants(&node(2), &["stays"]);
+    cluster.reload_with_tenants(&node(2), &["stays"]);
+    let is_delisted = |status: &ClusterStatus| {
+        status.members.iter().any(|member| member.health_message.contains("configuration"))
+    };
+    cluster.wait_status("the agent has let it go", is_delisted).await;
     cluster.submit(add_column("0001_phone", engine, "phone")).await;
     let is_missed = |status: &ClusterStatus| {
         let mut blockers = status.gates.iter().flat_map(|gate| &gate.gate.blockers);
@@ -72,7 +77,7 @@ pub(crate) async fn a_database_moves_to_another_agent(engine: Engine) {
     assert!(exit == Some(0) && said.contains("agent shard-2 stays a member"), "{said}");
     cluster.wait_for("0001_phone", Status::Settled).await;
 
-    cluster.restart_with_tenants(&node(3), &["moves"]);
+    cluster.reload_with_tenants(&node(3), &["moves"]);
     cluster.wait_status("it has caught up", |status| has_active(status, 5)).await;
     cluster.finish().await;
 }
@@ -98,5 +103,55 @@ pub(crate) async fn an_agent_is_replaced_and_removed_with_all_its_databases(engi
         cluster.program(&["node", "remove", &node(2), "--agent", "--force", "--reason", "lost"]).await;
     assert_eq!(exit, Some(0), "{said}");
     cluster.wait_status("all three are gone", |status| has_active(status, 2)).await;
+    cluster.finish().await;
+}
+
+pub(crate) async fn tenants_come_and_go_without_a_restart() {
+    let (mut cluster, agent) = (Cluster::start_with(Engine::Postgres, 1, 200, toml::Table::new()).await, node(1));
+    let file = cluster.agent(&agent).configuration();
+    let settings = std::fs::read_to_string(&file).expect("it was written");
+    cluster.expect_error("cannot reload the settings");
+    for (text, expected) in [
+        (format!("unheard_of = 1\n{settings}"), "unheard_of"),
+        (settings.replace("dbname=shard_1", "dbname=other"), "needs a restart"),
+    ] {
+        std::fs::write(&file, text).expect("the file is ours");
+        cluster.agent(&agent).signal("HUP").expect("it runs");
+        let is_logged = async || cluster.agents[&agent].log().contains(expected).then_some(()).ok_or(expected);
+        wait::until("the reload is refused", is_logged).await;
+    }
+
+    cluster.submit(all_phases(Engine::Postgres, 20)).await;
+    for tenant in ["leaves", "comes"] {
+        cluster.shards.create(tenant, 200).await;
+    }
+    cluster.reload_with_tenants(&agent, &["leaves"]);
+    cluster.wait_status("a tenant joins during a change", |status| has_active(status, 2)).await;
+    cluster.wait_for(ALL_PHASES, Status::AwaitingApproval).await;
+
+    cluster
+        .client()
+        .await
+        .remove_node("leaves", "the contract has ended", true)
+        .await
+        .expect("an administrator may");
+    cluster.reload_with_tenants(&agent, &["leaves", "comes"]);
+    cluster
+        .wait_status("the next one joins", |status| {
+            has_active(status, 2) && status.members[0].node.name == "comes"
+        })
+        .await;
+    let administrator = cluster.shards.connect(&agent).await;
+    wait::until("the removed one can be dropped without FORCE", || administrator.batch("DROP DATABASE leaves"))
+        .await;
+
+    cluster.reload_with_tenants(&agent, &["comes"]);
+    cluster
+        .wait_status("it is no longer missed", |status| {
+            status.warnings.iter().all(|warning| warning.kind != "not_joined")
+        })
+        .await;
+    cluster.client().await.approve(ALL_PHASES).await.expect("an operator may approve");
+    cluster.wait_for(ALL_PHASES, Status::Settled).await;
     cluster.finish().await;
 }

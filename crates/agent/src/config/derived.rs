@@ -29,6 +29,11 @@ impl Config {
         database.name.as_ref().unwrap_or(&self.name)
     }
 
+    /// The same database, with its name written out.
+    pub(crate) fn named(&self, database: &Database) -> Database {
+        Database { name: Some(self.node_name(database).to_owned()), ..database.clone() }
+    }
+
     pub(crate) fn executor_settings(&self) -> lockstep_executor::Settings {
         let super::Probe { sql, interval, time_limit } = self.probe.clone();
         lockstep_executor::Settings {

@@ -12,6 +12,8 @@ use lockstep_core::{AgentId, Command, Engine, NodeId, State};
 use lockstep_database::{Database, Owner};
 use lockstep_executor::{Ended, Reconciler, Repeated, Slots};
 use lockstep_storage::{Identity, Store};
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::Semaphore;
@@ -27,6 +29,7 @@ const REMOVED: &str = "an administrator removed it; it joins again when its agen
 
 /// See the module.
 pub(super) struct Databases {
+    /// As at the agent's start.
     pub(super) config: Config,
     pub(super) identity: Identity,
     pub(super) addresses: Addresses,
@@ -40,6 +43,14 @@ pub(super) struct Databases {
     pub(super) stop: CancellationToken,
 }
 
+/// A database of the configuration. One that an administrator has removed stays listed, so that a reload does not bring it back.
+#[derive(Clone)]
+struct Listed {
+    settings: config::Database,
+    stop: CancellationToken,
+    has_ended: bool,
+}
+
 impl Databases {
     /// Runs until it is stopped, or the agent has to end. `first` may already be claimed.
     pub(super) async fn run(self, first: Arc<dyn Database>) -> Result<(), Error> {
@@ -51,34 +62,74 @@ impl Databases {
         };
         self.stop.run_until_cancelled(caught_up).await;
         let (this, mut first) = (Arc::new(self), Some(first));
-        let mut tasks: JoinSet<_> = (0..this.config.database.len())
-            .map(|index| Arc::clone(&this).look_after(index, first.take()))
-            .collect();
-        while let Some(ended) = tasks.join_next().await {
-            let panicked = |error: tokio::task::JoinError| {
-                Err(Error::Ended { part: "reconciler", reason: error.to_string() })
-            };
-            if let Err(error) = ended.unwrap_or_else(panicked) {
-                tasks.shutdown().await;
-                return Err(error);
+        let (mut configs, mut listed, mut tasks) = (this.around.config.clone(), BTreeMap::new(), JoinSet::new());
+        // Also without a node: the others may still need this agent's vote to let it go.
+        while !(this.stop.is_cancelled() && tasks.is_empty()) {
+            let is_running = !this.stop.is_cancelled();
+            if is_running {
+                let config = Arc::clone(&configs.borrow_and_update());
+                for Listed { settings, stop, .. } in this.update(&mut listed, &config) {
+                    tasks.spawn(Arc::clone(&this).look_after(settings, stop, first.take()));
+                }
             }
+            let ended = tokio::select! {
+                Some(ended) = tasks.join_next() => ended,
+                Ok(()) = configs.changed(), if is_running => continue,
+                () = this.stop.cancelled(), if is_running => continue,
+                else => break,
+            };
+            match ended.unwrap_or_else(|error| Err(Error::Ended { part: "reconciler", reason: error.to_string() }))
+            {
+                Ok(name) => listed.entry(name).and_modify(|database| database.has_ended = true),
+                Err(error) => {
+                    tasks.shutdown().await;
+                    return Err(error);
+                }
+            };
         }
-        // The others may still need this agent's vote to let it go.
-        this.stop.cancelled().await;
         Ok(())
     }
 
-    async fn look_after(self: Arc<Self>, index: usize, database: Option<Arc<dyn Database>>) -> Result<(), Error> {
-        let (settings, is_first) = (&self.config.database[index], index == 0);
-        let name = self.config.node_name(settings);
-        let Some((node, database)) = self.stop.run_until_cancelled(self.join(settings, database)).await else {
-            return Ok(());
+    /// Stops the databases that the configuration no longer has, and returns those to start, in its order. A database with new settings
+    /// starts once its old reconciler has ended.
+    fn update(&self, listed: &mut BTreeMap<String, Listed>, config: &Config) -> Vec<Listed> {
+        let wanted =
+            BTreeMap::from_iter(config.database.iter().map(|one| (config.node_name(one), config.named(one))));
+        listed.retain(|name, database| {
+            if wanted.get(name.as_str()) != Some(&database.settings) {
+                database.stop.cancel();
+            }
+            !(database.stop.is_cancelled() && database.has_ended)
+        });
+
+        let mut new = Vec::new();
+        for settings in config.database.iter() {
+            if let Entry::Vacant(entry) = listed.entry(config.node_name(settings).to_owned()) {
+                let database =
+                    Listed { settings: config.named(settings), stop: self.stop.child_token(), has_ended: false };
+                new.push(entry.insert(database).clone());
+            }
+        }
+        self.teller.list(listed.keys());
+        new
+    }
+
+    /// Returns the node's name once it is stopped or removed. `first` is set for the agent's first database.
+    async fn look_after(
+        self: Arc<Self>,
+        settings: config::Database,
+        stop: CancellationToken,
+        first: Option<Arc<dyn Database>>,
+    ) -> Result<String, Error> {
+        let (name, is_first) = (self.config.node_name(&settings), first.is_some());
+        let Some((node, database)) = stop.run_until_cancelled(self.join(&settings, first)).await else {
+            return Ok(name.to_owned());
         };
         let incarnation = Incarnation::new(&self.config, &self.store, &database);
         let (around, clients) = (Arc::clone(&self.around), self.config.clients.clone());
         let watcher = Arc::new(Watcher::new(node, Arc::clone(&database), settings.pooler()?, around, clients));
         let ended = tokio::select! {
-            ended = self.reconciler(node, name, database, Arc::clone(&watcher)).run(self.stop.clone()) => ended,
+            ended = self.reconciler(node, name, database, Arc::clone(&watcher)).run(stop) => ended,
             never = watcher.run(), if settings.engine != Engine::Sqlite => match never {},
             error = incarnation.contradicted(), if is_first => return Err(error),
         };
@@ -91,7 +142,7 @@ impl Databases {
                 incarnation::take_over(&self.store).await?;
             }
         }
-        Ok(())
+        Ok(name.to_owned())
     }
 
     /// Tries until the database is a node of this agent. A failed attempt leaves it unclaimed: it may be another agent's.
@@ -164,7 +215,7 @@ impl Databases {
             sink: Arc::new(self.teller.of(name)),
             memory: self.memory.clone(),
             slots: Arc::clone(&self.slots),
-            settings: self.config.executor_settings(),
+            settings: self.around.config.borrow().executor_settings(),
         }
     }
 }

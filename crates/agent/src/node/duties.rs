@@ -1,8 +1,8 @@
 //! What goes on beside the services for as long as the agent runs: the reconciler, and telling the cluster where this agent is.
 
-use crate::Error;
 use crate::leases::Leases;
 use crate::soft;
+use crate::{Config, Error};
 use async_trait::async_trait;
 use lockstep_consensus::{Consensus, Proposal};
 use lockstep_core::node::{self, Addresses, Node};
@@ -30,12 +30,17 @@ pub(super) struct Surroundings {
     pub(super) applied: watch::Sender<LogIndex>,
     pub(super) leases: Leases,
     pub(super) reports: soft::Reports,
-    /// One for each database; at least 1.
-    pub(super) reconcilers: u32,
+    /// With the databases of the newest reload.
+    pub(super) config: watch::Receiver<Arc<Config>>,
     pub(super) started: Instant,
 }
 
 impl Surroundings {
+    /// How many databases the agent has beside its first.
+    fn further_databases(&self) -> u32 {
+        self.config.borrow().database.len() as u32 - 1
+    }
+
     pub(super) async fn propose(
         &self,
         command: Command,
@@ -51,13 +56,13 @@ impl Surroundings {
                 Vec::from_iter(state.flights().map(|flight| (flight.version, flight.stage.name())))
             })
         };
-        let pause = WAKE_PAUSE_MAX.min(WAKE_PAUSE_EACH * (self.reconcilers - 1));
         let mut applied = self.consensus.applied();
         applied.mark_changed();
         while applied.changed().await.is_ok() {
             let index = *applied.borrow_and_update();
             let (before, mut meanwhile) = (stages(), applied.clone());
             self.applied.send_replace(index);
+            let pause = WAKE_PAUSE_MAX.min(WAKE_PAUSE_EACH * self.further_databases());
             if !pause.is_zero() {
                 let another_stage = async { while meanwhile.changed().await.is_ok() && stages() == before {} };
                 let _ = tokio::time::timeout(pause, another_stage).await;
@@ -84,7 +89,7 @@ impl StateSource for Surroundings {
 #[async_trait]
 impl Reporter for Surroundings {
     async fn report(&self, report: Command) -> Result<(), ReportError> {
-        let window = REPORT_WINDOW_MAX.min(REPORT_WINDOW_EACH * (self.reconcilers - 1));
+        let window = REPORT_WINDOW_MAX.min(REPORT_WINDOW_EACH * self.further_databases());
         if let Some(passed) = self.started.elapsed().as_nanos().checked_rem(window.as_nanos()) {
             tokio::time::sleep(window - Duration::from_nanos(passed as u64)).await;
         }

@@ -21,17 +21,24 @@ pub use running::Agent;
 
 use crate::{Config, Error, logging};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
+use std::sync::Arc;
+
+/// Reads the settings again.
+type Loader = Arc<dyn Fn() -> Result<Config, String> + Send + Sync>;
 
 /// Runs an agent until it is told to stop (SIGINT or SIGTERM), its node is removed from the cluster, or it cannot go on. A
-/// second signal ends the process at once.
+/// second signal ends the process at once. On SIGHUP, it [takes over](Agent::reload) the databases that `load` gives.
 ///
 /// # Errors
 ///
 /// [`Error`]: cause, names, remedy; [`Error::class`] for the exit code.
-pub async fn run(config: Config) -> Result<(), Error> {
+pub async fn run(
+    config: Config,
+    load: impl Fn() -> Result<Config, String> + Send + Sync + 'static,
+) -> Result<(), Error> {
     logging::init(&config.log)?;
     raise_file_limit();
-    let outcome = shutdown::until_told(config).await;
+    let outcome = shutdown::until_told(config, Arc::new(load)).await;
     if let Err(error) = &outcome {
         tracing::error!(%error, "the agent ends");
     }

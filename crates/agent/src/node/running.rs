@@ -9,7 +9,7 @@ use crate::error::Evidence;
 use crate::leases::{Agreed, Leases};
 use crate::service::{Context, Hub, Own, server};
 use crate::soft::Teller;
-use crate::{Config, Error, notify, web};
+use crate::{Config, Error, config, notify, web};
 use lockstep_consensus::{Clock, Consensus, SystemClock};
 use lockstep_core::AgentId;
 use lockstep_core::node::Addresses;
@@ -33,7 +33,11 @@ pub struct Agent {
     client_address: SocketAddr,
     management_address: SocketAddr,
     consensus: Consensus,
+    /// As at its start.
     config: Config,
+    /// With the databases of the newest reload.
+    reloaded: watch::Sender<Arc<Config>>,
+    services: Arc<Context>,
     /// Cancelled: the services end.
     stop: CancellationToken,
     /// Cancelled: the reconciler stops at its next boundary.
@@ -120,6 +124,27 @@ impl Agent {
     #[must_use]
     pub fn addresses(&self) -> &Addresses {
         &self.addresses
+    }
+
+    /// Takes over the databases of a new configuration. Those that stay as they are go on working.
+    ///
+    /// # Errors
+    ///
+    /// When a data source name is not valid, or the first database is another one. Nothing has changed then.
+    pub fn reload(&self, loaded: &Config) -> Result<(), Error> {
+        if self.config.named(&loaded.database[0]) != self.config.named(&self.config.database[0]) {
+            let problem = "the first `[[database]]` has changed, which needs a restart".to_owned();
+            return Err(config::Error::Contradiction { problem }.into());
+        }
+        let config = Config { database: loaded.database.clone(), ..self.config.clone() };
+        config.check_data_sources()?;
+        self.services.own.set_databases(&config)?;
+        if config != *loaded {
+            tracing::warn!("settings outside of `[[database]]` have changed, and need a restart");
+        }
+        tracing::info!(databases = config.database.len(), "the settings were reloaded");
+        self.reloaded.send_replace(config.into());
+        Ok(())
     }
 
     /// Returns when the agent has to end by itself: its node was removed, or a part of it failed.
@@ -259,12 +284,13 @@ impl Parts {
         let agreed = Agreed { consensus: consensus.clone(), agent_name: agent_name.clone() };
         let leases = Leases::new(Arc::new(agreed));
         consensus.answer_with(leases.answerer());
+        let reloaded = watch::Sender::new(Arc::new(config.clone()));
         let around = Arc::new(Surroundings {
             consensus: consensus.clone(),
             agent_name,
             applied: watch::Sender::default(),
             reports: Default::default(),
-            reconcilers: config.database.len() as u32,
+            config: reloaded.subscribe(),
             started: tokio::time::Instant::now(),
             leases: leases.clone(),
         });
@@ -276,7 +302,7 @@ impl Parts {
         let port = Port::Clients { plaintext };
         let context = Arc::new(context);
         let site = web::serve(Arc::clone(&context), config.data_dir.clone(), management);
-        let server = tokio::spawn(server::serve(context, client, port, limits, call_timeout));
+        let server = tokio::spawn(server::serve(Arc::clone(&context), client, port, limits, call_timeout));
         let (teller, parallel) = (Teller::new(&config), config.parallel_databases_max as usize);
         let notify = notify::run(config.clone(), consensus.clone(), leases.clone(), teller.clone());
         let mut others = background(&identity, &addresses, &around, leases, hub);
@@ -305,6 +331,8 @@ impl Parts {
             management_address,
             consensus,
             config,
+            reloaded,
+            services: context,
             stop,
             stop_work,
             server,

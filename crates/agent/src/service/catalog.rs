@@ -16,7 +16,7 @@ pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
     let sizes = database.sizes().await.map_err(|error| status_of(&error))?;
     let rails_selects_all = rails::tables_selected_whole(context, &schema).await;
     Ok(Catalog {
-        node_name: node_name.clone(),
+        node_name,
         engine: database.engine(),
         engine_version: sizes.engine_version,
         version,

@@ -51,7 +51,7 @@ use tonic::Status;
 pub(crate) struct Own {
     pub(crate) agent_name: String,
     /// With the names of their nodes. They are only read, never claimed.
-    databases: Vec<(String, Arc<dyn Database>)>,
+    databases: tokio::sync::watch::Sender<Vec<(String, Arc<dyn Database>)>>,
     /// Data source name of a server for rehearsals.
     pub(crate) shadow: Option<DataSource>,
     /// The setting `rehearsal.required`.
@@ -64,18 +64,26 @@ pub(crate) struct Own {
 
 impl Own {
     pub(crate) fn new(config: &Config) -> Result<Self, lockstep_database::Error> {
-        let databases = config
-            .database
-            .iter()
-            .map(|database| Ok((config.node_name(database).to_owned(), config.connect(database)?)));
-        Ok(Self {
+        let own = Self {
             agent_name: config.name.clone(),
-            databases: databases.collect::<Result<_, _>>()?,
+            databases: Default::default(),
             shadow: config.shadow.dsn.clone(),
             requires_rehearsal: config.rehearsal.required,
             ignored: config.drift.ignore.clone(),
             defaults: config.change_defaults(),
-        })
+        };
+        own.set_databases(config)?;
+        Ok(own)
+    }
+
+    /// Takes over the databases of a configuration.
+    pub(crate) fn set_databases(&self, config: &Config) -> Result<(), lockstep_database::Error> {
+        let databases = config
+            .database
+            .iter()
+            .map(|database| Ok((config.node_name(database).to_owned(), config.connect(database)?)));
+        self.databases.send_replace(databases.collect::<Result<_, _>>()?);
+        Ok(())
     }
 }
 
@@ -136,7 +144,7 @@ impl Context {
     }
 
     /// The node that changes are planned and rehearsed on: the first of this agent's that is in good order.
-    fn planning_node(&self) -> &(String, Arc<dyn Database>) {
+    fn planning_node(&self) -> (String, Arc<dyn Database>) {
         self.look(|state, around| {
             let rank = |(name, _): &&(String, _)| {
                 let node = state
@@ -146,7 +154,7 @@ impl Context {
                     node.and_then(|node| around.told_of(node)).is_some_and(|told| told.database_problem.is_some());
                 (!node.is_some_and(|node| node.is_active()), is_down, node.is_none_or(|node| node.drift.is_some()))
             };
-            self.own.databases.iter().min_by_key(rank).expect("an agent has a database")
+            self.own.databases.borrow().iter().min_by_key(rank).expect("an agent has a database").clone()
         })
     }
 

@@ -105,7 +105,7 @@ fn explain_node(
     if around.heard.get(&node.agent_id).is_some_and(|heard| heard.lacks(&node.name)) {
         add(&mut blocker.reason, NOT_CONFIGURED);
         blocker.cause = Some(CauseKind::NotConfigured);
-        blocker.advise(or_remove("add it there and restart the agent", node));
+        blocker.advise(or_remove("add it there and reload the agent (SIGHUP)", node));
         return;
     }
     let Some(told) = around.told_of(node) else { return };

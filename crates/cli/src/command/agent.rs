@@ -5,7 +5,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use lockstep_agent::{Class, Error};
 
-/// The agent of one database node. It runs until SIGTERM or SIGINT, and then stops in order.
+/// The agent of one database node. It runs until SIGTERM or SIGINT, and then stops in order. On SIGHUP, it reloads its list of databases.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
     #[command(flatten)]
@@ -13,8 +13,10 @@ pub(crate) struct Arguments {
 }
 
 pub(crate) async fn run(arguments: Arguments) -> Result<Exit, Failure> {
-    let config = arguments.settings.load()?;
-    lockstep_agent::run(config).await.map_err(Failure::from)?;
+    let load = move || arguments.settings.clone().load();
+    lockstep_agent::run(load()?, move || load().map_err(|failure| failure.message))
+        .await
+        .map_err(Failure::from)?;
     Ok(Exit::Ok)
 }
 

@@ -126,7 +126,7 @@ pub(super) async fn reuse(local: &LocalAgent, arguments: &Arguments) -> Result<C
     if !given.is_empty() && given != config.database.iter().map(|database| database.dsn.reveal()).collect() {
         return Err(Failure::new(Exit::Conflict, format!("{} has other databases or logins", path.display()))
             .hint("`lockstep init` without URLs starts the agent as it is set up")
-            .hint("to change a login, edit its `dsn_file`; to add a database, add a [[database]] and restart the agent"));
+            .hint("to change a login, edit its `dsn_file`; to add a database, add a [[database]] and send the agent SIGHUP"));
     }
     Ok(config)
 }
