@@ -1,0 +1,5 @@
+from django.contrib.auth.middleware import RemoteUserMiddleware
+
+
+class HeaderLogin(RemoteUserMiddleware):
+    header = "HTTP_X_USER"
