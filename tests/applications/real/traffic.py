@@ -95,13 +95,9 @@ class Release:
         with ThreadPoolExecutor() as threads:
             list(threads.map(verify, self.clients))
 
-    def is_running(self):
-        return self.traffic is not None
-
     def served(self):
         return sum(client.served for client in self.clients)
 
     def stop(self):
         self.running.close()
         self.traffic.result()
-        self.traffic = None

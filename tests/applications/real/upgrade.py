@@ -28,8 +28,7 @@ class Upgrade:
         captured = self.capture()
 
         self.prepare()
-        # Such a release could not start again until the new one has stopped, so it must stay up for the rollback.
-        self.replace(self.old, by=self.new, keep_running=application.checks_schema_version)
+        self.replace(self.old, by=self.new)
         self.roll_back()
         self.compare(before, application.bookkeeping)
 
@@ -82,13 +81,11 @@ class Upgrade:
         self.lockstep(*prepare)
         self.lockstep("release", "check", self.old.version, "--strict", exit_codes=(BLOCKED if self.application.checks_schema_version else 0,))
 
-    def replace(self, release, by, keep_running=False):
-        if not by.is_running():
-            self.lockstep("release", "check", by.version, "--strict")
-            by.start()
+    def replace(self, release, by):
+        self.lockstep("release", "check", by.version, "--strict")
+        by.start()
         release.serve()
-        if not keep_running:
-            release.stop()
+        release.stop()
         self.lockstep("release", "deployed", by.version)
         by.serve()
 
