@@ -47,7 +47,7 @@ impl Draft {
 }
 
 pub(crate) const ADVICE: &str = "\
--- Replace the line above with SQL that does the same on every database, or with \"-- lockstep: skip REASON\".
+-- Replace the line above with SQL that does the same on every database, with \"-- lockstep: job NAME\", or with \"-- lockstep: skip REASON\".
 -- On the empty copy, the migration sent:";
 
 /// Begins each line of a statement that is shown and not run.

@@ -154,6 +154,9 @@ impl Context {
             return Ok(None);
         }
         let (local, endpoints) = (self.project()?.map(|project| LocalAgent::of(&project.root)), self.endpoints()?);
+        if let Some(Err(failure)) = local.as_ref().map(LocalAgent::read_settings) {
+            self.output.say(&format!("warning: the local agent's token is not used, because {}", failure.message));
+        }
         let of_project = local.filter(|local| local.is_among(endpoints)).map(|local| local.admin_token());
         Ok(of_project.into_iter().chain(usual_files()).find_map(|file| read_token(&file).ok()))
     }

@@ -1,5 +1,6 @@
 //! Where `lockstep init` keeps the settings, secrets and data of a project's own agent: in a private directory that git ignores.
 
+use crate::failure::Failure;
 use std::path::{Path, PathBuf};
 
 /// Beside the project file.
@@ -36,10 +37,18 @@ impl LocalAgent {
         self.directory.join(DATA).join("admin-token")
     }
 
+    /// Fails if the settings exist and are not valid TOML.
+    pub(crate) fn read_settings(&self) -> Result<toml::Table, Failure> {
+        let text = std::fs::read_to_string(self.settings()).unwrap_or_default();
+        // The whole error quotes a line, which may hold a password.
+        text.parse().map_err(|error: toml::de::Error| {
+            Failure::usage(format!("{} is not valid: {}", self.settings().display(), error.message()))
+        })
+    }
+
     /// True when one of the endpoints is this agent's, so that its token is the one to use.
     pub(crate) fn is_among(&self, endpoints: &[String]) -> bool {
-        let text = std::fs::read_to_string(self.settings()).unwrap_or_default();
-        let settings: toml::Table = text.parse().unwrap_or_default();
+        let settings = self.read_settings().unwrap_or_default();
         let address = |section: &str| settings.get(section)?.get("client")?.as_str();
         ["listen", "advertise"]
             .into_iter()

@@ -99,8 +99,7 @@ class Wagtail(Application):
         promotion = {"TOTAL_FORMS": 1, "INITIAL_FORMS": 0, "0-page": page, "0-ORDER": 1}
         fields = {f"editors_picks-{name}": value for name, value in promotion.items()}
         client.submit("/admin/searchpicks/add/", {"query_string": "seeded", **fields}, ADMIN)
-        # A search for a new term would fail the upgrade if it came between the copy of the terms and that of their hits.
-        client.request("GET", "/search/?query=seeded")
+        client.request("GET", f"/search/?query={text}")
         return page
 
     def verify(self, client, key, text):

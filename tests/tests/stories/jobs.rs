@@ -21,6 +21,9 @@ pub(crate) async fn a_job_runs_once_on_each_database_and_again_after_a_restore(e
     let (code, said) = shop.cluster.program(&["change", "job", "count", "--", "true"]).await;
     assert!(code == Some(2) && said.contains("has no {node}"), "{said}");
     assert!(run_job(&shop, "--node shard-9", "true", 2).await.contains("no primary node"));
+    assert!(run_job(&shop, "--again", "true", 1).await.contains("cannot be repeated"));
+    let (_, said) = shop.cluster.program(&["change", "job", "count", "--", "URL={node}", "true"]).await;
+    assert!(said.contains("write `env`"), "{said}");
     shop.run("change pause 1_runs --reason lunch", 0).await;
     run_job(&shop, "--timeout 2s", "true", 3).await;
     shop.run("change resume 1_runs", 0).await;
@@ -30,7 +33,7 @@ pub(crate) async fn a_job_runs_once_on_each_database_and_again_after_a_restore(e
     assert_runs(&shop, [1, 0, 0]).await;
     shop.run(PREPARE, BLOCKED).await;
     run_job(&shop, "--parallel 2", "true", 0).await;
-    run_job(&shop, "", "false", 0).await;
+    assert!(run_job(&shop, "", "false", 0).await.contains("nothing ran"));
     shop.run(PREPARE, 0).await;
     assert_runs(&shop, [1, 1, 1]).await;
 
@@ -47,6 +50,10 @@ pub(crate) async fn a_job_runs_once_on_each_database_and_again_after_a_restore(e
     run_job(&shop, "", "true", 0).await;
     shop.cluster.wait_back().await;
     assert_runs(&shop, [1, 1, 1]).await;
+
+    assert!(run_job(&shop, "--again", "[ {node} != shard-2 ]", 1).await.contains("failed on shard-2"));
+    run_job(&shop, "--again --node shard-2", "true", 0).await;
+    assert_runs(&shop, [2, 2, 2]).await;
 
     shop.run("release rollback shop 2 --reason slow", 0).await;
     assert!(run_job(&shop, "", "true", 1).await.contains("no longer waits"));

@@ -8,6 +8,7 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use lockstep_client::Client;
 use lockstep_client::view::{Job, JobRun, JobStatus};
+use lockstep_core::node::Node;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 use std::process::Stdio;
@@ -32,6 +33,9 @@ pub(crate) struct Arguments {
     /// Run it for this many databases at once
     #[arg(long, value_name = "COUNT", default_value_t = NonZeroUsize::MIN)]
     parallel: NonZeroUsize,
+    /// Repeat a job that has settled, on every active database
+    #[arg(long)]
+    again: bool,
     /// The program and its arguments. {node} becomes the name of the node, and must select its database
     #[arg(last = true, required = true, value_name = "COMMAND")]
     command: Vec<String>,
@@ -42,7 +46,12 @@ const NODE_PLACEHOLDER: &str = "{node}";
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     refuse_request_id(context)?;
     let (name, client) = (&arguments.name, context.client().await?);
-    arguments.check_nodes(&client).await?;
+    let members = client.status().await?.members;
+    let primaries = Vec::from_iter(members.iter().map(|member| &member.node).filter(|node| node.is_primary()));
+    arguments.check_nodes(&primaries)?;
+    if arguments.again {
+        return repeat(arguments, context, &client.job(name).await?, &primaries).await;
+    }
 
     let mut runner = Runner { arguments, context, client: &client, started: 0 };
     let mut looks = 0;
@@ -52,6 +61,10 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         match status {
             _ if !due.is_empty() && !arguments.node.is_empty() => {
                 context.output.say(&format!("job {name} is done there; databases left: {}", due.len()));
+                return Ok(Exit::Ok);
+            }
+            JobStatus::Settled if runner.started == 0 => {
+                context.output.say(&format!("nothing ran: no database waits for job {name}; --again repeats it"));
                 return Ok(Exit::Ok);
             }
             JobStatus::Settled => {
@@ -78,16 +91,45 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
 }
 
+/// The cluster waits for none of these runs, and records none. So a failure does not stop the others.
+async fn repeat(
+    arguments: &Arguments,
+    context: &Context,
+    job: &Job,
+    primaries: &[&Node],
+) -> Result<Exit, Failure> {
+    let name = &arguments.name;
+    if job.status != JobStatus::Settled {
+        return Err(Failure::new(Exit::Failed, format!("job {name} is not in effect, so it cannot be repeated"))
+            .hint("run it without --again"));
+    }
+
+    let runs = primaries.iter().filter(|node| arguments.selects(&node.name)).map(async |node| {
+        if !node.is_active() {
+            return Err(Failure::new(Exit::Failed, format!("{} is not active", node.name)));
+        }
+        context.output.say(&format!("job {name} on {}", node.name));
+        arguments.execute(&node.name).await
+    });
+    let ended: Vec<_> =
+        futures_util::stream::iter(runs).buffer_unordered(arguments.parallel.get()).collect().await;
+    let problems = Vec::from_iter(ended.into_iter().filter_map(Result::err).map(|failure| failure.message));
+    if !problems.is_empty() {
+        return Err(
+            Failure::new(Exit::Failed, problems.join("\n")).hint("fix that, and repeat this command with --node")
+        );
+    }
+    Ok(Exit::Ok)
+}
+
 impl Arguments {
     fn selects(&self, node: &String) -> bool {
         self.node.is_empty() || self.node.contains(node)
     }
 
     /// A command that ignores the node would change one database again and again, and all would count as done.
-    async fn check_nodes(&self, client: &Client) -> Result<(), Failure> {
-        let members = client.status().await?.members;
-        let nodes = members.iter().map(|member| &member.node);
-        let primaries = Vec::from_iter(nodes.filter(|node| node.is_primary()).map(|node| &node.name));
+    fn check_nodes(&self, primaries: &[&Node]) -> Result<(), Failure> {
+        let primaries = Vec::from_iter(primaries.iter().map(|node| &node.name));
         if let Some(unknown) = self.node.iter().find(|name| !primaries.contains(name)) {
             return Err(Failure::usage(format!("no primary node is named `{unknown}`"))
                 .hint("lockstep node list shows all"));
@@ -100,6 +142,23 @@ impl Arguments {
             )
             .hint("pass {node} in an argument: `-- env DATABASE_URL=postgres://HOST/{node} COMMAND`")
             .hint("or run it for one node at a time, with --node"));
+        }
+        Ok(())
+    }
+
+    async fn execute(&self, node: &str) -> Result<(), Failure> {
+        let mut words = self.command.iter().map(|word| word.replace(NODE_PLACEHOLDER, node));
+        let program = words.next().unwrap_or_default();
+        if program.split_once('=').is_some_and(|(name, _)| !name.contains('/')) {
+            return Err(Failure::usage("the command begins with a variable: write `env` before it"));
+        }
+        let mut command = tokio::process::Command::new(&program);
+        command.args(words).stdin(Stdio::null()).env_remove("LOCKSTEP_TOKEN").env_remove("LOCKSTEP_TOKEN_FILE");
+
+        let status =
+            command.status().await.map_err(|error| Failure::usage(format!("cannot start {program}: {error}")))?;
+        if !status.success() {
+            return Err(Failure::new(Exit::Failed, format!("job {} failed on {node} ({status})", self.name)));
         }
         Ok(())
     }
@@ -153,20 +212,8 @@ impl Runner<'_> {
 }
 
 async fn run_one(arguments: &Arguments, client: &Client, run: JobRun) -> Result<JobRun, Failure> {
-    let mut words = arguments.command.iter().map(|word| word.replace(NODE_PLACEHOLDER, &run.node));
-    let program = words.next().unwrap_or_default();
-    let mut command = tokio::process::Command::new(&program);
-    command.args(words).stdin(Stdio::null()).env_remove("LOCKSTEP_TOKEN").env_remove("LOCKSTEP_TOKEN_FILE");
-
-    let status =
-        command.status().await.map_err(|error| Failure::usage(format!("cannot start {program}: {error}")))?;
-    if !status.success() {
-        return Err(Failure::new(
-            Exit::Failed,
-            format!("job {} failed on {} ({status})", arguments.name, run.node),
-        )
-        .hint("fix that, and repeat this command: it skips the databases that are done"));
-    }
+    let hint = "fix that, and repeat this command: it skips the databases that are done";
+    arguments.execute(&run.node).await.map_err(|failure| failure.hint(hint))?;
     client.record_job(&arguments.name, run.clone()).await?;
     Ok(run)
 }
