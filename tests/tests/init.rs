@@ -144,8 +144,6 @@ async fn goose_project(engine: Engine) -> Shop {
 
 async fn release_with_only_a_version(shop: &Shop) {
     assert_eq!(shop.changes(), "0001_users");
-    shop.run("release prepare 2 --no-rehearsal", 8, "--allow approval");
-    shop.write("lockstep.toml", &format!("{}allow = ['approval']\n", shop.read("lockstep.toml")));
     shop.run("release prepare 2 --no-rehearsal", 0, "shop 2 may start");
     shop.run("release deployed 2", 0, "release shop 2 deployed");
     shop.run("release finish 2", 0, "shop 2 keeps no older release");
@@ -300,6 +298,14 @@ async fn the_project_file_gives_defaults_and_flags_win() {
     shop.run("release prepare desk 7 sql-migrations", 0, "desk 7 may start");
     shop.run("release prepare 3 sql-migrations", 2, "names the folder of the application 3");
     shop.run("release deployed shop", 2, "shop is the application");
+
+    shop.write(
+        "sql-migrations/0002_tag.sql",
+        "-- lockstep: revert DELETE FROM tags\nINSERT INTO tags VALUES (1);",
+    );
+    shop.run("release prepare 3", 8, "--allow revert_by_hand");
+    shop.write("lockstep.toml", &format!("{project}allow = ['revert_by_hand']\n"));
+    shop.run("release prepare 3", 0, "shop 3 may start");
     fs::remove_dir_all(shop.root.join("sql-migrations")).unwrap();
     shop.run("release prepare 3", 2, "cannot read");
 
@@ -307,6 +313,8 @@ async fn the_project_file_gives_defaults_and_flags_win() {
     let other = format!("localhost:{}", shop.addresses[0].port());
     shop.run(&format!("change list --endpoint {other}"), 6, "use another token");
     check(shop.command().env("LOCKSTEP_ENDPOINTS", &other).args(["change", "list"]), 6, "use another token");
+    shop.write(".lockstep/agent.toml", "name = 'eu");
+    shop.run("change list", 6, "agent.toml is not valid");
 }
 
 #[tokio::test]
