@@ -318,6 +318,23 @@ async fn the_project_file_gives_defaults_and_flags_win() {
 }
 
 #[tokio::test]
+async fn a_job_inherits_no_token() {
+    let shop = Shop::new(Engine::Sqlite, &["eu"]).await;
+    shop.init(&[], 0, "the agent runs on");
+    shop.write("migrations/1_fill.sql", "-- lockstep: job fill\n");
+    shop.run("release prepare 2 --allow job", 4, "waits for job fill");
+
+    let token = shop.read(".lockstep/data/admin-token");
+    let mut job = shop.command();
+    job.envs(["LOCKSTEP_TOKEN", "LOCKSTEP_OPERATOR_TOKEN"].map(|name| (name, token.trim())));
+    check(
+        job.args(["change", "job", "fill", "--", "sh", "-c", "! env | grep -q '^LOCKSTEP_.*TOKEN'"]),
+        0,
+        "is done",
+    );
+}
+
+#[tokio::test]
 async fn another_agent_joins_with_an_invitation() {
     let mut shop = Shop::new(Engine::Sqlite, &["eu", "us"]).await;
     let second = shop.urls.pop().unwrap();

@@ -9,7 +9,14 @@ use std::process::Stdio;
 const OUTPUT_LINES_MAX: usize = 20;
 
 /// They would lead libpq to another server, or give the command access to the cluster.
-const REMOVED_VARIABLES: [&str; 4] = ["PGHOSTADDR", "PGSERVICE", "LOCKSTEP_TOKEN", "LOCKSTEP_TOKEN_FILE"];
+const REMOVED_VARIABLES: [&str; 6] = [
+    "PGHOSTADDR",
+    "PGSERVICE",
+    "LOCKSTEP_TOKEN",
+    "LOCKSTEP_TOKEN_FILE",
+    "LOCKSTEP_OPERATOR_TOKEN",
+    "LOCKSTEP_OPERATOR_TOKEN_FILE",
+];
 
 /// So that two runs send the same statements. Python's order of sets depends on the seed.
 const FIXED_VARIABLES: [(&str, &str); 2] = [("PYTHONHASHSEED", "0"), ("TZ", "UTC")];

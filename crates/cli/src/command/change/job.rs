@@ -1,7 +1,8 @@
 //! `lockstep change job`: runs the operator's command for each database that waits for a job, and records each success.
 
 use crate::command::release::refuse_request_id;
-use crate::context::Context;
+use crate::context::{Context, VARIABLES};
+use crate::deprecated::{OPERATOR_TOKEN, OPERATOR_TOKEN_FILE};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use futures_util::StreamExt as _;
@@ -153,7 +154,10 @@ impl Arguments {
             return Err(Failure::usage("the command begins with a variable: write `env` before it"));
         }
         let mut command = tokio::process::Command::new(&program);
-        command.args(words).stdin(Stdio::null()).env_remove("LOCKSTEP_TOKEN").env_remove("LOCKSTEP_TOKEN_FILE");
+        command.args(words).stdin(Stdio::null());
+        for variable in VARIABLES.into_iter().chain([OPERATOR_TOKEN, OPERATOR_TOKEN_FILE]) {
+            command.env_remove(variable);
+        }
 
         let status =
             command.status().await.map_err(|error| Failure::usage(format!("cannot start {program}: {error}")))?;
