@@ -7,7 +7,8 @@
 //! * `-- nowhere`: queries that return no row in the end, after these writes.
 //!
 //! Lines before the first part say what else is expected: `-- gap: CODE` for each reason why both releases cannot run, `-- refused: TEXT`,
-//! `-- hazard: CODE`, `-- no hazard: CODE`, and `-- steps: NUMBER`. Lines `-- rows: TABLE NUMBER` are those of a golden.
+//! `-- hazard: CODE`, `-- no hazard: CODE`, and `-- steps: NUMBER`. With `-- writes before: STEP`, the application writes before the first step whose name
+//! begins so. Lines `-- rows: TABLE NUMBER` are those of a golden.
 
 use super::{Upgrade, forward, meeting_point, outline};
 use crate::golden::{Ground, run_script, sizes};
@@ -91,7 +92,13 @@ impl Case {
         let Some(writes) = &self.both_releases else { return Ok(()) };
         let mut stand = self.upgrade.stand(ground, "both").await?;
         stand.claim().await?;
-        let (prepare, mut finish) = plan.change.steps.split_at(meeting_point(plan));
+        let moment = match self.expected("writes before")[..] {
+            [name] => {
+                plan.change.steps.iter().position(|step| step.name.starts_with(name)).context("no such step")?
+            }
+            _ => meeting_point(plan),
+        };
+        let (prepare, mut finish) = plan.change.steps.split_at(moment);
         forward(&mut stand, prepare).await?;
         stand.application().await?.batch(writes).await.context("both releases")?;
         if let Some(repair) = &self.repair {
@@ -102,6 +109,10 @@ impl Case {
                 finish = rest;
             }
             ensure!(!finish.is_empty(), "no step has waited");
+            if !self.expected("writes before").is_empty() {
+                // As if the writes had come after the step's last check.
+                stand.execute(&finish[0].name, &finish[0].forward).await?;
+            }
             run_script(&stand.connection, stand.engine, repair).await.context("the repair")?;
         }
         forward(&mut stand, finish).await?;

@@ -53,6 +53,9 @@ pub(super) fn draft<'a>(
         after_each(&rest[..taken], &drafts, catalog);
         let now = self::names(catalog, &drafts.touches);
         copies.follow((drafted.len(), statement), [&names, &now], &mut drafts);
+        if !is_compatible {
+            copies.note_deletes((drafted.len(), &rest[..taken]), catalog);
+        }
         copies.note((drafted.len(), &rest[..taken]), &names, catalog, &mut drafts);
         note_inserts(target.engine, &rest[..taken], &drafts, catalog);
         drafts.makes_names = !now.is_subset(&names);

@@ -1,5 +1,7 @@
 //! A file that copies rows elsewhere and then drops where they came from would lose what clients write in between. The drop
-//! [waits](CopiedRows) while there are such rows.
+//! [waits](CopiedRows) while there are such rows. So does [a DELETE](deletes).
+
+mod deletes;
 
 use super::drafting::Drafted;
 use crate::catalog::Catalog;
@@ -28,6 +30,7 @@ pub(super) fn of_table<'a>(names: &'a Names, table: &'a str) -> impl Iterator<It
 pub(super) struct Copies {
     engine: Engine,
     sources: Vec<Source>,
+    deletions: Vec<deletes::Deletion>,
     /// The tables that existed or were touched so far, by the word that names them.
     tables: BTreeMap<String, BTreeSet<String>>,
 }
@@ -43,6 +46,8 @@ struct Source {
     table: Table,
     /// The copied columns that it still has, by their names at the copy.
     columns: BTreeSet<String>,
+    /// Its own columns that the statement sets, in lower case.
+    assigned: Vec<String>,
     /// The present names of the columns that were renamed since.
     renamed: BTreeMap<String, String>,
     /// As [`CopiedRows::misses_inserts`].
@@ -59,6 +64,7 @@ impl Source {
             names: [name.to_owned(), name.to_owned()],
             table: table.clone(),
             columns,
+            assigned: Vec::new(),
             renamed: BTreeMap::new(),
             misses_inserts: true,
             loss: None,
@@ -132,7 +138,7 @@ fn passes_row(engine: Engine, statement: &Statement, is_column: impl Fn(&str) ->
 
 impl Copies {
     pub(super) fn new(engine: Engine, catalog: &Catalog) -> Self {
-        let mut copies = Self { engine, sources: Vec::new(), tables: BTreeMap::new() };
+        let mut copies = Self { engine, sources: Vec::new(), deletions: Vec::new(), tables: BTreeMap::new() };
         copies.add_tables(catalog.schema.tables.keys());
         copies
     }
@@ -197,7 +203,9 @@ impl Copies {
         for (name, table) in sources.filter_map(|name| catalog.schema.tables.get_key_value(name)) {
             let columns = of_table(names, name).filter(is_read).map(|(_, column)| column.clone()).collect();
             let source = Source::new((at, &statements[0]), name, table, columns);
-            self.sources.push(Source { destination: written.clone(), misses_inserts, ..source });
+            let is_updated = is_update && written.as_ref().is_none_or(|written| written == name);
+            let assigned = if is_updated { assigned.clone() } else { Vec::new() };
+            self.sources.push(Source { destination: written.clone(), assigned, misses_inserts, ..source });
         }
         let hazard = match copying.filter(|_| self.sources.len() > count) {
             Some(Copying::Insert) => Some(Hazard::InsertMissesWrites),
@@ -270,6 +278,7 @@ impl Copies {
 
     /// Puts the steps that note the rows before each copy, and those that compare them before its first drop.
     pub(super) fn guard(&self, drafted: &mut Drafted<'_>) {
+        self.guard_deletes(drafted);
         for (number, source) in self.sources.iter().enumerate() {
             let Some(loss) = &source.loss else { continue };
             let mut writes = drafted[source.copy..loss.drop]

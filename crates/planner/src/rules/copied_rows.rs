@@ -71,10 +71,23 @@ impl CopiedRows<'_> {
             .with_precondition(assertion(claim, query))
             .why("What older releases wrote after the copy would be lost.");
         compare.require((self.is_whole_table && !self.has_own_deletes).then(|| self.none_deleted(&to)));
+        [compare, self.discard(Phase::Contract)].map(|draft| draft.role(Role::Hiding))
+    }
+
+    /// The step that drops the helper table.
+    pub(crate) fn discard(&self, phase: Phase) -> Draft {
         let mut drop =
-            self.ddl(format!("drop the digests of {name}"), Phase::Contract, self.drop(), self.create());
+            self.ddl(format!("drop the digests of {}", self.names[1]), phase, self.drop(), self.create());
         drop.step.needs_approval = false;
-        [compare, drop.why("The comparison is done.")].map(|draft| draft.role(Role::Hiding))
+        drop.why("The comparison is done.")
+    }
+
+    /// A condition for a row that was inserted or changed since it was noted. `row` is the table's name or alias in the statement.
+    pub(crate) fn was_written(&self, row: &str) -> String {
+        let (helper, (key, value)) = (self.helper(), self.digests_of(&format!("{row}.")));
+        format!(
+            "EXISTS (SELECT 1 FROM {helper}) AND NOT EXISTS (SELECT 1 FROM {helper} WHERE lockstep_key = {key} AND lockstep_value = {value})"
+        )
     }
 
     /// A row that an older release has deleted, such as a revoked permission, would live on in the copy.
@@ -105,7 +118,7 @@ impl CopiedRows<'_> {
     }
 
     /// On PostgreSQL it is in the agents' own schema, where no grant for all tables reaches it.
-    fn helper(&self) -> String {
+    pub(crate) fn helper(&self) -> String {
         let own = name::own("copied", &[name::bare(self.names[0]), &self.number.to_string()]);
         let own = lockstep_sql::quote(self.engine, &own);
         if self.engine == Engine::Postgres { format!("lockstep.{own}") } else { own }
@@ -130,7 +143,7 @@ impl CopiedRows<'_> {
         vec![format!("DELETE FROM {helper}"), format!("INSERT INTO {helper} {rows}")]
     }
 
-    fn table_sql(&self, name: &str) -> String {
+    pub(crate) fn table_sql(&self, name: &str) -> String {
         if self.engine == Engine::Postgres { name.to_owned() } else { lockstep_sql::quote(self.engine, name) }
     }
 
@@ -145,12 +158,19 @@ impl CopiedRows<'_> {
 
     /// Of the row's key, and of its copied values.
     fn digests(&self) -> (String, String) {
-        (self.digest(self.key().iter()), self.digest(self.columns.iter().map(|column| &column.name)))
+        self.digests_of("")
     }
 
-    fn digest<'c>(&self, columns: impl Iterator<Item = &'c String>) -> String {
-        let columns = Vec::from_iter(columns.map(|column| self.column_sql(column)));
+    fn digests_of(&self, qualifier: &str) -> (String, String) {
+        let values = self.columns.iter().map(|column| &column.name);
+        (self.digest(qualifier, self.key().iter()), self.digest(qualifier, values))
+    }
+
+    fn digest<'c>(&self, qualifier: &str, columns: impl Iterator<Item = &'c String>) -> String {
+        let columns = Vec::from_iter(columns.map(|column| format!("{qualifier}{}", self.column_sql(column))));
         match self.engine {
+            // The helper's columns pad their values.
+            Engine::Mariadb | Engine::Mysql if columns.is_empty() => "CAST('-' AS binary(16))".to_owned(),
             _ if columns.is_empty() => "'-'".to_owned(),
             Engine::Postgres => format!("pg_catalog.md5(ROW({})::text)", columns.join(", ")),
             Engine::Sqlite => joined(&columns, " || ',' || ", |column| format!("quote({column})")),
