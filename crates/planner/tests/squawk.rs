@@ -137,6 +137,7 @@ const ALLOWED: [(&str, &str, &[&str]); 52] = [
             "drop_what_the_change_made",
             "foreign_table",
             "update_from_table_of_the_change",
+            "update_small_without_key",
         ],
     ),
     (

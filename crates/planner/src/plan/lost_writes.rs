@@ -2,7 +2,9 @@
 //! [waits](CopiedRows) while there are such rows. So does [a DELETE](deletes).
 
 mod deletes;
+mod updated_rows;
 
+use self::updated_rows::PlainUpdate;
 use super::drafting::Drafted;
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts, Role, add_missing};
@@ -48,6 +50,7 @@ struct Source {
     columns: BTreeSet<String>,
     /// Its own columns that the statement sets, in lower case.
     assigned: Vec<String>,
+    update: Option<PlainUpdate>,
     /// The present names of the columns that were renamed since.
     renamed: BTreeMap<String, String>,
     /// As [`CopiedRows::misses_inserts`].
@@ -65,6 +68,7 @@ impl Source {
             table: table.clone(),
             columns,
             assigned: Vec::new(),
+            update: None,
             renamed: BTreeMap::new(),
             misses_inserts: true,
             loss: None,
@@ -205,7 +209,9 @@ impl Copies {
             let source = Source::new((at, &statements[0]), name, table, columns);
             let is_updated = is_update && written.as_ref().is_none_or(|written| written == name);
             let assigned = if is_updated { assigned.clone() } else { Vec::new() };
-            self.sources.push(Source { destination: written.clone(), assigned, misses_inserts, ..source });
+            let is_alone = statements.len() == 1 && written.as_ref() == Some(name);
+            let update = is_alone.then(|| PlainUpdate::parse(self.engine, &statements[0].sql, catalog)).flatten();
+            self.sources.push(Source { destination: written.clone(), assigned, update, misses_inserts, ..source });
         }
         let hazard = match copying.filter(|_| self.sources.len() > count) {
             Some(Copying::Insert) => Some(Hazard::InsertMissesWrites),

@@ -36,11 +36,16 @@ pub(crate) struct CopiedRows<'a> {
 impl CopiedRows<'_> {
     /// The steps before the copy.
     pub(crate) fn note(&self, phase: Phase) -> [Draft; 2] {
+        let at_copy = CopiedRows { renamed: &BTreeMap::new(), ..self.clone() };
+        self.note_by(phase, at_copy.fill(self.names[0]))
+    }
+
+    /// As [`CopiedRows::note`], with other statements that fill the helper table.
+    pub(crate) fn note_by(&self, phase: Phase, fill: Vec<String>) -> [Draft; 2] {
         let name = self.names[0];
         let why = "A digest of each row shows later what clients have written since the copy.";
         let create = self.ddl(format!("digests of {name}"), phase, self.create(), self.drop());
-        let at_copy = CopiedRows { renamed: &BTreeMap::new(), ..self.clone() };
-        let fill = Draft::traceless(format!("note the rows of {name}"), phase, together(at_copy.fill(name)));
+        let fill = Draft::traceless(format!("note the rows of {name}"), phase, together(fill));
         [create, fill.scans(None)].map(|draft| draft.role(Role::RowWrite).why(why))
     }
 
@@ -136,10 +141,14 @@ impl CopiedRows<'_> {
         format!("DROP TABLE {}", self.helper())
     }
 
-    /// One more row keeps the helper of an empty table from being empty.
     fn fill(&self, table: &str) -> Vec<String> {
-        let (helper, (key, value)) = (self.helper(), self.digests());
-        let rows = format!("SELECT {key}, {value} FROM {} UNION SELECT '', ''", self.table_sql(table));
+        self.fill_with(&self.digests().1, &self.table_sql(table))
+    }
+
+    /// One more row keeps the helper of an empty table from being empty.
+    pub(crate) fn fill_with(&self, value: &str, from: &str) -> Vec<String> {
+        let (helper, (key, _)) = (self.helper(), self.digests());
+        let rows = format!("SELECT {key}, {value} FROM {from} UNION SELECT '', ''");
         vec![format!("DELETE FROM {helper}"), format!("INSERT INTO {helper} {rows}")]
     }
 
@@ -162,12 +171,13 @@ impl CopiedRows<'_> {
     }
 
     fn digests_of(&self, qualifier: &str) -> (String, String) {
-        let values = self.columns.iter().map(|column| &column.name);
-        (self.digest(qualifier, self.key().iter()), self.digest(qualifier, values))
+        let sql = |column: &String| format!("{qualifier}{}", self.column_sql(column));
+        (self.digest(self.key().iter().map(sql)), self.digest(self.columns.iter().map(|column| sql(&column.name))))
     }
 
-    fn digest<'c>(&self, qualifier: &str, columns: impl Iterator<Item = &'c String>) -> String {
-        let columns = Vec::from_iter(columns.map(|column| format!("{qualifier}{}", self.column_sql(column))));
+    /// Of columns or other expressions.
+    pub(crate) fn digest(&self, columns: impl Iterator<Item = String>) -> String {
+        let columns = Vec::from_iter(columns);
         match self.engine {
             // The helper's columns pad their values.
             Engine::Mariadb | Engine::Mysql if columns.is_empty() => "CAST('-' AS binary(16))".to_owned(),

@@ -8,11 +8,11 @@ use crate::name::joined;
 use crate::plan::drafting::Drafted;
 use crate::rules::copied_rows::CopiedRows;
 use crate::rules::outline::{KeyOutline, Outline, is_table};
-use crate::script::Statement;
+use crate::script::{Line, Statement};
 use crate::tokens::{Reader, plain_words, tokens};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
-use lockstep_core::step::{Action, Backfill, RowWrite};
+use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
 use lockstep_sql::{Write, quote};
 use std::collections::BTreeMap;
 
@@ -84,17 +84,12 @@ impl Copies {
                 misses_inserts: true,
                 has_own_deletes: true,
             };
-            let claim = format!(
-                "the DELETE removes no row of {} that was written since line {} began (repeat that line for such rows, then: DELETE FROM {})",
-                deletion.name,
-                source.line,
-                rows.helper()
-            );
             let steps = &mut drafted[deletion.at].1.steps;
-            let query = deletion.restrict(&rows, &original, &mut steps[0]);
-            steps[0].require([assertion(claim, query)]);
+            let check = deletion.restrict(&rows, &source.line, &original, &mut steps[0]);
+            steps[0].require([check]);
             steps.push(rows.discard(original.step.phase).role(Role::RowWrite));
-            notes.push((source.copy, rows.note(drafted[source.copy].1.steps[0].step.phase)));
+            let phase = drafted[source.copy].1.steps[0].step.phase;
+            notes.push((source.copy, source.note(&rows, phase)));
         }
         for (copy, note) in notes {
             drafted[copy].1.steps.splice(0..0, note);
@@ -103,6 +98,18 @@ impl Copies {
 }
 
 impl Source {
+    /// The steps that note the rows as the statement will leave them. If that is unknown, no row is noted, and so each counts as written.
+    fn note(&self, rows: &CopiedRows<'_>, phase: Phase) -> [Draft; 2] {
+        let is_assigned = |column: &&Column| self.assigned.contains(&column.name.to_lowercase());
+        match &self.update {
+            Some(update) => rows.note_by(phase, update.fill(rows)),
+            None if rows.columns.iter().any(is_assigned) => {
+                rows.note_by(phase, rows.fill_with("''", "(SELECT 1) AS lockstep_none"))
+            }
+            None => rows.note(phase),
+        }
+    }
+
     fn present_name<'a>(&'a self, column: &'a Column) -> &'a String {
         self.renamed.get(&column.name).unwrap_or(&column.name)
     }
@@ -163,13 +170,20 @@ fn primary_key(table: &Table) -> &[String] {
 }
 
 impl Deletion {
-    /// Has the step skip the rows that were written, and returns a query for them. If the DELETE cannot take another condition, as in
+    /// Has the step skip the rows that were written, and returns a check for them. If the DELETE cannot take another condition, as in
     /// a block, every written row counts.
-    fn restrict(&self, rows: &CopiedRows<'_>, original: &Draft, draft: &mut Draft) -> String {
+    fn restrict(&self, rows: &CopiedRows<'_>, line: &Line, original: &Draft, draft: &mut Draft) -> Assertion {
+        let claim = |last: &str| {
+            format!(
+                "line {line} has seen every row of {} that the DELETE would remove (first stop the clients that write such rows; repeat that line for them; then {last})",
+                self.name
+            )
+        };
         let read = |draft: &Draft| Clauses::of(rows.engine, &draft.step.forward).filter(|_| self.is_plain);
         let Some((original, present)) = read(original).zip(read(draft)) else {
             let table = rows.table_sql(&self.name);
-            return format!("SELECT * FROM {table} WHERE {}", rows.was_written(&table));
+            let accept = format!("as the agent's user: DELETE FROM {}", rows.helper());
+            return assertion(claim(&accept), format!("SELECT * FROM {table} WHERE {}", rows.was_written(&table)));
         };
         let is_written = self.removes_written_row(rows, &original.row);
         let condition = format!("({}) AND NOT ({is_written})", present.condition);
@@ -184,7 +198,8 @@ impl Deletion {
             Action::Nothing | Action::Assert { .. } => {}
         }
         let Clauses { with, row, from, condition, .. } = original;
-        format!("{with} SELECT {row}.* FROM {from} WHERE ({condition}) AND {is_written}").trim().to_owned()
+        let query = format!("{with} SELECT {row}.* FROM {from} WHERE ({condition}) AND {is_written}");
+        assertion(claim("delete by hand those that should go"), query.trim().to_owned())
     }
 
     fn removes_written_row(&self, rows: &CopiedRows<'_>, row: &str) -> String {
