@@ -43,6 +43,14 @@ groups:
           summary: "{{ $value }} databases of {{ $labels.job }} do not have the versions that they should have"
           runbook: docs/alerts.md#lockstepnodequarantined
 
+      - alert: LockstepNodeParked
+        expr: max by (job) (lockstep_nodes{state="parked"} and on (job, instance) lockstep_is_leader == 1) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Changes go on without {{ $value }} databases of {{ $labels.job }}"
+          runbook: docs/alerts.md#lockstepnodeparked
+
       - alert: LockstepDrift
         expr: max by (job) (lockstep_warnings{kind="drift"} and on (job, instance) lockstep_is_leader == 1) > 0
         for: 5m
@@ -75,7 +83,7 @@ groups:
           runbook: docs/alerts.md#lockstepthrottled
 
       - alert: LockstepWarning
-        expr: max by (job, kind) (lockstep_warnings{kind!~"unreachable|drift"} and on (job, instance) lockstep_is_leader == 1) > 0
+        expr: max by (job, kind) (lockstep_warnings{kind!~"unreachable|drift|parked"} and on (job, instance) lockstep_is_leader == 1) > 0
         for: 1h
         labels: {severity: warning}
         annotations:

@@ -10,6 +10,7 @@ tests:
       - {series: 'lockstep_agents{job="lockstep", instance="a", health="unreachable"}', values: 1x70}
       - {series: 'lockstep_database_up{job="lockstep", instance="a"}', values: 0x70}
       - {series: 'lockstep_nodes{job="lockstep", instance="a", state="quarantined"}', values: 1x70}
+      - {series: 'lockstep_nodes{job="lockstep", instance="a", state="parked"}', values: 1x70}
       - {series: 'lockstep_warnings{job="lockstep", instance="a", kind="drift"}', values: 1x70}
       - {series: 'lockstep_blocked_seconds{job="lockstep", instance="a", by="session"}', values: 1000x70}
       - {series: 'lockstep_blocked_seconds{job="lockstep", instance="a", by="operator"}', values: 300000x70}
@@ -24,6 +25,7 @@ tests:
           - {labels: '{alertname="LockstepAgentUnreachable"}', value: 1}
           - {labels: '{alertname="LockstepDatabaseDown"}', value: 1}
           - {labels: '{alertname="LockstepNodeQuarantined"}', value: 1}
+          - {labels: '{alertname="LockstepNodeParked"}', value: 1}
           - {labels: '{alertname="LockstepDrift"}', value: 1}
           - {labels: '{alertname="LockstepChangeBlocked"}', value: 1}
           - {labels: '{alertname="LockstepChangeForgotten"}', value: 1}

@@ -245,9 +245,13 @@ impl Cluster {
 
     fn configure_tenants(&mut self, agent: &str, tenants: &[&str]) {
         self.tenants.insert(agent.to_owned(), tenants.iter().map(ToString::to_string).collect());
+        self.configure_databases(agent, self.databases(agent));
+    }
+
+    pub(crate) fn configure_databases(&mut self, agent: &str, databases: toml::Value) {
         let written = std::fs::read_to_string(self.agent(agent).configuration()).expect("it was written");
         let mut settings: toml::Table = written.parse().expect("it is TOML");
-        settings.insert("database".to_owned(), self.databases(agent));
+        settings.insert("database".to_owned(), databases);
         self.agent(agent).configure(settings).expect("the configuration can be written");
     }
 

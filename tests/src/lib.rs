@@ -7,6 +7,7 @@ pub mod agent;
 pub mod case;
 pub mod cluster;
 pub mod disk;
+pub mod fleet;
 pub mod golden;
 mod golden_executor;
 pub mod golden_interrupted;

@@ -8,6 +8,7 @@ import { loadSync } from "@grpc/proto-loader";
 import protobuf from "protobufjs";
 import { backoffMs, now } from "./clock.js";
 import { CallError } from "./errors.js";
+import type { ProtoGrpcType as Clusters } from "./generated/cluster.js";
 import type { Announcement__Output as Announcement } from "./generated/lockstep/v1/Announcement.js";
 import type { SessionServiceClient } from "./generated/lockstep/v1/SessionService.js";
 import type { WatchSessionRequest } from "./generated/lockstep/v1/WatchSessionRequest.js";
@@ -36,9 +37,10 @@ const SETTINGS: grpc.ChannelOptions = {
 const ANY_AGENT = { "grpc.ssl_target_name_override": "localhost" };
 
 const includeDirs = [fileURLToPath(new URL("../proto", import.meta.url))];
-const files = ["lockstep/v1/session.proto", "lockstep/v1/upgrade.proto"];
+const files = ["lockstep/v1/cluster.proto", "lockstep/v1/session.proto", "lockstep/v1/upgrade.proto"];
 const definition = loadSync(files, { includeDirs, longs: Number, defaults: true });
-export const services = (grpc.loadPackageDefinition(definition) as unknown as Sessions & Upgrades).lockstep.v1;
+type Packages = Clusters & Sessions & Upgrades;
+export const services = (grpc.loadPackageDefinition(definition) as unknown as Packages).lockstep.v1;
 
 // The fields of google.rpc.Status and google.rpc.ErrorInfo that are read here.
 const { root: details } = protobuf.parse(`

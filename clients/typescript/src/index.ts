@@ -6,3 +6,4 @@ export type { Options } from "./options.js";
 export type { Gap, Plan, Problem, Risk } from "./plan.js";
 export { Release, type ReleaseOptions } from "./release.js";
 export { Session } from "./session.js";
+export { Tenants, type TenantsOptions } from "./tenants.js";

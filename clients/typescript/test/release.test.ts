@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
-import { Release } from "lockstep-client";
+import { Release, Tenants } from "lockstep-client";
 import { Cluster } from "./cluster.js";
 
 const cluster = new Cluster();
@@ -59,4 +59,11 @@ test("reads a folder from Windows", async () => {
   writeFileSync(join(folder, "0001_wide.SQL"), "\ufeffCREATE TABLE wide (id integer PRIMARY KEY);", "utf16le");
   const plan = await release("windows").plan(folder);
   assert.deepEqual([plan.problems, plan.pendingFiles], [[], ["0001_wide"]]);
+});
+
+test("an existing tenant is not new, and a new one needs a template", async () => {
+  const tenants = new Tenants({ endpoints: cluster.endpoints, token });
+  assert.equal(await tenants.create("shard-1"), false);
+  await assert.rejects(tenants.create("tenant_a"), { reason: "NOT_CREATED" });
+  tenants.close();
 });

@@ -25,6 +25,7 @@ fn spec() -> Spec {
         footprint: None,
         is_urgent: false,
         canary: None,
+        waves: Vec::new(),
     }
 }
 
@@ -197,6 +198,7 @@ fn change(revision: u64, status: Status) -> view::Change {
         footprint: None,
         is_urgent: false,
         canary: None,
+        waves: Vec::new(),
         heavy_steps_max: 1,
         files: Vec::new(),
         submitted_by: "tester".into(),

@@ -66,7 +66,7 @@ impl Proposal {
         let Actor { name, role } = &self.actor;
         if *role == Role::Agent {
             let is_own = state.agents().get(&sender).is_none_or(|agent| *name == format!("agent {}", agent.name));
-            let is_own = is_own && self.is_report_of(state, sender);
+            let is_own = is_own && Self::is_report_of(&self.command, state, sender);
             return (!is_own).then(|| format!("node {sender} does not speak for {name}"));
         }
         (!self.proof.proves(&self.actor, state, is_voter))
@@ -87,8 +87,11 @@ pub struct Committed {
 
 impl Proposal {
     /// Whether an agent may propose this for its own nodes through another agent. All else that agents propose, they propose as leaders.
-    fn is_report_of(&self, state: &State, sender: AgentId) -> bool {
-        match &self.command {
+    fn is_report_of(command: &Command, state: &State, sender: AgentId) -> bool {
+        match command {
+            Command::ReportBatch { reports } => {
+                reports.iter().all(|report| Self::is_report_of(report, state, sender))
+            }
             Command::MoveAgent { agent, .. } | Command::AddNode { agent, .. } => *agent == sender,
             Command::ReportCaughtUp { node, .. }
             | Command::ReportDrift { node, .. }
@@ -99,6 +102,8 @@ impl Proposal {
             | Command::ReportExecuteFailed { node, .. }
             | Command::ReportReverted { node, .. }
             | Command::ReportRevertFailed { node, .. }
+            | Command::ReportDropped { node }
+            | Command::ReportOwnIndexes { node, .. }
             | Command::ReportConnections { node, .. }
             | Command::ReportBreach { node, .. } => match state.nodes().get(node) {
                 Some(node) => node.agent_id == sender,

@@ -138,6 +138,7 @@ fn change(number: usize) -> Spec {
         footprint: None,
         is_urgent: false,
         canary: None,
+        waves: Vec::new(),
     }
 }
 

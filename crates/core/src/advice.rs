@@ -38,6 +38,8 @@ pub enum RemedyKind {
     /// SQL for a node's database, which ends the session that holds a lock.
     EndDatabaseSession,
     RunJob,
+    ParkNode,
+    UnparkNode,
 }
 
 impl RemedyKind {
@@ -59,6 +61,8 @@ impl RemedyKind {
             Self::RepairNode => "lockstep node repair",
             Self::AcceptNode => "lockstep node accept",
             Self::RemoveNode => "lockstep node remove",
+            Self::ParkNode => "lockstep node park",
+            Self::UnparkNode => "lockstep node unpark",
             Self::EvictSession => "lockstep session evict",
             Self::AddRelease => "lockstep release add",
             Self::MarkDeployed => "lockstep release deployed",

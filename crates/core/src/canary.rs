@@ -1,9 +1,11 @@
 //! Canaries: a step runs on one node first and soaks there. The untouched nodes are the control group.
 
 use crate::ids::NodeId;
+use crate::in_flight::Measurement;
 use crate::limits::{Breach, Kind};
+use crate::node::Node;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// How the steps of a change are tried on one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,11 +23,17 @@ impl Canary {
     pub const SOAK_DEFAULT_MS: u64 = 60_000;
 }
 
-/// A step that only its canary may execute so far.
+/// A step that only its canary, or one more wave, may execute so far.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Trial {
-    /// The canary.
+    /// The canary, or the first node of the wave.
     pub node: NodeId,
+    /// The other nodes of the wave.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub others: BTreeSet<NodeId>,
+    /// The number of the wave, from 1.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub wave: Option<usize>,
     /// What the nodes have observed since it executed the step.
     pub observations: BTreeMap<NodeId, Observation>,
 }
@@ -47,24 +55,63 @@ const COMPARED: [(Kind, u64); 3] =
 const FAILURES_TOLERATED: u64 = 2;
 
 impl Trial {
-    /// The first reading of the canary that exceeds twice the median of the other nodes, plus noise.
-    pub(crate) fn breach(&self) -> Option<Breach> {
-        let failures = self.excess(FAILURES_TOLERATED, |observed| Some(observed.probe_failures));
-        let failures = failures.map(|excess| (Kind::ClientFailures, "the canary's probe", excess));
-        let mut readings = COMPARED.into_iter().filter_map(|(kind, noise)| {
-            Some((kind, "the canary", self.excess(noise, |observed| observed.means.get(&kind).copied())?))
-        });
-        let (reading, of, (value, limit)) = failures.or_else(|| readings.next())?;
-        Some(Breach { reading, of: of.to_owned(), value, limit })
+    /// True for the canary, or a node of the wave.
+    #[must_use]
+    pub fn includes(&self, node: NodeId) -> bool {
+        self.node == node || self.others.contains(&node)
     }
 
-    /// The canary's value and its limit, if it is over it.
-    fn excess(&self, noise: u64, read: impl Fn(&Observation) -> Option<u64>) -> Option<(u64, u64)> {
-        let value = read(self.observations.get(&self.node)?)?;
-        let others = self.observations.iter().filter(|(id, _)| **id != self.node);
-        let mut others: Vec<u64> = others.filter_map(|(_, observed)| read(observed)).collect();
-        others.sort_unstable();
-        let limit = others.get(others.len() / 2)?.saturating_mul(2).saturating_add(noise);
-        (value > limit).then_some((value, limit))
+    pub(crate) fn nodes(&self) -> impl Iterator<Item = &NodeId> {
+        std::iter::once(&self.node).chain(&self.others)
+    }
+
+    /// True once all its nodes have executed the step.
+    #[must_use]
+    pub fn is_soaking(&self, executed: &BTreeMap<NodeId, Measurement>) -> bool {
+        self.nodes().all(|node| executed.contains_key(node))
+    }
+
+    /// True for a node whose observation is missing. Those of earlier waves are no control group.
+    #[must_use]
+    pub fn awaits(&self, node: &Node, executed: &BTreeMap<NodeId, Measurement>) -> bool {
+        let is_of_earlier_wave = self.wave.is_some() && !self.includes(node.id) && executed.contains_key(&node.id);
+        node.is_primary() && !is_of_earlier_wave && !self.observations.contains_key(&node.id)
+    }
+
+    /// The wave goes on without a node, unless that is its only one.
+    pub(crate) fn leave(&mut self, node: NodeId) {
+        if self.includes(node) && !self.others.is_empty() {
+            self.observations.remove(&node);
+            if !self.others.remove(&node) {
+                self.node = self.others.pop_first().unwrap_or(node);
+            }
+        }
+    }
+
+    /// The first reading that exceeds twice that of the other nodes, plus noise; and the node that had it.
+    pub(crate) fn breach(&self) -> Option<(NodeId, Breach)> {
+        let tried = self.wave.map_or_else(|| "the canary".to_owned(), |wave| format!("wave {wave}"));
+        let failures = self.excess(FAILURES_TOLERATED, |observed| Some(observed.probe_failures));
+        let failures = failures.map(|excess| (Kind::ClientFailures, format!("{tried}'s probe"), excess));
+        let mut readings = COMPARED.into_iter().filter_map(|(kind, noise)| {
+            Some((kind, tried.clone(), self.excess(noise, |observed| observed.means.get(&kind).copied())?))
+        });
+        let (reading, of, (node, value, limit)) = failures.or_else(|| readings.next())?;
+        Some((node, Breach { reading, of, value, limit }))
+    }
+
+    /// A node, its value and the limit that it exceeds. One node is compared with the median. Several are compared at the 90th percentile of
+    /// both groups: the worst of a hundred is noise, and their median hides a third that suffers.
+    fn excess(&self, noise: u64, read: impl Fn(&Observation) -> Option<u64>) -> Option<(NodeId, u64, u64)> {
+        let percentile = if self.others.is_empty() { 50 } else { 90 };
+        let of_group = |is_tried: bool| {
+            let group = self.observations.iter().filter(|(id, _)| self.includes(**id) == is_tried);
+            let mut values = Vec::from_iter(group.filter_map(|(id, observed)| Some((read(observed)?, *id))));
+            values.sort_unstable();
+            values.get(values.len() * percentile / 100).copied()
+        };
+        let ((value, node), (control, _)) = (of_group(true)?, of_group(false)?);
+        let limit = control.saturating_mul(2).saturating_add(noise);
+        (value > limit).then_some((node, value, limit))
     }
 }

@@ -11,6 +11,7 @@ use crate::source::Source;
 use crate::step::{ClientRequirement, Phase, Step};
 use crate::text;
 use crate::upgrade::UpgradeFile;
+use crate::wave::Wave;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -48,6 +49,9 @@ pub struct Spec {
     /// How its steps are tried on one node first. `None`: the default of the agent that receives it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<Canary>,
+    /// The groups of nodes that execute each step before the rest. They soak as [`Spec::canary`] says.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waves: Vec<Wave>,
 }
 
 /// The settings of the agent that receives a change. They go into the log with it: the state must not depend on how the agents
@@ -107,6 +111,9 @@ pub struct Change {
     /// As submitted, or the default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<Canary>,
+    /// See [`Spec::waves`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waves: Vec<Wave>,
     /// Its heavy steps wait while this many others are being executed. 0 counts as 1.
     #[serde(default)]
     pub heavy_steps_max: u32,
@@ -532,6 +539,7 @@ impl Spec {
             footprint: None,
             is_urgent: false,
             canary: None,
+            waves: Vec::new(),
         }
     }
 

@@ -34,6 +34,16 @@ pub enum Event {
         /// Which.
         node: NodeId,
     },
+    /// No step waits for a node any more.
+    NodeParked {
+        /// Id of the node.
+        node: NodeId,
+    },
+    /// A node counts again once it has caught up.
+    NodeUnparked {
+        /// Id of the node.
+        node: NodeId,
+    },
     /// A node is no member any more.
     NodeRemoved {
         /// Which.

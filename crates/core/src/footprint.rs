@@ -209,6 +209,12 @@ impl Scope {
         Self { objects: Some(objects) }
     }
 
+    /// The names of its objects, in lower case and without quotes or arguments. `None`: everything.
+    #[must_use]
+    pub fn names(&self) -> Option<Vec<&str>> {
+        Some(self.objects.as_ref()?.keys().map(String::as_str).collect())
+    }
+
     /// True for an object that the steps may change.
     #[must_use]
     pub fn owns(&self, name: &str) -> bool {

@@ -109,22 +109,33 @@ fn confirm(state: &mut State, context: &mut Context<'_>, flight: &InFlight) {
     if !state.step_of(flight).changes_schema() {
         state.patches.insert(flight.version, Patch::default());
     }
-    start_trial(state, flight);
+    start_trial(state, flight, 1);
     // Other steps were prepared for these tables as they were before this one.
     let scope = state.scope_of(flight.change);
     state.forget_readiness(|other| other.overlaps(&scope), |_| true);
 }
 
-/// Lets only the canary execute, if the change has one, the step writes something, and there are nodes to compare with.
-pub(crate) fn start_trial(state: &mut State, flight: &InFlight) {
+/// Lets only the canary execute, or the first wave from this one on that has nodes. Does nothing unless the step writes something, and
+/// there are nodes to compare with.
+pub(crate) fn start_trial(state: &mut State, flight: &InFlight, wave: usize) {
     let change = &state.changes[&flight.change];
     let record = &change.steps[flight.step];
     let writes = matches!(record.step.forward, Action::Statements { .. } | Action::Backfill(_));
     let Some(canary) = change.canary.as_ref().filter(|_| writes && !record.is_rollback()) else { return };
-    let primaries = || state.nodes.values().filter(|node| node.is_primary() && node.counts());
-    let chosen = primaries().min_by_key(|node| (Some(&node.name) != canary.node.as_ref(), &node.name));
-    if let Some(node) = chosen.filter(|_| primaries().count() > 1) {
-        state.trials.insert(flight.version, Trial { node: node.id, observations: BTreeMap::new() });
+    let mut untouched = Vec::from_iter(state.nodes.values().filter(|node| node.is_primary() && node.counts()));
+    let primaries = untouched.len();
+    untouched.retain(|node| change.waves.is_empty() || !node.position.holds(flight.version));
+    untouched.sort_by_key(|node| (Some(&node.name) != canary.node.as_ref(), &node.name));
+
+    let waves = (1..).zip(&change.waves).skip(wave - 1);
+    let mut waves = waves.map(|(number, wave)| (Some(number), wave.select(&untouched, primaries)));
+    let (wave, chosen) = match change.waves.is_empty() {
+        true => (None, Vec::from_iter(untouched.first().copied())),
+        false => waves.find(|(_, nodes)| !nodes.is_empty()).unwrap_or_default(),
+    };
+    if let Some((first, others)) = chosen.split_first().filter(|_| chosen.len() < untouched.len()) {
+        let (node, others) = (first.id, others.iter().map(|node| node.id).collect());
+        state.trials.insert(flight.version, Trial { node, others, wave, observations: BTreeMap::new() });
     }
 }
 

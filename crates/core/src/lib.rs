@@ -30,6 +30,8 @@ pub mod message;
 pub mod node;
 pub mod notice;
 pub mod objects;
+mod own_indexes;
+pub mod parking;
 mod position;
 pub mod progress;
 pub mod rehearsal;
@@ -47,6 +49,7 @@ pub mod turn;
 pub mod upgrade;
 pub mod version;
 mod waiting;
+pub mod wave;
 
 pub use command::{Command, Reply, Stamped};
 pub use drift::{Difference, Drift};

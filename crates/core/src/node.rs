@@ -4,6 +4,7 @@ use crate::drift::Drift;
 use crate::engine::Engine;
 use crate::ids::{AgentId, NodeId, Timestamp, Version};
 use crate::objects::Objects;
+use crate::parking::Parking;
 use crate::position::Position;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -66,7 +67,7 @@ pub struct Addresses {
 }
 
 /// How many nodes one agent may look after.
-pub const NODES_PER_AGENT_MAX: usize = 1_000;
+pub const NODES_PER_AGENT_MAX: usize = 2_500;
 
 /// A member of the Raft group. It joins with its first node, and leaves with its last.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -104,6 +105,15 @@ pub struct Node {
     pub drift: Option<Drift>,
     /// When it joined.
     pub joined_at: Timestamp,
+    /// `Some` while it is parked. Its status is then [`Status::CatchingUp`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub parking: Option<Parking>,
+    /// Names by which [waves](crate::wave) select it.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub labels: BTreeSet<String>,
+    /// Names of the indexes that only this node has. They are no drift.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub own_indexes: BTreeSet<String>,
 }
 
 /// Whether a node counts in the gates.
@@ -143,7 +153,8 @@ impl Node {
     }
 
     /// True when clients may be using its database: it is active, or it was and no gate opens before it is again.
-    pub(crate) fn counts(&self) -> bool {
+    #[must_use]
+    pub fn counts(&self) -> bool {
         !matches!(self.status, Status::CatchingUp { holds_gates: false, .. })
     }
 }

@@ -46,11 +46,13 @@ pub enum Occasion {
     Accepted,
     /// See [`crate::node::Status::Quarantined`].
     Quarantined,
+    /// See [`crate::parking`].
+    Parked,
 }
 
 impl Occasion {
     /// All of them.
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 10] = [
         Self::NeedsApproval,
         Self::Blocked,
         Self::Applied,
@@ -60,6 +62,7 @@ impl Occasion {
         Self::RolledBack,
         Self::Accepted,
         Self::Quarantined,
+        Self::Parked,
     ];
 
     /// As operators write it.
@@ -75,13 +78,14 @@ impl Occasion {
             Self::RolledBack => "rolled_back",
             Self::Accepted => "accepted",
             Self::Quarantined => "quarantined",
+            Self::Parked => "parked",
         }
     }
 
     /// True when a step or a node waits; false when a run of steps has ended.
     #[must_use]
     pub fn is_wait(self) -> bool {
-        matches!(self, Self::NeedsApproval | Self::Blocked | Self::Quarantined)
+        matches!(self, Self::NeedsApproval | Self::Blocked | Self::Quarantined | Self::Parked)
     }
 
     fn of_end(status: Status) -> Option<Self> {

@@ -75,6 +75,9 @@ pub struct State {
     /// Recorded runs of [jobs](crate::job) that a node's ledger may not show yet.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) job_runs: BTreeSet<(NodeId, Version)>,
+    /// See [`State::in_doubt`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) versions_in_doubt: BTreeMap<NodeId, BTreeSet<Version>>,
     /// Sessions that carry on although their lease ran out, and when that was.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) silent_sessions: BTreeMap<SessionId, Timestamp>,
@@ -359,7 +362,7 @@ impl State {
         self.flights().find(|flight| flight.change == change)
     }
 
-    /// `Some` while only a canary may execute this version.
+    /// `Some` while only a canary or a wave may execute this version.
     #[must_use]
     pub fn trial(&self, version: Version) -> Option<&Trial> {
         self.trials.get(&version)
@@ -494,6 +497,10 @@ impl State {
 
     pub(crate) fn node(&self, id: NodeId) -> Result<&Node, Refusal> {
         self.nodes.get(&id).ok_or_else(|| Refusal::UnknownNode { name: format!("#{id}") })
+    }
+
+    pub(crate) fn require_node(&self, name: &str) -> Result<&Node, Refusal> {
+        self.node_named(name).ok_or_else(|| Refusal::UnknownNode { name: name.to_owned() })
     }
 
     pub(crate) fn node_mut(&mut self, id: NodeId) -> Result<&mut Node, Refusal> {

@@ -14,9 +14,11 @@ use crate::preflight::Limits;
 use crate::probe::Probe;
 use crate::sizes::Sizes;
 use crate::statistics::Statement;
+use crate::tenants::Visit;
 use crate::volume::Volume;
 use crate::{mysql, postgres, sqlite};
 use lockstep_core::facts::Facts;
+use lockstep_core::footprint::Scope;
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
@@ -37,6 +39,11 @@ pub trait Database: Debug + Send + Sync {
 
     /// Where it is, as messages name it: a file, or host, port and database name. Never holds a secret.
     fn place(&self) -> &str;
+
+    /// Lets the calls to a [tenant](crate::Host::tenant) share their connections until the value is dropped.
+    fn visit(&self) -> Visit {
+        Visit::default()
+    }
 
     /// Takes the exclusive right to execute here, and makes the ledger when there is none. Held until this value is dropped;
     /// claiming again with the same value renews the owner's names.
@@ -92,6 +99,15 @@ pub trait Database: Debug + Send + Sync {
     ///
     /// [`Error::Unreachable`], [`Error::ConnectionLost`] (both retryable), [`Error::NoPermission`].
     async fn schema(&self) -> Result<Schema, Error>;
+
+    /// A part of the schema that has at least the objects of a scope.
+    ///
+    /// # Errors
+    ///
+    /// As [`Database::schema`].
+    async fn schema_within(&self, _scope: &Scope) -> Result<Schema, Error> {
+        self.schema().await
+    }
 
     /// The schema with its facts, from one snapshot. For planning: comparing schemas needs no facts.
     ///

@@ -12,7 +12,7 @@ pub enum Outcome {
 }
 
 /// What went wrong, with which names, and what to do. Holds no data source name.
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error)]
 pub enum Error {
     /// The data source name is unusable.
     #[error("the {engine} data source name is not usable: {reason}")]

@@ -48,6 +48,7 @@ mod sqlite;
 pub mod stage;
 mod statement;
 pub mod statistics;
+mod tenants;
 mod tls;
 mod volume;
 
@@ -65,4 +66,5 @@ pub use postgres::{Pooler, ignored_libpq_variables};
 pub use preflight::Limits;
 pub use probe::Probe;
 pub use sizes::Sizes;
+pub use tenants::{Host, Visit};
 pub use volume::Volume;

@@ -55,6 +55,8 @@ pub struct Settings {
     pub probe: Option<Probing>,
     /// Where the agent keeps its data: it must not run full either.
     pub data_dir: Option<PathBuf>,
+    /// True: the database has connections only while it has a slot, and a step looks only at its own objects.
+    pub is_tenant: bool,
 }
 
 /// The probe and its rhythm.
@@ -93,6 +95,7 @@ impl Default for Settings {
             reading_age_max: seconds(15),
             probe: None,
             data_dir: None,
+            is_tenant: false,
         }
     }
 }

@@ -1,42 +1,59 @@
 //! An agent works on only so many of its databases at a time: they may share one server, and they share the agent's machine.
 
-use crate::duty::{Duty, Lane};
+use crate::duty::Lane;
+use lockstep_core::Version;
+use lockstep_core::node::Fingerprint;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use tokio::sync::Semaphore;
 
-/// Shared by the reconcilers of one agent. Each lane has its own slots, so that a backfill holds up no other step.
+/// Shared by the reconcilers of one agent, or of the tenants on one server. Each lane has its own slots, so that a backfill holds up no other step.
 pub struct Slots {
     databases_max: usize,
-    /// By lane, and whether the duty is a job: catching up takes long, and must not keep other nodes from looking for drift.
-    queues: Mutex<BTreeMap<(Lane, bool), Arc<Semaphore>>>,
+    queues: Mutex<BTreeMap<Queue, Arc<Semaphore>>>,
+    /// For some versions, the expected schema for which a node has found that their plan is not outdated.
+    current_plans: Mutex<BTreeMap<Version, Fingerprint>>,
+}
+
+/// Entries of [`Slots::current_plans`].
+const PLANS_MAX: usize = 100;
+
+/// What the holders of some slots do.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Queue {
+    /// Catching up takes long, and must not keep other nodes from looking for drift.
+    Jobs(Lane),
+    Looks(Lane),
+    /// The tenants that run the probe during a soak, in the wave or in the control group.
+    Probes {
+        version: Version,
+        is_tried: bool,
+    },
 }
 
 impl Slots {
     /// Lets so many databases work on the same thing at once. At least 1.
     #[must_use]
     pub fn new(databases_max: usize) -> Self {
-        Self { databases_max, queues: Mutex::default() }
+        Self { databases_max, queues: Mutex::default(), current_plans: Mutex::default() }
     }
 
-    /// Where a duty waits for its turn; `None` for one that puts no load on the database.
-    pub(crate) fn queue(&self, lane: Lane, duty: &Duty) -> Option<Arc<Semaphore>> {
-        if matches!(
-            duty,
-            Duty::Idle
-                | Duty::End
-                | Duty::Observe { .. }
-                | Duty::AwaitReplication { .. }
-                | Duty::AwaitJob { .. }
-                | Duty::Stop { .. }
-        ) {
-            return None;
-        }
+    pub(crate) fn of(&self, queue: Queue) -> Arc<Semaphore> {
         let mut queues = self.queues.lock().unwrap_or_else(PoisonError::into_inner);
         queues.retain(|_, queue| Arc::strong_count(queue) > 1);
-        let queue = queues
-            .entry((lane, duty.job().is_some()))
-            .or_insert_with(|| Semaphore::new(self.databases_max).into());
-        Some(Arc::clone(queue))
+        Arc::clone(queues.entry(queue).or_insert_with(|| Semaphore::new(self.databases_max).into()))
+    }
+
+    /// That takes a look at the whole schema, and has the same result on every node without drift.
+    pub(crate) fn is_plan_current(&self, version: Version, schema: &Fingerprint) -> bool {
+        self.current_plans.lock().unwrap_or_else(PoisonError::into_inner).get(&version) == Some(schema)
+    }
+
+    pub(crate) fn note_current_plan(&self, version: Version, schema: Fingerprint) {
+        let mut plans = self.current_plans.lock().unwrap_or_else(PoisonError::into_inner);
+        if plans.len() >= PLANS_MAX {
+            plans.pop_first();
+        }
+        plans.insert(version, schema);
     }
 }

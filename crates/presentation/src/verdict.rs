@@ -86,6 +86,7 @@ impl Verdict {
 #[must_use]
 pub fn condition(member: &Member) -> (Tone, &'static str) {
     match (&member.node.status, member.health) {
+        _ if member.node.parking.is_some() => (Tone::Care, "parked"),
         (_, Health::Unreachable) => (Tone::Bad, "unreachable"),
         (Status::Quarantined { .. }, _) => (Tone::Bad, "quarantined"),
         _ if member.node.drift.is_some() => (Tone::Care, "drifted"),

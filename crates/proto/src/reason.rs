@@ -66,6 +66,8 @@ reasons! {
     PlanOutdated = "PLAN_OUTDATED",
     /// The plan has problems, or risks that the request does not allow. Nothing was submitted.
     PlanRefused = "PLAN_REFUSED",
+    /// A tenant cannot be created, or its node has not become active. The message says which.
+    NotCreated = "NOT_CREATED",
     /// The agent has failed. Its log has the cause.
     Internal = "INTERNAL",
 }

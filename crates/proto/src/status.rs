@@ -16,6 +16,7 @@
 //! | changes that cannot be rehearsed | FAILED_PRECONDITION | `NOT_REHEARSED` |
 //! | a plan that is no longer the agent's | FAILED_PRECONDITION | `PLAN_OUTDATED` |
 //! | a plan that cannot be submitted | FAILED_PRECONDITION | `PLAN_REFUSED` |
+//! | a tenant that cannot be created | FAILED_PRECONDITION | `NOT_CREATED` |
 //! | the agent cannot go on | INTERNAL | `INTERNAL` |
 
 use crate::convert;
@@ -147,6 +148,12 @@ pub fn plan_refused(message: &str) -> Status {
 #[must_use]
 pub fn too_large(message: &str) -> Status {
     plain(Code::FailedPrecondition, Reason::TooLarge, message)
+}
+
+/// A tenant cannot be created, or does not become active.
+#[must_use]
+pub fn not_created(message: &str) -> Status {
+    plain(Code::FailedPrecondition, Reason::NotCreated, message)
 }
 
 /// The agent cannot go on; its log says more.

@@ -15,6 +15,7 @@ use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, S
 use lockstep_core::session::{self, Compatibility, Eviction};
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, Prediction, RowWrite, Step};
 use lockstep_core::version::{Entry, Outcome};
+use lockstep_core::wave::Wave;
 use lockstep_core::{
     AgentId, ChangeId, Difference, Drift, Engine, LogIndex, NodeId, SessionId, Source, Timestamp, Version,
 };
@@ -291,6 +292,7 @@ fn change(status: Status, stage: Stage) -> view::Change {
             footprint: footprint(),
             is_urgent: true,
             canary: Some(lockstep_core::canary::Canary { node: Some("a".into()), soak_ms: 5, pauses: true }),
+            waves: vec![Wave::Label("internal".into()), Wave::Percent(10)],
             heavy_steps_max: 2,
             files: vec![lockstep_core::upgrade::UpgradeFile::new("0041", Source::of("0041.sql", b"SELECT 2"))],
             submitted_by: "deploy-bot".into(),
@@ -324,6 +326,14 @@ fn member(status: node::Status, raft_role: Option<view::RaftRole>, health: view:
         drift: (health != view::Health::Healthy).then(drift),
         fingerprint: Fingerprint("f".into()),
         joined_at: Timestamp(1),
+        parking: Some(lockstep_core::parking::Parking {
+            by: "a".into(),
+            reason: "b".into(),
+            since: Timestamp(2),
+            is_automatic: true,
+        }),
+        labels: ["internal".into()].into(),
+        own_indexes: ["by_name".into()].into(),
     };
     view::Member {
         node,
@@ -364,6 +374,7 @@ fn specs_and_steps() {
             footprint: footprint(),
             is_urgent: true,
             canary: Some(lockstep_core::canary::Canary { node: Some("a".into()), soak_ms: 5, pauses: true }),
+            waves: vec![Wave::Label("internal".into()), Wave::Percent(10)],
         };
         check::<_, v1::ChangeSpec>(Spec { limits: Limits::default(), ..spec.clone() });
         check::<_, v1::ChangeSpec>(spec);
@@ -601,6 +612,7 @@ fn what_cannot_be_is_refused_by_field() {
             footprint: None,
             is_urgent: false,
             canary: Some(lockstep_core::canary::Canary { node: Some("a".into()), soak_ms: 5, pauses: true }),
+            waves: vec![Wave::Label("internal".into()), Wave::Percent(10)],
         })
     };
     refuse::<Spec, _>(v1::ChangeSpec { engine: 0, ..spec() }, "engine");

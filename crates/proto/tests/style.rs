@@ -71,7 +71,8 @@ fn mutating_requests_have_a_request_id() {
                 |message: &&DescriptorProto| method.input_type().ends_with(&format!(".{}", message.name()));
             let request = file.message_type.iter().find(request).unwrap();
             let has_id = request.field.iter().any(|field| field.name() == "request_id" && field.number() == 1);
-            assert_eq!(has_id, !is_read, "{}", request.name());
+            // It proposes no command, and the name of the database identifies a repeat.
+            assert_eq!(has_id, !is_read && method.name() != "CreateNode", "{}", request.name());
         }
     }
 }

@@ -24,6 +24,7 @@ pub fn apply_settings(request: &view::Upgrade, plan: &mut Plan) {
     let change = &mut plan.planned.change;
     change.retention_ms = request.retention_ms.or(change.retention_ms);
     change.canary.clone_from(&request.canary);
+    change.waves.clone_from(&request.waves);
     change.limits = request.limits.over(&change.limits);
 }
 

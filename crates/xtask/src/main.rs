@@ -85,7 +85,7 @@ enum Chore {
     /// Runs a benchmark and prints its figures
     Bench {
         /// Which
-        #[arg(value_parser = ["coordination", "backfill", "rehearsal", "watching"])]
+        #[arg(value_parser = ["coordination", "backfill", "fleet", "rehearsal", "watching"])]
         name: String,
         /// Passed on to the benchmark
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]

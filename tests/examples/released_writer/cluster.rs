@@ -98,7 +98,13 @@ impl Story<'_> {
 
     async fn settle_changes(&self) {
         self.run("admin", "change baseline --yes --to 0001_users migrations").await;
-        self.run("pipeline", &self.apply("migrations/0002_orders.sql")).await;
+        self.run("pipeline", "node label shard-1 internal").await;
+        if self.agents.all.len() > 1 {
+            self.run("pipeline", "node park shard-2 --reason maintenance").await;
+            self.run("pipeline", "node unpark shard-2").await;
+        }
+        self.run("pipeline", &self.apply("migrations/0002_orders.sql --waves internal,10%,rest --canary-soak 0s"))
+            .await;
         self.on_all_databases("INSERT INTO orders VALUES (1, 100), (2, 200), (3, 300)").await;
         self.run("pipeline", &self.apply("migrations --skip 0006_email --skip 0007_notes")).await;
     }

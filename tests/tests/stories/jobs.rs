@@ -17,6 +17,9 @@ pub(crate) async fn a_job_runs_once_on_each_database_and_again_after_a_restore(e
     shop.write("1_runs", FILE);
     assert!(run_job(&shop, "", "true", 1).await.contains("no submitted change has a job"));
     assert!(shop.run(PREPARE, BLOCKED).await.contains("lockstep change job count -- COMMAND"));
+    assert!(shop.run("release check shop 2", BLOCKED).await.contains("lockstep change job count"));
+    let (_, said) = shop.cluster.program(&["change", "job", "typo", "--", "true", "{node}"]).await;
+    assert!(said.contains("the jobs are count"), "{said}");
 
     let (code, said) = shop.cluster.program(&["change", "job", "count", "--", "true"]).await;
     assert!(code == Some(2) && said.contains("has no {node}"), "{said}");

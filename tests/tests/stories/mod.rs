@@ -5,6 +5,7 @@ pub(crate) mod client;
 pub(crate) mod clock;
 pub(crate) mod disk;
 pub(crate) mod drift;
+mod fleet;
 pub(crate) mod housekeeping;
 pub(crate) mod jobs;
 pub(crate) mod kill;

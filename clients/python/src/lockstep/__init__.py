@@ -6,6 +6,7 @@ from ._options import Options
 from ._plan import Gap, Plan, Problem, Risk
 from ._release import Release
 from ._session import Session
+from ._tenants import Tenants
 
 __all__ = [
     "CallError",
@@ -20,4 +21,5 @@ __all__ = [
     "Release",
     "Risk",
     "Session",
+    "Tenants",
 ]

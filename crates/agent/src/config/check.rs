@@ -20,6 +20,11 @@ pub(super) fn optional_name(given: &Option<String>) -> Check {
     given.as_deref().map_or(Ok(()), name)
 }
 
+pub(super) fn pattern(given: &Option<String>) -> Check {
+    let is_valid = given.as_ref().is_none_or(|pattern| node::is_name(&pattern.replace('*', "_")));
+    must_be(is_valid, "one name, in which `*` stands for any text")
+}
+
 pub(super) fn host_and_port<'a>(addresses: impl IntoIterator<Item = &'a String>) -> Check {
     let is_whole = |text: &String| {
         text.rsplit_once(':').is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok())
@@ -33,6 +38,10 @@ pub(super) fn odd(number: &usize) -> Check {
 
 pub(super) fn at_least_1(number: &u32) -> Check {
     must_be(*number >= 1, "at least 1")
+}
+
+pub(super) fn percent(number: &u32) -> Check {
+    must_be((1..=100).contains(number), "from 1 to 100")
 }
 
 /// Databases take zero for "no limit".

@@ -2,7 +2,8 @@
 
 use super::sources::Values;
 use super::{Database, Error, Section};
-use lockstep_core::node::NODES_PER_AGENT_MAX;
+use lockstep_core::Engine;
+use lockstep_core::node::{NODES_PER_AGENT_MAX, Role};
 use std::collections::BTreeSet;
 use std::ops::{Deref, DerefMut};
 
@@ -36,6 +37,7 @@ impl Databases {
             if databases.first().is_some_and(|first| first.engine != database.engine) {
                 return Err(table.invalid("database.engine", "the same for all databases"));
             }
+            database.check_tenants(table)?;
             databases.push(database);
         }
         Ok(Self(databases))
@@ -43,6 +45,36 @@ impl Databases {
 
     pub(super) fn write(&self) -> impl Iterator<Item = (&'static str, Option<toml::Value>)> {
         self.iter().flat_map(Database::write)
+    }
+}
+
+impl Database {
+    /// True when the agent looks for more databases on its server.
+    pub(crate) fn finds_tenants(&self) -> bool {
+        self.tenants.is_some() || self.tenants_query.is_some()
+    }
+
+    /// The settings that concern the database itself.
+    pub(crate) fn without_tenants(self) -> Self {
+        Self { tenants: None, tenants_query: None, tenant_template: None, ..self }
+    }
+
+    /// False when it needs connections of its own all the time.
+    pub(crate) fn can_share_server(&self) -> bool {
+        self.engine != Engine::Sqlite && self.role == Role::Primary && self.pooler_dsn.is_none()
+    }
+
+    fn check_tenants(&self, values: &Values) -> Result<(), Error> {
+        if self.finds_tenants() && !self.can_share_server() {
+            let key = if self.tenants.is_some() { "database.tenants" } else { "database.tenants_query" };
+            return Err(values.invalid(key, "left out on SQLite, for a replica, and beside `pooler_dsn`"));
+        }
+        if self.tenant_template.is_some() && !self.finds_tenants() {
+            return Err(
+                values.invalid("database.tenant_template", "set together with `tenants` or `tenants_query`")
+            );
+        }
+        Ok(())
     }
 }
 

@@ -11,6 +11,7 @@ use lockstep_core::node::Addresses;
 use lockstep_database::{Patience, Probe};
 use lockstep_executor::Probing;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 impl Config {
     /// The addresses at which others reach the agent, given where it really listens (which matters for port 0).
@@ -47,6 +48,21 @@ impl Config {
             // Hundreds of databases that wait for their turn would leave no time for those that work.
             health_pace_waiting: (self.database.len() / 10).clamp(1, 10) as u32,
             ..lockstep_executor::Settings::default()
+        }
+    }
+
+    /// For one of so many tenants of a server. Repeated looks cost a connection each, so together they keep a fixed pace.
+    pub(crate) fn tenant_settings(&self, tenants: usize) -> lockstep_executor::Settings {
+        let usual = self.executor_settings();
+        let each = |milliseconds: u64| Duration::from_millis(milliseconds * tenants as u64);
+        lockstep_executor::Settings {
+            is_tenant: true,
+            // Tenants that start together must not look together.
+            drift_interval: usual.drift_interval.max(each(rand::random_range(2_000..8_000))),
+            ready_recheck_interval: usual.ready_recheck_interval.max(each(1_000)),
+            recheck_interval: usual.recheck_interval.max(each(10)),
+            health_pace_waiting: (tenants / 10).clamp(1, 10) as u32,
+            ..usual
         }
     }
 

@@ -8,20 +8,28 @@ use std::sync::Arc;
 impl Config {
     /// The adapter of one of its databases. Opens nothing yet.
     pub(crate) fn connect(&self, database: &Database) -> Result<Arc<dyn lockstep_database::Database>, Error> {
-        let options = Options {
-            ignored_standbys: self.throttle.ignore_standbys.clone(),
-            allows_cluster_stall: self.locks.allow_cluster_stall,
-        };
-        lockstep_database::connect_with(database.engine, &database.dsn, &options)
+        lockstep_database::connect_with(database.engine, &database.dsn, &self.database_options())
     }
 
-    /// Checks every data source name, as an agent does when it starts. Opens no connection.
+    pub(crate) fn database_options(&self) -> Options {
+        Options {
+            ignored_standbys: self.throttle.ignore_standbys.clone(),
+            allows_cluster_stall: self.locks.allow_cluster_stall,
+        }
+    }
+
+    /// Checks every data source name. Opens no connection.
     ///
     /// # Errors
     ///
     /// [`crate::Error::Database`], which names the setting and the database.
     pub fn check_data_sources(&self) -> Result<(), crate::Error> {
-        for database in self.database.iter() {
+        self.check_data_sources_of(&self.database)
+    }
+
+    /// As [`Config::check_data_sources`], for some of the databases.
+    pub(crate) fn check_data_sources_of(&self, databases: &[Database]) -> Result<(), crate::Error> {
+        for database in databases {
             let setting = |key: &str| format!("`database.{key}` of `{}`", self.node_name(database));
             self.connect(database).map_err(|error| in_setting(error, &setting("dsn")))?;
             database.pooler().map_err(|error| in_setting(error, &setting("pooler_dsn")))?;

@@ -24,7 +24,7 @@ settings! {
         data_dir: PathBuf,
         /// Time limit for an orderly shutdown.
         shutdown_timeout: Duration = "10s",
-        /// On how many of its databases the agent executes the same step at once.
+        /// On how many of its databases the agent executes the same step at once. Tenants count for each server separately.
         parallel_databases_max: u32 = "8" where check::at_least_1,
     }
     sections {
@@ -35,6 +35,7 @@ settings! {
         change: Change,
         clients: Clients,
         drift: Drift,
+        parking: Parking,
         rehearsal: Rehearsal,
         shadow: Shadow,
         raft: Raft,
@@ -88,6 +89,12 @@ settings! {
         role: Role = "primary",
         /// Data source name of the console of a PgBouncer in front of this database, to see its idle clients; see [pgbouncer.md](guide/pgbouncer.md).
         pooler_dsn: Option<DataSource>,
+        /// Also look after the databases on its server whose names fit this pattern, e.g. `tenant_*`, with the same login; see [tenants.md](guide/tenants.md).
+        tenants: Option<String> where check::pattern,
+        /// A query in this database that returns the names of the tenants' databases. With `tenants`, a name must fit both.
+        tenants_query: Option<String>,
+        /// The database on its server that `lockstep node create` copies. It is a tenant itself, so it gets every change.
+        tenant_template: Option<String> where check::optional_name,
     }
 }
 
@@ -130,7 +137,7 @@ settings! {
     struct Clients in "clients." {
         /// Watch connections and statement statistics. Without that, steps wait only for sessions, and for releases that a pipeline has marked.
         watch: bool = "true",
-        /// Interval between two looks.
+        /// Interval between two looks, also for new and dropped tenants.
         interval: Duration = "5s" where check::at_least_1ms,
         /// How long a client or a statement must not have been seen before it counts as gone. Longer than the pauses of your batch jobs.
         gone_after: Duration = "15m",
@@ -145,6 +152,16 @@ settings! {
         ignore: Vec<String> = "",
         /// Tables and other objects that are adopted without `lockstep node accept` once they were changed on all nodes alike, e.g. `public.reports_*`.
         adopt: Vec<String> = "",
+    }
+}
+
+settings! {
+    /// Letting changes go on without unreachable nodes; see [waves.md](guide/waves.md#park-a-node). Use the same values on all agents: the leader parks.
+    struct Parking in "parking." {
+        /// Park a node that has been unreachable for this long, e.g. `5m`, until it has caught up. Default: never.
+        after: Option<Duration>,
+        /// Park no more nodes if a larger share of all would be parked, in percent.
+        percent_max: u32 = "5" where check::percent,
     }
 }
 
@@ -278,7 +295,7 @@ settings! {
         format: WebhookFormat = "json",
         /// A body of your own instead of `format`: JSON with placeholders such as `{{summary}}` in its strings.
         template: Option<Template>,
-        /// `all`, or some of `needs_approval`, `blocked`, `applied`, `settled`, `reverted`, `cancelled`, `rolled_back`, `accepted` and `quarantined`.
+        /// `all`, or some of `needs_approval`, `blocked`, `applied`, `settled`, `reverted`, `cancelled`, `rolled_back`, `accepted`, `quarantined` and `parked`.
         events: Events = "all",
         /// Name of this cluster in messages, e.g. `production`.
         label: Option<String> where check::optional_name,

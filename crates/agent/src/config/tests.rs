@@ -272,7 +272,7 @@ fn wrong_values_are_refused_with_key_and_place() {
         (
             "[webhook]\nevents = [\"settled\", \"done\"]\n",
             "agent.toml:7: `webhook.events` is \"settled,done\"; it must be \"all\", or some of needs_approval, blocked, applied, \
-             settled, reverted, cancelled, rolled_back, accepted, quarantined",
+             settled, reverted, cancelled, rolled_back, accepted, quarantined, parked",
         ),
         (
             "[webhook]\ntemplate = '{\"text\": \"{{sumary}}\"}'\n",

@@ -1,22 +1,22 @@
 //! The databases of an agent: each becomes a node if it is none yet, and gets a reconciler. One that fails holds up no other.
 
-use super::admission;
 use super::clients::Watcher;
 use super::duties::Surroundings;
+use super::fleet::{Listing, Wanted};
 use super::incarnation::{self, Incarnation};
 use super::memory::Memory;
 use crate::soft::{NodeReport, Teller};
-use crate::{Config, Error, config};
+use crate::{Config, Error};
 use lockstep_core::node::Addresses;
-use lockstep_core::{AgentId, Command, Engine, NodeId, State};
-use lockstep_database::{Database, Owner};
+use lockstep_core::{Engine, NodeId};
+use lockstep_database::{Database, Owner, Pooler};
 use lockstep_executor::{Ended, Reconciler, Repeated, Slots};
 use lockstep_storage::{Identity, Store};
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -35,6 +35,7 @@ pub(super) struct Databases {
     pub(super) addresses: Addresses,
     pub(super) store: Store,
     pub(super) around: Arc<Surroundings>,
+    pub(super) listing: watch::Receiver<Listing>,
     pub(super) teller: Teller,
     pub(super) slots: Arc<Slots>,
     pub(super) memory: Arc<Memory>,
@@ -43,10 +44,10 @@ pub(super) struct Databases {
     pub(super) stop: CancellationToken,
 }
 
-/// A database of the configuration. One that an administrator has removed stays listed, so that a reload does not bring it back.
+/// A database that the agent looks after. One that an administrator has removed stays listed, so that a reload does not bring it back.
 #[derive(Clone)]
 struct Listed {
-    settings: config::Database,
+    wanted: Wanted,
     stop: CancellationToken,
     has_ended: bool,
 }
@@ -62,19 +63,21 @@ impl Databases {
         };
         self.stop.run_until_cancelled(caught_up).await;
         let (this, mut first) = (Arc::new(self), Some(first));
-        let (mut configs, mut listed, mut tasks) = (this.around.config.clone(), BTreeMap::new(), JoinSet::new());
+        let (mut listing, mut listed, mut tasks) = (this.listing.clone(), BTreeMap::new(), JoinSet::new());
         // Also without a node: the others may still need this agent's vote to let it go.
         while !(this.stop.is_cancelled() && tasks.is_empty()) {
             let is_running = !this.stop.is_cancelled();
             if is_running {
-                let config = Arc::clone(&configs.borrow_and_update());
-                for Listed { settings, stop, .. } in this.update(&mut listed, &config) {
-                    tasks.spawn(Arc::clone(&this).look_after(settings, stop, first.take()));
+                for Listed { wanted, stop, .. } in this.update(&mut listed, &listing.borrow_and_update()) {
+                    let first = first.take_if(|_| {
+                        this.config.node_name(&wanted.settings) == this.config.node_name(&this.config.database[0])
+                    });
+                    tasks.spawn(Arc::clone(&this).look_after(wanted, stop, first));
                 }
             }
             let ended = tokio::select! {
                 Some(ended) = tasks.join_next() => ended,
-                Ok(()) = configs.changed(), if is_running => continue,
+                Ok(()) = listing.changed(), if is_running => continue,
                 () = this.stop.cancelled(), if is_running => continue,
                 else => break,
             };
@@ -90,47 +93,49 @@ impl Databases {
         Ok(())
     }
 
-    /// Stops the databases that the configuration no longer has, and returns those to start, in its order. A database with new settings
-    /// starts once its old reconciler has ended.
-    fn update(&self, listed: &mut BTreeMap<String, Listed>, config: &Config) -> Vec<Listed> {
-        let wanted =
-            BTreeMap::from_iter(config.database.iter().map(|one| (config.node_name(one), config.named(one))));
+    /// Stops the databases that are no longer wanted, and returns those to start. A database with new settings starts once its old
+    /// reconciler has ended.
+    fn update(&self, listed: &mut BTreeMap<String, Listed>, listing: &Listing) -> Vec<Listed> {
         listed.retain(|name, database| {
-            if wanted.get(name.as_str()) != Some(&database.settings) {
+            if listing.wanted.get(name) != Some(&database.wanted) {
                 database.stop.cancel();
             }
             !(database.stop.is_cancelled() && database.has_ended)
         });
-
         let mut new = Vec::new();
-        for settings in config.database.iter() {
-            if let Entry::Vacant(entry) = listed.entry(config.node_name(settings).to_owned()) {
-                let database =
-                    Listed { settings: config.named(settings), stop: self.stop.child_token(), has_ended: false };
-                new.push(entry.insert(database).clone());
+        for (name, wanted) in &listing.wanted {
+            if let Entry::Vacant(entry) = listed.entry(name.clone()) {
+                new.push(
+                    entry
+                        .insert(Listed { wanted: wanted.clone(), stop: self.stop.child_token(), has_ended: false })
+                        .clone(),
+                );
             }
         }
-        self.teller.list(listed.keys());
+        self.teller.list(listed.keys().chain(listing.problems.keys()));
+        for (name, problem) in &listing.problems {
+            self.teller.of(name).tell(|told| told.join_problem = Some(problem.clone()));
+        }
         new
     }
 
     /// Returns the node's name once it is stopped or removed. `first` is set for the agent's first database.
     async fn look_after(
         self: Arc<Self>,
-        settings: config::Database,
+        wanted: Wanted,
         stop: CancellationToken,
         first: Option<Arc<dyn Database>>,
     ) -> Result<String, Error> {
-        let (name, is_first) = (self.config.node_name(&settings), first.is_some());
-        let Some((node, database)) = stop.run_until_cancelled(self.join(&settings, first)).await else {
+        let (name, is_first) = (self.config.node_name(&wanted.settings), first.is_some());
+        let Some((node, database, pooler)) = stop.run_until_cancelled(self.join(&wanted, first)).await else {
             return Ok(name.to_owned());
         };
         let incarnation = Incarnation::new(&self.config, &self.store, &database);
         let (around, clients) = (Arc::clone(&self.around), self.config.clients.clone());
-        let watcher = Arc::new(Watcher::new(node, Arc::clone(&database), settings.pooler()?, around, clients));
+        let watcher = Arc::new(Watcher::new(node, Arc::clone(&database), pooler, around, clients));
         let ended = tokio::select! {
-            ended = self.reconciler(node, name, database, Arc::clone(&watcher)).run(stop) => ended,
-            never = watcher.run(), if settings.engine != Engine::Sqlite => match never {},
+            ended = self.reconciler(node, &wanted, database, Arc::clone(&watcher)).run(stop) => ended,
+            never = watcher.run(), if wanted.settings.engine != Engine::Sqlite => match never {},
             error = incarnation.contradicted(), if is_first => return Err(error),
         };
         if ended == Ended::Removed {
@@ -145,15 +150,25 @@ impl Databases {
         Ok(name.to_owned())
     }
 
-    /// Tries until the database is a node of this agent. A failed attempt leaves it unclaimed: it may be another agent's.
+    /// Tries until the database is a node of this agent.
     async fn join(
         &self,
-        settings: &config::Database,
+        wanted: &Wanted,
         mut database: Option<Arc<dyn Database>>,
-    ) -> (NodeId, Arc<dyn Database>) {
-        let (name, mut pause, mut failures) = (self.config.node_name(settings), PAUSE, Repeated::default());
+    ) -> (NodeId, Arc<dyn Database>, Option<Pooler>) {
+        let (name, mut pause, mut failures) =
+            (self.config.node_name(&wanted.settings), PAUSE, Repeated::default());
         loop {
-            let joined = self.try_join(settings, database.take()).await;
+            let attempt = async {
+                let database = match (database.take(), &wanted.server) {
+                    (Some(first), _) => first,
+                    (None, Some(server)) => server.host.tenant(&wanted.settings.dsn)?,
+                    (None, None) => self.config.connect(&wanted.settings)?,
+                };
+                let pooler = wanted.settings.pooler()?;
+                Ok::<_, Error>((self.try_join(wanted, &*database).await?, database, pooler))
+            };
+            let joined = attempt.await;
             self.teller.of(name).tell(|told| told.join_problem = joined.as_ref().err().map(ToString::to_string));
             match joined {
                 Ok(joined) => return joined,
@@ -167,39 +182,23 @@ impl Databases {
         }
     }
 
-    async fn try_join(
-        &self,
-        settings: &config::Database,
-        database: Option<Arc<dyn Database>>,
-    ) -> Result<(NodeId, Arc<dyn Database>), Error> {
-        let (consensus, agent) = (&self.around.consensus, AgentId(self.identity.node_id));
-        let (name, database) =
-            (self.config.node_name(settings), database.map_or_else(|| self.config.connect(settings), Ok)?);
-        let known =
-            consensus.with_state(|state| state.nodes_of(agent).find(|node| node.name == name).map(|node| node.id));
-        if let Some(node) = known {
-            return Ok((node, database));
-        }
-        let _permit = self.joining.acquire().await;
-        let (mut candidate, _) =
-            admission::candidate(&self.config, settings, &*database, &self.addresses, &self.identity.cluster_id)
-                .await?;
-        // A cluster of the oldest format admits no candidate that names a newer one.
-        candidate.command_format = consensus.with_state(State::format);
-        let refused = lockstep_consensus::Error::from;
-        consensus.with_state(|state| state.check_new_node(agent, &candidate)).map_err(refused)?;
-        let committed = self.around.propose(Command::AddNode { agent, candidate }).await?;
-        committed.result.map_err(refused)?;
-        Ok((NodeId(committed.index.0), database))
-    }
-
     fn reconciler(
         &self,
         node: NodeId,
-        name: &str,
+        wanted: &Wanted,
         database: Arc<dyn Database>,
         clients: Arc<Watcher>,
     ) -> Reconciler {
+        let (name, config) = (self.config.node_name(&wanted.settings), self.around.config.borrow().clone());
+        let neighbours =
+            || self.listing.borrow().wanted.values().filter(|other| other.server == wanted.server).count();
+        let mut settings = if wanted.server.is_some() {
+            config.tenant_settings(neighbours())
+        } else {
+            config.executor_settings()
+        };
+        // The template has no clients, and cannot be copied while a probe is connected.
+        settings.probe.take_if(|_| wanted.settings.tenant_template == wanted.settings.name);
         Reconciler {
             node,
             owner: Owner {
@@ -214,8 +213,8 @@ impl Databases {
             clients,
             sink: Arc::new(self.teller.of(name)),
             memory: self.memory.clone(),
-            slots: Arc::clone(&self.slots),
-            settings: self.around.config.borrow().executor_settings(),
+            slots: Arc::clone(wanted.server.as_ref().map_or(&self.slots, |server| &server.slots)),
+            settings,
         }
     }
 }

@@ -1,5 +1,6 @@
 //! What goes on beside the services for as long as the agent runs: the reconciler, and telling the cluster where this agent is.
 
+use super::reports::Pending;
 use crate::leases::Leases;
 use crate::soft;
 use crate::{Config, Error};
@@ -10,17 +11,14 @@ use lockstep_core::{AgentId, Command, Engine, LogIndex, NodeId, State};
 use lockstep_executor::{Neighbours, Repeated, Replica, ReportError, Reporter, StateSource};
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
-use tokio::sync::watch;
+use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
 
 /// Between two wake-ups of an agent's reconcilers: for each beyond the first, and in all.
 const WAKE_PAUSE_EACH: Duration = Duration::from_millis(5);
 const WAKE_PAUSE_MAX: Duration = Duration::from_secs(1);
-
-/// Reports of an agent's reconcilers are sent at the end of a window, so that they share a round of consensus.
-const REPORT_WINDOW_EACH: Duration = Duration::from_millis(1);
-const REPORT_WINDOW_MAX: Duration = Duration::from_millis(200);
 
 /// The reconciler's view of the cluster.
 pub(super) struct Surroundings {
@@ -33,12 +31,15 @@ pub(super) struct Surroundings {
     /// With the databases of the newest reload.
     pub(super) config: watch::Receiver<Arc<Config>>,
     pub(super) started: Instant,
+    /// How many databases the agent looks after.
+    pub(super) databases: AtomicUsize,
+    pub(super) pending_reports: mpsc::UnboundedSender<Pending>,
 }
 
 impl Surroundings {
     /// How many databases the agent has beside its first.
-    fn further_databases(&self) -> u32 {
-        self.config.borrow().database.len() as u32 - 1
+    pub(super) fn further_databases(&self) -> u32 {
+        self.databases.load(Ordering::Relaxed) as u32 - 1
     }
 
     pub(super) async fn propose(
@@ -46,6 +47,14 @@ impl Surroundings {
         command: Command,
     ) -> Result<lockstep_consensus::Committed, lockstep_consensus::Error> {
         self.consensus.propose(Proposal::of_agent(&self.agent_name, command)).await
+    }
+
+    /// Fails if the command is refused, and otherwise returns once this agent's state shows it.
+    pub(super) async fn propose_and_await(&self, command: Command) -> Result<LogIndex, lockstep_consensus::Error> {
+        let committed = self.propose(command).await?;
+        committed.result?;
+        self.consensus.wait_applied(committed.index).await?;
+        Ok(committed.index)
     }
 
     /// Passes on that the state has moved: at once when a step enters another stage, otherwise less often the more reconcilers there
@@ -89,12 +98,7 @@ impl StateSource for Surroundings {
 #[async_trait]
 impl Reporter for Surroundings {
     async fn report(&self, report: Command) -> Result<(), ReportError> {
-        let window = REPORT_WINDOW_MAX.min(REPORT_WINDOW_EACH * self.further_databases());
-        if let Some(passed) = self.started.elapsed().as_nanos().checked_rem(window.as_nanos()) {
-            tokio::time::sleep(window - Duration::from_nanos(passed as u64)).await;
-        }
-        let committed = self.propose(report).await.map_err(|error| ReportError::Unavailable(error.to_string()))?;
-        committed.result.map(|_| ()).map_err(ReportError::Refused)
+        self.send_report(report).await.map(drop)
     }
 }
 

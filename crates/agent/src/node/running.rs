@@ -4,7 +4,7 @@ use super::databases::Databases;
 use super::duties::{self, Surroundings};
 use super::incarnation::Incarnation;
 use super::ports::Ports;
-use super::{admission, identity, waking};
+use super::{Fleet, admission, identity, parking, waking};
 use crate::error::Evidence;
 use crate::leases::{Agreed, Leases};
 use crate::service::{Context, Hub, Own, server};
@@ -21,7 +21,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::net::TcpListener;
-use tokio::sync::{Semaphore, watch};
+use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -79,8 +79,8 @@ impl Agent {
         let store = identity::open(&config).await?;
         let ports = Ports::take(&config).await?;
         let addresses = config.advertised(ports.client_address, ports.peer_address)?;
-        config.check_data_sources()?;
-        let (database, own) = (config.connect(&config.database[0])?, Own::new(&config)?);
+        config.check_data_sources_of(&config.database[..1])?;
+        let (database, own) = (config.connect(&config.database[0])?, Own::new(&config));
         let incarnation = Incarnation::new(&config, &store, &database);
         incarnation.check_at_start().await?;
         let Ports { client, peer, management, client_address, peer_address, management_address } = ports;
@@ -130,15 +130,15 @@ impl Agent {
     ///
     /// # Errors
     ///
-    /// When a data source name is not valid, or the first database is another one. Nothing has changed then.
+    /// When the first database is another one. Nothing has changed then.
     pub fn reload(&self, loaded: &Config) -> Result<(), Error> {
-        if self.config.named(&loaded.database[0]) != self.config.named(&self.config.database[0]) {
+        let first = |config: &Config| self.config.named(&config.database[0]).without_tenants();
+        if first(loaded) != first(&self.config) {
             let problem = "the first `[[database]]` has changed, which needs a restart".to_owned();
             return Err(config::Error::Contradiction { problem }.into());
         }
         let config = Config { database: loaded.database.clone(), ..self.config.clone() };
-        config.check_data_sources()?;
-        self.services.own.set_databases(&config)?;
+        self.services.own.set_databases(&config);
         if config != *loaded {
             tracing::warn!("settings outside of `[[database]]` have changed, and need a restart");
         }
@@ -285,6 +285,7 @@ impl Parts {
         let leases = Leases::new(Arc::new(agreed));
         consensus.answer_with(leases.answerer());
         let reloaded = watch::Sender::new(Arc::new(config.clone()));
+        let (pending_reports, reports) = mpsc::unbounded_channel();
         let around = Arc::new(Surroundings {
             consensus: consensus.clone(),
             agent_name,
@@ -292,10 +293,20 @@ impl Parts {
             reports: Default::default(),
             config: reloaded.subscribe(),
             started: tokio::time::Instant::now(),
+            databases: config.database.len().into(),
+            pending_reports,
             leases: leases.clone(),
         });
+        let fleet = Arc::new(Fleet::new(AgentId(identity.node_id), Arc::clone(&around)));
         let hub = Arc::new(Hub::default());
-        let context = Context::new(own, consensus.clone(), leases.clone(), Arc::clone(&hub), stop.clone());
+        let context = Context::new(
+            own,
+            Arc::clone(&fleet),
+            consensus.clone(),
+            leases.clone(),
+            Arc::clone(&hub),
+            stop.clone(),
+        );
         // Proposing and then waiting until it is applied here may each take the request time-out.
         let call_timeout = config.raft.request_timeout * 2 + Duration::from_secs(1);
         let plaintext = if config.security.plaintext { Plaintext::Everywhere } else { Plaintext::Loopback };
@@ -311,6 +322,8 @@ impl Parts {
             tokio::spawn(notify),
             tokio::spawn(teller.clone().publish(consensus.clone())),
             tokio::spawn(Arc::clone(&around).wake_reconcilers()),
+            tokio::spawn(Arc::clone(&around).send_batches(reports)),
+            tokio::spawn(Arc::clone(&fleet).watch()),
         ]);
         let databases = Databases {
             config: config.clone(),
@@ -318,6 +331,7 @@ impl Parts {
             addresses: addresses.clone(),
             store,
             around,
+            listing: fleet.listing.subscribe(),
             teller,
             slots: Slots::new(parallel).into(),
             memory: super::memory::Memory::of(&config.data_dir).into(),
@@ -356,5 +370,6 @@ fn background(
         tokio::spawn(async move { hub.run(&for_hub).await }),
         tokio::spawn(async move { duties::announce_addresses(&for_addresses, agent, &addresses).await }),
         tokio::spawn(waking::wake(Arc::clone(around))),
+        tokio::spawn(parking::park_unreachable(Arc::clone(around))),
     ]
 }

@@ -4,7 +4,8 @@
 use super::{Leader, Receiver, section};
 use crate::soft::{self, Teller};
 use lockstep_core::Command;
-use lockstep_core::notice::{Channel, Notice, Outbox, Topic};
+use lockstep_core::command::FLEETS_FORMAT;
+use lockstep_core::notice::{Channel, Notice, Occasion, Outbox, Topic};
 use lockstep_executor::Repeated;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -45,12 +46,16 @@ impl<'a> Courier<'a> {
     /// Ends when there is neither a receiver nor an outbox.
     pub(super) async fn run(mut self) {
         let Some(receiver) = self.receiver else { return self.unsubscribe().await };
-        let (channel, occasions) = (self.channel, receiver.occasions());
+        let channel = self.channel;
         let mut applied = self.leader.consensus.applied();
         loop {
             applied.mark_unchanged();
-            if self.look(|outbox| outbox.occasions == occasions) != Some(true) {
-                self.record(Command::Subscribe { channel, occasions: occasions.clone() }).await;
+            let mut occasions = receiver.occasions();
+            if self.leader.consensus.with_state(|state| state.format() < FLEETS_FORMAT) {
+                occasions.remove(&Occasion::Parked);
+            }
+            if self.look(|outbox| outbox.occasions.clone()).unwrap_or_default() != occasions {
+                self.record(Command::Subscribe { channel, occasions }).await;
             } else if let Some(notice) = self.look(|outbox| outbox.pending.front().cloned()).flatten() {
                 self.deliver(receiver, &notice).await;
                 self.record(Command::RecordDelivery { channel, number: notice.number }).await;

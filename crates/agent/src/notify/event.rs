@@ -117,6 +117,7 @@ impl Event {
             Occasion::RolledBack => "was rolled back",
             Occasion::Accepted => "was accepted as it is",
             Occasion::Quarantined => "was quarantined",
+            Occasion::Parked => "was parked: changes go on without it",
         };
         let label = self.label.as_ref().map(|label| format!("[{label}] ")).unwrap_or_default();
         match &self.subject {
@@ -141,7 +142,7 @@ impl Event {
         let more = self.blockers.len().saturating_sub(blockers_max) + self.blockers_left_out;
         if more > 0 {
             lines.push(format!("and {more} more: lockstep cluster why"));
-        } else if self.event.is_wait() && self.blockers.is_empty() {
+        } else if self.event.is_wait() && self.event != Occasion::Parked && self.blockers.is_empty() {
             lines.push("it has moved on since".to_owned());
         } else if let (Occasion::Reverted | Occasion::Accepted, Subject::Change { change, .. }) =
             (self.event, &self.subject)
@@ -188,7 +189,7 @@ fn step_and_reason(
         Occasion::NeedsApproval | Occasion::Blocked => {
             (steps.first().map(|record| record.step.name.clone()), None)
         }
-        Occasion::Applied | Occasion::Settled | Occasion::Quarantined => (None, None),
+        Occasion::Applied | Occasion::Settled | Occasion::Quarantined | Occasion::Parked => (None, None),
         Occasion::Cancelled | Occasion::RolledBack => (None, order(state, change, notice)),
         Occasion::Reverted | Occasion::Accepted => {
             let failed =

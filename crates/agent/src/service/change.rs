@@ -273,7 +273,16 @@ impl ChangeService for Changes {
         let name = request.into_inner().name;
         self.context.read().await?;
         let job = self.context.look(|state, around| view::job::job(state, &name, around));
-        let unknown = || status::not_found(&format!("no submitted change has a job named `{name}`"));
+        let unknown = || {
+            let jobs =
+                self.context.consensus.with_state(|state| lockstep_core::objects::listed(view::job::names(state)));
+            let hint = if jobs.is_empty() {
+                "run lockstep release prepare first".to_owned()
+            } else {
+                format!("the jobs are {jobs}")
+            };
+            status::not_found(&format!("no submitted change has a job named `{name}`; {hint}"))
+        };
         Ok(Response::new(job.ok_or_else(unknown)?.into()))
     }
 

@@ -2,7 +2,7 @@
 
 use super::caller::Caller;
 use super::watch::{Look, PARTS_OF_A_NODE, Streamed, Watch};
-use super::{Context, catalog, check_secret, pages};
+use super::{Context, catalog, check_secret, pages, tenant};
 use crate::view;
 use lockstep_consensus::JoinToken;
 use lockstep_core::{Command, LogIndex, Refusal, State, Timestamp};
@@ -102,6 +102,57 @@ impl ClusterService for Clusters {
         };
         let committed = self.context.propose(request_id, caller, command).await?;
         Ok(Response::new(v1::RemoveNodeResponse { revision: committed.index.0 }))
+    }
+
+    async fn create_node(
+        &self,
+        request: Request<v1::CreateNodeRequest>,
+    ) -> Result<Response<v1::CreateNodeResponse>, Status> {
+        let _permit = self.context.admit_call()?;
+        let by = Caller::of(&request)?.actor.name;
+        let created = self.context.until_stopping(tenant::create(&self.context, request.get_ref())).await?;
+        tracing::info!(node = request.get_ref().name, by, created.is_new, "a tenant is ready");
+        Ok(Response::new(created))
+    }
+
+    async fn park_node(
+        &self,
+        request: Request<v1::ParkNodeRequest>,
+    ) -> Result<Response<v1::ParkNodeResponse>, Status> {
+        let _permit = self.context.admit_call()?;
+        let caller = Caller::of(&request)?;
+        let v1::ParkNodeRequest { request_id, name, reason } = request.into_inner();
+        let command = Command::ParkNode { node: name, reason, percent_max: None };
+        let committed = self.context.propose(request_id, caller, command).await?;
+        Ok(Response::new(v1::ParkNodeResponse { revision: committed.index.0 }))
+    }
+
+    async fn unpark_node(
+        &self,
+        request: Request<v1::UnparkNodeRequest>,
+    ) -> Result<Response<v1::UnparkNodeResponse>, Status> {
+        let _permit = self.context.admit_call()?;
+        let caller = Caller::of(&request)?;
+        let v1::UnparkNodeRequest { request_id, name } = request.into_inner();
+        let command = Command::UnparkNode { node: name };
+        let committed = self.context.propose(request_id, caller, command).await?;
+        Ok(Response::new(v1::UnparkNodeResponse { revision: committed.index.0 }))
+    }
+
+    async fn label_node(
+        &self,
+        request: Request<v1::LabelNodeRequest>,
+    ) -> Result<Response<v1::LabelNodeResponse>, Status> {
+        let _permit = self.context.admit_call()?;
+        let caller = Caller::of(&request)?;
+        let v1::LabelNodeRequest { request_id, name, add, remove } = request.into_inner();
+        let command = Command::LabelNode {
+            node: name,
+            add: add.into_iter().collect(),
+            remove: remove.into_iter().collect(),
+        };
+        let committed = self.context.propose(request_id, caller, command).await?;
+        Ok(Response::new(v1::LabelNodeResponse { revision: committed.index.0 }))
     }
 
     async fn accept_node(

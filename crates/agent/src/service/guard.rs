@@ -19,6 +19,9 @@ use tower::Layer;
 const REHEARSALS: [&str; 2] =
     ["/lockstep.v1.ChangeService/RehearseChanges", "/lockstep.v1.ChangeService/RecordCode"];
 
+/// It copies a database.
+const CREATE_NODE: &str = "/lockstep.v1.ClusterService/CreateNode";
+
 /// Its requests carry whole folders, which it plans and rehearses.
 pub(super) const UPGRADE_SERVICE: &str = "/lockstep.v1.UpgradeService/";
 
@@ -99,7 +102,7 @@ where
 /// How long a method may take, where others may take `call_timeout`.
 fn time_limit(path: &str, call_timeout: Duration) -> Duration {
     match path {
-        _ if REHEARSALS.contains(&path) => limits::REHEARSAL_TIMEOUT + call_timeout,
+        _ if REHEARSALS.contains(&path) || path == CREATE_NODE => limits::REHEARSAL_TIMEOUT + call_timeout,
         _ if path.starts_with(UPGRADE_SERVICE) => limits::PLANNING_TIMEOUT,
         _ => call_timeout,
     }

@@ -28,6 +28,7 @@ mod rights;
 mod schema_dump;
 pub(crate) mod server;
 mod session;
+mod tenant;
 mod upgrade;
 mod watch;
 
@@ -37,6 +38,7 @@ pub(crate) use rights::may_call;
 
 use crate::config::Config;
 use crate::leases::Leases;
+use crate::node::Fleet;
 use crate::view::Surroundings;
 use lockstep_consensus::{Committed, Consensus, Proposal};
 use lockstep_core::{Command, RequestId, State};
@@ -63,7 +65,7 @@ pub(crate) struct Own {
 }
 
 impl Own {
-    pub(crate) fn new(config: &Config) -> Result<Self, lockstep_database::Error> {
+    pub(crate) fn new(config: &Config) -> Self {
         let own = Self {
             agent_name: config.name.clone(),
             databases: Default::default(),
@@ -72,24 +74,21 @@ impl Own {
             ignored: config.drift.ignore.clone(),
             defaults: config.change_defaults(),
         };
-        own.set_databases(config)?;
-        Ok(own)
+        own.set_databases(config);
+        own
     }
 
-    /// Takes over the databases of a configuration.
-    pub(crate) fn set_databases(&self, config: &Config) -> Result<(), lockstep_database::Error> {
-        let databases = config
-            .database
-            .iter()
-            .map(|database| Ok((config.node_name(database).to_owned(), config.connect(database)?)));
-        self.databases.send_replace(databases.collect::<Result<_, _>>()?);
-        Ok(())
+    /// Takes over the databases of a configuration, except those whose data source names are not valid.
+    pub(crate) fn set_databases(&self, config: &Config) {
+        let usable = |database| Some((config.node_name(database).to_owned(), config.connect(database).ok()?));
+        self.databases.send_replace(config.database.iter().filter_map(usable).collect());
     }
 }
 
 /// What all services work with.
 pub(crate) struct Context {
     pub(crate) own: Own,
+    fleet: Arc<Fleet>,
     /// Held while the schema is read for somebody: one at a time.
     catalog: tokio::sync::Mutex<()>,
     /// Held while a thread plans.
@@ -116,6 +115,7 @@ pub(crate) struct Context {
 impl Context {
     pub(crate) fn new(
         own: Own,
+        fleet: Arc<Fleet>,
         consensus: Consensus,
         leases: Leases,
         hub: Arc<Hub>,
@@ -123,6 +123,7 @@ impl Context {
     ) -> Self {
         Self {
             own,
+            fleet,
             catalog: tokio::sync::Mutex::default(),
             planner: Arc::default(),
             consensus,
@@ -152,7 +153,11 @@ impl Context {
                     .filter(|node| state.agents()[&node.agent_id].name == self.own.agent_name);
                 let is_down =
                     node.and_then(|node| around.told_of(node)).is_some_and(|told| told.database_problem.is_some());
-                (!node.is_some_and(|node| node.is_active()), is_down, node.is_none_or(|node| node.drift.is_some()))
+                (
+                    !node.is_some_and(|node| node.is_active()),
+                    is_down,
+                    node.is_none_or(|node| node.drift.is_some() || !node.own_indexes.is_empty()),
+                )
             };
             self.own.databases.borrow().iter().min_by_key(rank).expect("an agent has a database").clone()
         })

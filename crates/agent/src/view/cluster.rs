@@ -9,7 +9,6 @@ use lockstep_core::in_flight::RevertReason;
 use lockstep_core::message::Remedy;
 use lockstep_core::node::{Node, Status};
 use lockstep_core::notice::Outbox;
-use lockstep_core::objects::listed;
 use lockstep_core::progress::Activity;
 use lockstep_core::{AgentId, State, advice};
 use lockstep_proto::view::{ClusterFormat, ClusterStatus, Health, Member, Warning};
@@ -39,7 +38,11 @@ pub(crate) fn status(state: &State, around: &Surroundings) -> Option<ClusterStat
         gates: gates(state, around),
         format: raft.map(|status| cluster_format(state, &status.formats)),
     };
-    let of_state = quarantined(state).chain(drifted(state)).chain(reverted(state)).chain(left_behind(state));
+    let of_state = quarantined(state)
+        .chain(parked(state))
+        .chain(drifted(state))
+        .chain(reverted(state))
+        .chain(left_behind(state));
     let of_agents = warnings(state, around, &status.agents().collect::<Vec<_>>());
     status.warnings = of_agents.into_iter().chain(stuck(state, around)).chain(of_state).collect();
     Some(status)
@@ -85,7 +88,7 @@ pub(crate) fn members(state: &State, around: &Surroundings) -> Vec<Member> {
 }
 
 /// The kinds of warnings.
-pub(crate) const WARNINGS: [&str; 12] = [
+pub(crate) const WARNINGS: [&str; 13] = [
     "catching_up",
     "not_joined",
     "consensus",
@@ -98,6 +101,7 @@ pub(crate) const WARNINGS: [&str; 12] = [
     "reverted",
     "left_behind",
     "delivery",
+    "parked",
 ];
 
 /// `members`: one for each agent.
@@ -115,7 +119,10 @@ fn warnings(state: &State, around: &Surroundings, members: &[&Member]) -> Vec<Wa
         warnings.extend(text.map(|text| clock(&format!("agent {}", member.agent.name), text)));
         for (name, node) in told.into_iter().flat_map(|told| &told.nodes) {
             let Some(problem) = &node.join_problem else { continue };
-            let message = match state.node_named(name).filter(|node| node.agent_id != member.agent.id) {
+            let message = match state.node_named(name) {
+                Some(node) if node.agent_id == member.agent.id => {
+                    format!("the agent cannot use the database of node {name}: {problem}")
+                }
                 Some(_) => format!(
                     "agent {} lists database {name}, but another agent has the node of that name",
                     member.agent.name
@@ -145,11 +152,18 @@ pub(crate) fn uncovered(state: &State, around: &Surroundings) -> Vec<Warning> {
         let joined: BTreeSet<&String> = state.nodes_of(*agent).map(|node| &node.name).collect();
         heard.told.nodes.keys().filter(move |name| !joined.contains(name))
     });
-    let is_new = |node: &&Node| matches!(node.status, Status::CatchingUp { holds_gates: false, .. });
-    let catching_up = state.nodes().values().filter(is_new).map(|node| &node.name);
+    let behind = |is_parked: bool| {
+        let nodes = state.nodes().values().filter(|node| !node.counts() && node.parking.is_some() == is_parked);
+        Vec::from_iter(nodes.map(|node| node.name.as_str())).join(", ")
+    };
     let kinds = [
-        ("not_joined", "have not joined, and get no changes", listed(not_joined)),
-        ("catching_up", "are still catching up", listed(catching_up)),
+        (
+            "not_joined",
+            "have not joined, and get no changes",
+            Vec::from_iter(not_joined.map(String::as_str)).join(", "),
+        ),
+        ("catching_up", "are still catching up", behind(false)),
+        ("parked", "are parked", behind(true)),
     ];
     let found = kinds.into_iter().filter(|(.., names)| !names.is_empty());
     let warn = |(kind, what, names)| {
@@ -246,6 +260,20 @@ fn stuck<'a>(state: &'a State, around: &'a Surroundings) -> impl Iterator<Item =
             None => "fix that in its database, and send it no requests until it is active".into(),
         };
         Some(warning("catching_up", &message, remedy))
+    })
+}
+
+/// Nodes that no change waits for.
+fn parked(state: &State) -> impl Iterator<Item = Warning> + '_ {
+    state.nodes().values().filter_map(|node| {
+        let (name, parking) = (&node.name, node.parking.as_ref()?);
+        let remedy = match parking.is_automatic {
+            true => {
+                advice!("it counts again once it is reachable and has caught up: ", RemedyKind::ShowNode.of(name))
+            }
+            false => advice!("when it should count again: ", RemedyKind::UnparkNode.of(name)),
+        };
+        Some(warning("parked", &format!("{name} was parked by {}: {}", parking.by, parking.reason), remedy))
     })
 }
 

@@ -19,6 +19,9 @@ const NO_ANSWER_REMEDY: &str = "check its database and any proxy in front of it,
 
 const STANDBY_REMEDY: &str = "let the standby catch up (if its replay is paused: SELECT pg_wal_replay_resume()), or stop it; the step then continues";
 
+/// With fewer nodes, one of them is too large a part of the service to advise parking it.
+const FLEET_NODES_MIN: usize = 5;
+
 /// What each unfinished change waits for.
 pub(crate) fn gates(state: &State, around: &Surroundings) -> Vec<Gate> {
     state.gates().into_iter().map(|gate| explain(state, gate, around)).collect()
@@ -109,11 +112,18 @@ fn explain_node(
         return;
     }
     let Some(told) = around.told_of(node) else { return };
-    if let Some(problem) = &told.database_problem {
+    if let Some(problem) = told.database_problem.as_ref().or(told.join_problem.as_ref()) {
         blocker.cause = Some(CauseKind::DatabaseUnavailable);
         if !blocker.reason.contains(problem) {
             add(&mut blocker.reason, &format!("its database does not answer: {problem}"));
             blocker.advise(NO_ANSWER_REMEDY);
+        }
+        if state.nodes().len() >= FLEET_NODES_MIN {
+            blocker.advise(advice!(
+                NO_ANSWER_REMEDY,
+                "; to go on without it: ",
+                RemedyKind::ParkNode.of(&node.name).with_reason()
+            ));
         }
         return;
     }

@@ -1,8 +1,10 @@
 //! Where a job must run.
 
 use super::Surroundings;
+use lockstep_core::blocker::{Blocker, Subject};
 use lockstep_core::change::StepStatus;
 use lockstep_core::in_flight::{InFlight, Stage};
+use lockstep_core::message::Remedy;
 use lockstep_core::node::Node;
 use lockstep_core::progress::Progress;
 use lockstep_core::{State, Version};
@@ -27,6 +29,26 @@ pub(crate) fn job(state: &State, name: &str, around: &Surroundings) -> Option<Jo
     }
     due.sort();
     Some(Job { change: change.name.clone(), status, due })
+}
+
+/// The names of all jobs, newest first.
+pub(crate) fn names(state: &State) -> impl Iterator<Item = &String> {
+    state
+        .changes()
+        .values()
+        .rev()
+        .flat_map(|change| change.planned().filter_map(|index| change.steps[index].step.job.as_ref()))
+}
+
+/// If a blocker is a change that waits for a job, its remedy is to run the job.
+pub(crate) fn advise(state: &State, blocker: &mut Blocker) {
+    if let Subject::Change(change) = blocker.subject
+        && let Some(flight) =
+            state.flight_of(change).filter(|flight| matches!(flight.stage, Stage::Executing { .. }))
+        && let Some(job) = state.job_of(flight.version)
+    {
+        blocker.advise(Remedy::RunJob { job }.advice());
+    }
 }
 
 /// The job at which a node that catches up has stopped.

@@ -85,6 +85,17 @@ fn health(node: &Node, around: &Surroundings, silence: Option<Duration>) -> (Hea
     }
 }
 
+/// Why a node is unreachable, whether because of its agent or its database.
+pub(crate) fn outage(node: &Node, around: &Surroundings) -> Option<String> {
+    match health(node, around, silence(node.agent_id, around)) {
+        (Health::Unreachable, problem) => Some(problem),
+        _ if around.heard.get(&node.agent_id)?.lacks(&node.name) => Some(NOT_CONFIGURED.to_owned()),
+        _ => around
+            .told_of(node)
+            .and_then(|told| told.database_problem.clone().or_else(|| told.join_problem.clone())),
+    }
+}
+
 /// What a member that answers is not happy with.
 fn complaint(node: &Node, around: &Surroundings) -> Option<String> {
     if let node::Status::Quarantined { reason, .. } = &node.status {

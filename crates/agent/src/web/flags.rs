@@ -24,12 +24,12 @@ fn flags_of(state: &lockstep_core::State, change: &str) -> impl Iterator<Item = 
     std::iter::once(flag(change.to_owned(), variant.into())).chain(switches)
 }
 
-fn respond(status: StatusCode, body: &Value) -> Response {
+pub(super) fn respond(status: StatusCode, body: &Value) -> Response {
     (status, [(header::CONTENT_TYPE, "application/json")], body.to_string()).into_response()
 }
 
 /// An agent that is cut off does not answer: its phases may be those of a change that was rolled back since.
-async fn admit(site: &Site, info: &ConnectInfo, headers: &HeaderMap) -> Result<(), Refused> {
+pub(super) async fn admit(site: &Site, info: &ConnectInfo, headers: &HeaderMap) -> Result<(), Refused> {
     admission::admit(&site.context, info, headers, &[Role::Viewer, Role::Client]).await?;
     site.context.read().await.map_err(|status| Refused::Unavailable(status.message().to_owned()))
 }

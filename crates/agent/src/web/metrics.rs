@@ -52,11 +52,12 @@ fn of_cluster(registry: &mut Registry, status: &ClusterStatus) {
 
     let nodes = labelled(registry, "nodes", "Database nodes, by state");
     let state = |member: &Member| match member.node.status {
+        _ if member.node.parking.is_some() => "parked",
         Status::Active => "active",
         Status::CatchingUp { .. } => "catching_up",
         Status::Quarantined { .. } => "quarantined",
     };
-    for label in ["active", "catching_up", "quarantined"] {
+    for label in ["active", "catching_up", "parked", "quarantined"] {
         set(&nodes, "state", label, count(status.members.iter().filter(|member| state(member) == label)));
     }
     let agents = labelled(registry, "agents", "Agents, by health; only the leader knows that of all");

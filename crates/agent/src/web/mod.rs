@@ -8,6 +8,7 @@ mod admission;
 mod dashboard;
 mod flags;
 mod metrics;
+mod routing;
 
 use crate::logging;
 use crate::service::{Context, health};
@@ -43,6 +44,7 @@ pub(crate) async fn serve(context: Arc<Context>, data_dir: PathBuf, listener: Tc
         .route("/log-level", get(log_level).put(set_log_level))
         .route("/ofrep/v1/evaluate/flags", post(flags::all))
         .route("/ofrep/v1/evaluate/flags/{key}", post(flags::one))
+        .route("/v1/nodes/{node}/releases/{app}/{version}", get(routing::may_serve))
         .with_state(Site { context, data_dir })
         .merge(dashboard.routes());
     tokio::select! {

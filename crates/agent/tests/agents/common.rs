@@ -165,6 +165,7 @@ pub(crate) fn table_change(name: &str) -> v1::ChangeSpec {
         footprint: None,
         is_urgent: false,
         canary: None,
+        waves: Vec::new(),
     }
 }
 

@@ -75,6 +75,7 @@ pub(super) fn failure(reason: Reason) -> Status {
         Reason::NotRehearsed => status::not_rehearsed(""),
         Reason::PlanOutdated => status::plan_outdated(""),
         Reason::PlanRefused => status::plan_refused(""),
+        Reason::NotCreated => status::not_created(""),
         Reason::Internal => status::internal(""),
     }
 }

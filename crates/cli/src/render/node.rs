@@ -26,6 +26,9 @@ pub(crate) fn node(member: &Member, look: Look, now: Timestamp) -> String {
         ("clients reach it at", member.agent.addresses.client.clone()),
         ("joined", format!("{} ago ({})", time::age(node.joined_at, now), time::point(node.joined_at))),
     ];
+    lines.extend(node.parking.iter().map(|parking| ("parked by", format!("{}: {}", parking.by, parking.reason))));
+    lines.extend(node.labels.iter().map(|label| ("label", label.clone())));
+    lines.extend(node.own_indexes.iter().map(|index| ("own index", index.clone())));
     if let Some(drift) = &node.drift {
         lines.extend(differences(drift).into_iter().map(|line| ("differs", line)));
         lines.push(("what to do", format!("lockstep node repair {}", node.name)));

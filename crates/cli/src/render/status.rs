@@ -115,6 +115,7 @@ fn short((tone, text): (Tone, String)) -> (Tone, String) {
 /// Whether the node counts.
 pub(crate) fn state(node: &node::Node) -> (Tone, &'static str) {
     match node.status {
+        _ if node.parking.is_some() => (Tone::Care, "PARKED"),
         node::Status::Active if node.drift.is_some() => (Tone::Bad, "DRIFT"),
         node::Status::Active => (Tone::Good, "active"),
         node::Status::CatchingUp { .. } => (Tone::Care, "catching up"),

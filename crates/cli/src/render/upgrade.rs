@@ -91,7 +91,6 @@ fn details(upgrade: &Upgrade, look: Look) -> Vec<String> {
     };
     let mut lines: Vec<String> = facts.iter().filter(|(_, value)| !value.is_empty()).map(fact).collect();
     lines.extend(plan.rehearsal.iter().flat_map(|rehearsal| plan::rehearsed(rehearsal, look)));
-    lines.push(look.paint(Tone::Faint, "-v shows the whole plan"));
     lines
 }
 

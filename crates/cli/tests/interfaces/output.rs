@@ -58,10 +58,14 @@ const PRINTED: &[(&str, &[&str])] = &[
     ("init", NO_JSON),
     ("manual", NO_JSON),
     ("node accept", EFFECT),
+    ("node create", &["command::node::create::Tenant"]),
+    ("node label", EFFECT),
     ("node list", &["Vec<lockstep_client::view::Member>"]),
+    ("node park", EFFECT),
     ("node remove", EFFECT),
     ("node repair", &["lockstep_core::node::Node"]),
     ("node show", &["lockstep_client::view::Member"]),
+    ("node unpark", EFFECT),
     ("release add", EFFECT),
     ("release check", &["lockstep_client::view::Start"]),
     ("release deployed", EFFECT),
@@ -105,6 +109,7 @@ cluster why
 top --once
 node list
 node show shard
+node create shard
 node repair shard
 node accept shard --reason hotfix
 version list

@@ -3,6 +3,7 @@
 mod access;
 mod change;
 mod cluster;
+mod fleet;
 mod release;
 mod session;
 mod upgrade;

@@ -56,7 +56,7 @@ pub(super) fn observe(
 ) -> Result<Reply, Refusal> {
     let (node, _) = require_reporter(state, context, id, version)?;
     let has_executed = |canary: &NodeId| state.nodes.get(canary).is_some_and(|node| node.position.holds(version));
-    let Some(trial) = state.trials.get_mut(&version).filter(|trial| has_executed(&trial.node)) else {
+    let Some(trial) = state.trials.get_mut(&version).filter(|trial| trial.nodes().all(has_executed)) else {
         return Err(stale(node, version, Staleness::NotSoaking));
     };
     trial.observations.insert(id, observation.clone());
@@ -64,16 +64,19 @@ pub(super) fn observe(
     Ok(Reply::Done)
 }
 
-/// Ends a trial: the other nodes execute the step, or it is reverted, or the change is paused.
+/// Ends a trial: the next wave or all other nodes execute the step, or it is reverted, or the change is paused.
 pub(crate) fn judge_canary(state: &mut State, context: &mut Context<'_>, flight: &InFlight) {
     let Some(trial) = state.trials.remove(&flight.version) else { return };
-    let Some(node) = state.nodes.get(&trial.node) else {
-        // The canary was removed or replaced, and has proved nothing.
-        return gate::start_trial(state, flight);
-    };
+    if !state.nodes.get(&trial.node).is_some_and(Node::counts) {
+        // The canary was removed, replaced or parked, and has proved nothing.
+        return gate::start_trial(state, flight, trial.wave.unwrap_or(1));
+    }
     context.events.push(Event::ChangeUpdated { change: flight.change });
-    let Some(breach) = trial.breach() else { return };
-    let (node, is_irreversible) = (node.name.clone(), !state.is_reversible(flight));
+    if let Some(wave) = trial.wave {
+        gate::start_trial(state, flight, wave + 1);
+    }
+    let Some((node, breach)) = trial.breach() else { return };
+    let (node, is_irreversible) = (state.nodes[&node].name.clone(), !state.is_reversible(flight));
     let pauses = state.changes[&flight.change].canary.as_ref().is_some_and(|canary| canary.pauses);
     if pauses || is_irreversible {
         hold(state, context, flight.change, CANARY_HOLD, Reason::Breached { node, breach, is_irreversible });

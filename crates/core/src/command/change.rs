@@ -4,6 +4,7 @@
 //! what contradicts the state. The snapshot of `tests/rules/operators.rs` has the answer for every state.
 
 use super::Reply;
+use crate::canary::Canary;
 use crate::change::{Approval, Change, Defaults, Spec, Status, StepRecord, StepStatus};
 use crate::event::Event;
 use crate::gate;
@@ -45,13 +46,23 @@ pub(super) fn checked(
         let problem = Flaw::CanaryNotPrimary { node: node.clone() };
         return Err(Refusal::InvalidChange { name: spec.name.clone(), problem });
     }
+    let primaries = Vec::from_iter(state.nodes.values().filter(|node| node.is_primary()));
+    if let Some(wave) = spec.waves.iter().find(|wave| wave.select(&primaries, primaries.len()).is_empty()) {
+        return Err(Refusal::InvalidChange {
+            name: spec.name.clone(),
+            problem: Flaw::EmptyWave { wave: wave.clone() },
+        });
+    }
+    let of_waves =
+        (!spec.waves.is_empty()).then_some(Canary { node: None, soak_ms: Canary::SOAK_DEFAULT_MS, pauses: false });
     let mut change = Change {
         id: ChangeId(context.index.0),
         name: spec.name.clone(),
         description: spec.description.clone(),
         block_deadline_ms: spec.block_deadline_ms,
         retention_ms: spec.retention_ms.unwrap_or(defaults.retention_ms),
-        canary: spec.canary.clone().or_else(|| defaults.canary.clone()),
+        canary: spec.canary.clone().or_else(|| defaults.canary.clone()).or(of_waves),
+        waves: spec.waves.clone(),
         heavy_steps_max: defaults.heavy_steps_max,
         source: spec.source.clone(),
         files: Vec::new(),

@@ -8,6 +8,7 @@ use crate::message::{Action, Flaw, JoinProblem, Refusal};
 use crate::node::{Agent, Candidate, NODES_PER_AGENT_MAX, Node, Role, Status, is_name};
 use crate::position::Position;
 use crate::state::{Cluster, Context, State};
+use std::collections::BTreeSet;
 
 pub(super) fn bootstrap(
     state: &mut State,
@@ -141,6 +142,9 @@ fn add(
         fingerprint: candidate.objects.fingerprint(),
         drift: None,
         joined_at: context.at,
+        parking: None,
+        labels: BTreeSet::new(),
+        own_indexes: BTreeSet::new(),
     };
     state.nodes.insert(id, node);
     context.events.push(Event::NodeJoined { node: id });
@@ -171,7 +175,8 @@ impl State {
         if !self.agents.contains_key(&agent) || self.is_left_behind(agent) {
             return Err(Refusal::UnknownAgent { name: candidate.agent.clone() });
         }
-        if self.nodes_of(agent).count() >= NODES_PER_AGENT_MAX {
+        let nodes_max = if self.follows(RuleChange::LargerAgents) { NODES_PER_AGENT_MAX } else { 1_000 };
+        if self.nodes_of(agent).count() >= nodes_max {
             return Err(refuse(candidate, JoinProblem::AgentFull));
         }
         require_name(candidate)?;

@@ -87,7 +87,7 @@ pub(super) fn accept(
     let action = Action::AcceptSchema { node: name.to_owned() };
     context.require_operator(&action)?;
     require_reason(reason, &action)?;
-    let node = state.node_named(name).ok_or_else(|| Refusal::UnknownNode { name: name.to_owned() })?;
+    let node = state.require_node(name)?;
     let refuse = |why: Situation| Err(action.refused(why));
     if let Some(late) =
         state.nodes.values().find(|other| !other.is_active() && (other.counts() || other.id == node.id))

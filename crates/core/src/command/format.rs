@@ -14,11 +14,15 @@ use super::{Command, Reply};
 use crate::ids::AgentId;
 use crate::job::JOBS_FORMAT;
 use crate::message::{Action, Refusal};
+use crate::notice::Occasion;
 use crate::state::{Context, State};
 use std::collections::BTreeSet;
 
 /// The newest format that this program reads, and that of the clusters that it bootstraps.
-pub const FORMAT: u32 = 13;
+pub const FORMAT: u32 = 14;
+
+/// The first format that has parking, labels, waves, own indexes and batches of reports.
+pub const FLEETS_FORMAT: u32 = 14;
 
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
@@ -28,12 +32,15 @@ pub const OLDEST_FORMAT: u32 = 10;
 pub(crate) enum RuleChange {
     /// An agent may join with a newer format than the cluster's. Before, it had to name the cluster's.
     NewerAgentsMayJoin,
+    /// An agent may have more than 1,000 nodes.
+    LargerAgents,
 }
 
 impl RuleChange {
     fn format(self) -> u32 {
         match self {
             Self::NewerAgentsMayJoin => 11,
+            Self::LargerAgents => FLEETS_FORMAT,
         }
     }
 }
@@ -45,6 +52,16 @@ impl Command {
         match self {
             Self::Bootstrap { candidate, .. } => candidate.command_format.max(OLDEST_FORMAT),
             Self::RaiseFormat { format, .. } => (*format).max(11),
+            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. } if !spec.waves.is_empty() => {
+                FLEETS_FORMAT
+            }
+            Self::Subscribe { occasions, .. } if occasions.contains(&Occasion::Parked) => FLEETS_FORMAT,
+            Self::ParkNode { .. }
+            | Self::UnparkNode { .. }
+            | Self::LabelNode { .. }
+            | Self::ReportBatch { .. }
+            | Self::ReportDropped { .. }
+            | Self::ReportOwnIndexes { .. } => FLEETS_FORMAT,
             Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. } if spec.has_job() => JOBS_FORMAT,
             Self::RecordJob { .. } => JOBS_FORMAT,
             Self::SubmitUpgrade { .. } => 12,

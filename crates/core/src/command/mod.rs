@@ -12,6 +12,7 @@ mod hold;
 mod job;
 mod node;
 mod notice;
+mod parking;
 mod recover;
 mod release;
 mod report;
@@ -24,7 +25,7 @@ mod upgrade;
 
 pub(crate) use breach::judge_canary;
 pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired};
-pub use format::{FORMAT, OLDEST_FORMAT};
+pub use format::{FLEETS_FORMAT, FORMAT, OLDEST_FORMAT};
 pub(crate) use recover::note_proved;
 
 use crate::canary::Observation;
@@ -171,6 +172,46 @@ pub enum Command {
         reason: String,
         /// True: even when a gate waits for it.
         force: bool,
+    },
+    /// Takes a node and its replicas out of the gates; see [`crate::parking`].
+    ParkNode {
+        /// Its name.
+        node: String,
+        /// Why.
+        reason: String,
+        /// Set by the policy: refused if a larger share of all nodes would be parked.
+        percent_max: Option<u32>,
+    },
+    /// An operator lets a parked node count again, once it has caught up.
+    UnparkNode {
+        /// Its name.
+        node: String,
+    },
+    /// An operator changes the labels of a node.
+    LabelNode {
+        /// Its name.
+        node: String,
+        /// Labels that it gets.
+        add: BTreeSet<String>,
+        /// Labels that it loses.
+        remove: BTreeSet<String>,
+    },
+    /// Reports of several nodes of one agent. Each is accepted or refused by itself.
+    ReportBatch {
+        /// In order.
+        reports: Vec<Command>,
+    },
+    /// The database of a tenant no longer exists: its node leaves the cluster.
+    ReportDropped {
+        /// Id of the node.
+        node: NodeId,
+    },
+    /// Sets [`crate::node::Node::own_indexes`].
+    ReportOwnIndexes {
+        /// Id of the node.
+        node: NodeId,
+        /// Their names.
+        indexes: BTreeSet<String>,
     },
     /// The cluster goes on from one agent, because the majority was lost or from a backup. Never proposed: it is applied to a state that
     /// no agent serves, and begins another history.
@@ -502,6 +543,11 @@ pub enum Reply {
         /// Since when, if that is known.
         since: Option<Timestamp>,
     },
+    /// A batch of reports was applied.
+    Reported {
+        /// The refused ones, with their positions in the batch.
+        refusals: Vec<(usize, Refusal)>,
+    },
     /// A node joined.
     Joined {
         /// Its id.
@@ -553,6 +599,9 @@ impl Command {
 
     /// Checks the command against the state, then carries it out; a refusal leaves the state as it was.
     pub(crate) fn apply(&self, state: &mut State, context: &mut Context<'_>) -> Result<Reply, Refusal> {
+        if matches!(self, Self::ReportBatch { .. }) {
+            return self.carry_out(state, context);
+        }
         if self.is_report() {
             // What a database says cannot be refused: the cluster would not learn of it.
             let escaped = text::escaped(self).expect("a command is read back from what it serialises to");
@@ -579,6 +628,8 @@ impl Command {
                 | Self::ReportRevertFailed { .. }
                 | Self::ReportBreach { .. }
                 | Self::ReportConnections { .. }
+                | Self::ReportDropped { .. }
+                | Self::ReportOwnIndexes { .. }
         )
     }
 
@@ -609,6 +660,14 @@ impl Command {
                 node::remove_agent(state, context, agent, reason, *force)
             }
             Self::RemoveNode { node, reason, force } => node::remove(state, context, node, reason, *force),
+            Self::ParkNode { node, reason, percent_max } => {
+                parking::park(state, context, node, reason, *percent_max)
+            }
+            Self::UnparkNode { node } => parking::unpark(state, context, node),
+            Self::LabelNode { node, add, remove } => node::label(state, context, node, add, remove),
+            Self::ReportBatch { reports } => report::batch(state, context, reports),
+            Self::ReportDropped { node } => node::report_dropped(state, context, *node),
+            Self::ReportOwnIndexes { node, indexes } => node::report_own_indexes(state, context, *node, indexes),
             Self::RecoverCluster { agent, reason, admin_token_hash } => {
                 recover::recover(state, context, agent, reason, admin_token_hash)
             }

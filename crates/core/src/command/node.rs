@@ -1,4 +1,4 @@
-//! Nodes: moving, leaving, catching up, quarantine.
+//! Nodes: labels, moving, leaving, catching up, quarantine.
 
 use super::Reply;
 use super::drift::set_drift;
@@ -7,13 +7,46 @@ use crate::drift::Drift;
 use crate::event::Event;
 use crate::ids::{AgentId, NodeId};
 use crate::in_flight::Stage;
-use crate::message::{Action, Objection, Refusal, Situation, Staleness};
+use crate::message::{Action, Objection, Reason, Refusal, Situation, Staleness};
 use crate::node::{Addresses, Node, Role, Status};
 use crate::notice::{Occasion, Topic};
 use crate::position::Position;
 use crate::state::{Context, State, require_reason};
 use crate::version::Entry;
 use std::collections::BTreeSet;
+
+/// Labels of one node.
+const LABELS_MAX: usize = 20;
+
+pub(super) fn label(
+    state: &mut State,
+    context: &mut Context<'_>,
+    name: &str,
+    add: &BTreeSet<String>,
+    remove: &BTreeSet<String>,
+) -> Result<Reply, Refusal> {
+    let action = Action::LabelNode { node: name.to_owned() };
+    context.require_operator(&action)?;
+    let node = state.require_node(name)?;
+    let labels = &(&node.labels - remove) | add;
+    if labels.len() > LABELS_MAX || !labels.iter().all(|label| crate::wave::is_label(label)) {
+        return Err(action.refused(Situation::BadLabels { labels_max: LABELS_MAX }));
+    }
+    state.node_mut(node.id)?.labels = labels;
+    context.record(state, action, "", Vec::new());
+    Ok(Reply::Done)
+}
+
+pub(super) fn report_own_indexes(
+    state: &mut State,
+    context: &Context<'_>,
+    id: NodeId,
+    indexes: &BTreeSet<String>,
+) -> Result<Reply, Refusal> {
+    context.require_agent(&Action::Report)?;
+    state.node_mut(id)?.own_indexes.clone_from(indexes);
+    Ok(Reply::Done)
+}
 
 pub(super) fn move_agent(
     state: &mut State,
@@ -34,7 +67,7 @@ pub(super) fn remove(
     reason: &str,
     force: bool,
 ) -> Result<Reply, Refusal> {
-    let node = state.node_named(name).ok_or_else(|| Refusal::UnknownNode { name: name.to_owned() });
+    let node = state.require_node(name);
     let leaving = node.map(|node| [node.id].into());
     remove_all(state, context, Action::RemoveNode { node: name.to_owned() }, leaving, reason, force)
 }
@@ -61,7 +94,25 @@ fn remove_all(
 ) -> Result<Reply, Refusal> {
     context.require(super::Role::Admin, &action)?;
     require_reason(reason, &action)?;
-    let leaving = leaving?;
+    take_leave(state, context, action, leaving?, reason, force)
+}
+
+/// A tenant's database no longer exists. Repeating the report is harmless.
+pub(super) fn report_dropped(state: &mut State, context: &mut Context<'_>, id: NodeId) -> Result<Reply, Refusal> {
+    context.require_agent(&Action::Report)?;
+    let Some(node) = state.nodes.get(&id) else { return Ok(Reply::Done) };
+    let action = Action::RemoveNode { node: node.name.clone() };
+    take_leave(state, context, action, [id].into(), Reason::Dropped, true)
+}
+
+fn take_leave(
+    state: &mut State,
+    context: &mut Context<'_>,
+    action: Action,
+    leaving: BTreeSet<NodeId>,
+    reason: impl Into<Reason>,
+    force: bool,
+) -> Result<Reply, Refusal> {
     let (gone, staying): (Vec<&Node>, Vec<&Node>) =
         state.nodes.values().partition(|node| leaving.contains(&node.id));
     let are_last = |kind: fn(&Node) -> bool| gone.iter().copied().any(kind) && !staying.iter().copied().any(kind);
@@ -93,6 +144,8 @@ pub(super) fn forget(state: &mut State, context: &mut Context<'_>, id: NodeId) {
         state.agents.remove(&node.agent_id);
     }
     forget_reports(state, id);
+    state.forget_job_runs_of(id);
+    state.versions_in_doubt.remove(&id);
     super::connection::forget_node(state, id);
     context.events.push(Event::NodeRemoved { node: id });
 }
@@ -102,13 +155,14 @@ pub(super) fn hand_over(state: &mut State, context: &Context<'_>, from: AgentId,
     state.agents.remove(&from);
     for node in state.nodes_of(from).cloned().collect::<Vec<_>>() {
         forget_reports(state, node.id);
+        state.forget_job_runs_of(node.id);
         let status = Status::CatchingUp { since: context.at, holds_gates: node.counts() };
         state.nodes.insert(node.id, Node { agent_id: to, status, ..node });
     }
 }
 
-fn forget_reports(state: &mut State, id: NodeId) {
-    state.forget_job_runs_of(id);
+pub(super) fn forget_reports(state: &mut State, id: NodeId) {
+    state.trials.values_mut().for_each(|trial| trial.leave(id));
     for flight in state.flights.values_mut() {
         match &mut flight.stage {
             Stage::Preparing { reports } => {
@@ -143,6 +197,13 @@ pub(super) fn report_caught_up(
         return Err(stale(node.name.clone(), position.version, problem));
     }
     let position = state.position(state.version, |entry| entry.is_effective() && position.holds(entry.version));
+    let stays_parked = state.stays_parked(node);
+    state.versions_in_doubt.remove(&id);
+    if stays_parked {
+        state.node_mut(id)?.position = position;
+        set_drift(state, context, id, drift.clone());
+        return Ok(Reply::Done);
+    }
     for (version, flight) in &mut state.flights {
         match &mut flight.stage {
             Stage::Executing { executed, .. }
@@ -158,7 +219,7 @@ pub(super) fn report_caught_up(
         }
     }
     let node = state.node_mut(id)?;
-    (node.position, node.status) = (position, Status::Active);
+    (node.position, node.status, node.parking) = (position, Status::Active, None);
     context.events.push(Event::NodeActivated { node: id });
     set_drift(state, context, id, drift.clone());
     Ok(Reply::Done)
@@ -200,6 +261,10 @@ pub(super) fn quarantine(
 ) -> Result<Reply, Refusal> {
     context.require_agent(&Action::Report)?;
     let node = state.node_mut(id)?;
+    if node.parking.is_some() {
+        node.position = Position::default();
+        return Ok(Reply::Done);
+    }
     let (since, is_new) = match node.status {
         Status::Quarantined { since, .. } => (since, false),
         _ => (context.at, true),

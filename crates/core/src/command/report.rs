@@ -1,15 +1,26 @@
 //! What nodes report of a step in flight.
 
-use super::Reply;
 use super::drift::set_drift_of_step;
+use super::{Command, Reply};
 use crate::event::Event;
 use crate::gate;
 use crate::ids::{NodeId, Version};
 use crate::in_flight::{Execution, Failure, InFlight, ObstacleKind, Preparation, RevertReason, Stage};
-use crate::message::{Action, Reason, Refusal, Staleness};
+use crate::message::{Action, Reason, Refusal, Situation, Staleness};
 use crate::objects::Delta;
 use crate::state::{Context, State};
 use crate::turn::Contention;
+
+/// The gate looks once, after the last report.
+pub(super) fn batch(state: &mut State, context: &mut Context<'_>, reports: &[Command]) -> Result<Reply, Refusal> {
+    context.require_agent(&Action::Report)?;
+    if !reports.iter().all(Command::is_report) {
+        return Err(Action::Report.refused(Situation::NoReport));
+    }
+    let refusals =
+        reports.iter().enumerate().filter_map(|(at, report)| Some((at, report.apply(state, context).err()?)));
+    Ok(Reply::Reported { refusals: refusals.collect() })
+}
 
 pub(super) fn preparation(
     state: &mut State,

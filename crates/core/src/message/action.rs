@@ -47,6 +47,12 @@ pub enum Action {
     ReplaceNode { node: String, id: NodeId, replaced: NodeId },
     #[display("remove node {node}")]
     RemoveNode { node: String },
+    #[display("park node {node}")]
+    ParkNode { node: String },
+    #[display("unpark node {node}")]
+    UnparkNode { node: String },
+    #[display("change the labels of node {node}")]
+    LabelNode { node: String },
     #[display("move an agent")]
     MoveAgent,
     #[display("remove agent {agent}")]

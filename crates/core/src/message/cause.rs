@@ -50,6 +50,10 @@ pub enum Cause {
     Canary { soak_ms: u64 },
     #[display("is compared with the canary: the step soaks for {}", duration(soak_ms))]
     ControlGroup { soak_ms: u64 },
+    #[display("is in wave {wave}: the step soaks for {}", duration(soak_ms))]
+    InWave { wave: usize, soak_ms: u64 },
+    #[display("is compared with wave {wave}: the step soaks for {}", duration(soak_ms))]
+    ComparedWithWave { wave: usize, soak_ms: u64 },
     #[display("has not executed yet")]
     NotExecuted,
     #[display("job {job} has not run on its database")]
@@ -116,7 +120,10 @@ impl Cause {
             Self::Replacing => CauseKind::Replacing,
             Self::NotReported => CauseKind::NotReported,
             Self::NotReady { .. } | Self::NotReadyWithoutReason => CauseKind::NotReady,
-            Self::Canary { .. } | Self::ControlGroup { .. } => CauseKind::Soaking,
+            Self::Canary { .. }
+            | Self::ControlGroup { .. }
+            | Self::InWave { .. }
+            | Self::ComparedWithWave { .. } => CauseKind::Soaking,
             Self::NotExecuted => CauseKind::NotExecuted,
             Self::Job { .. } => CauseKind::Job,
             Self::CannotExecute { .. } => CauseKind::CannotExecute,

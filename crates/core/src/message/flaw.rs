@@ -33,6 +33,8 @@ pub enum Flaw {
     CannotThrottle { reading: Kind },
     #[display("its canary {node} is not a primary node; `lockstep node list` shows all")]
     CanaryNotPrimary { node: String },
+    #[display("its wave `{wave}` selects no primary node; `lockstep node label` gives a node a label")]
+    EmptyWave { wave: crate::wave::Wave },
     #[display("`{field}` {flaw}")]
     Text { field: String, flaw: TextFlaw },
     #[display("step {number} (`{step}`): {flaw}")]

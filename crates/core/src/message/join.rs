@@ -1,7 +1,7 @@
 //! Why a node may not join.
 
 use crate::ids::{NodeId, Version};
-use crate::node::{NAME_RULE, NODES_PER_AGENT_MAX};
+use crate::node::NAME_RULE;
 use crate::objects::listed;
 use crate::position::Position;
 use derive_more::Display;
@@ -51,7 +51,7 @@ pub enum JoinProblem {
          set `cluster.replace = true`"
     )]
     AgentNameTaken { agent: String },
-    #[display("its agent already has {NODES_PER_AGENT_MAX} nodes; start another agent")]
+    #[display("its agent has the maximum number of nodes; start another agent")]
     AgentFull,
     #[display(
         "the primary that it follows is not a node of this cluster; let the agent of its primary join first"

@@ -18,6 +18,8 @@ pub enum Reason {
     NotRestored { objects: Vec<String> },
     #[display("drift.adopt")]
     AdoptedBySetting,
+    #[display("its database was dropped")]
+    Dropped,
     /// By an operator or a database. Empty if none was needed.
     #[serde(untagged)]
     Given(String),

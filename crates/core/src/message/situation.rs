@@ -24,6 +24,16 @@ pub enum Situation {
 
     #[display("no active node would be left; let another node join and become active first")]
     LastNode,
+    #[display("it is not parked")]
+    NotParked,
+    #[display("a step is being tried on it, and may be the cause")]
+    OnTrial,
+    #[display("more than {percent_max} % of the nodes would be parked")]
+    TooManyParked { percent_max: u32 },
+    #[display("a node has up to {labels_max} labels, each {}", crate::wave::LABEL_RULE)]
+    BadLabels { labels_max: usize },
+    #[display("a batch holds only reports")]
+    NoReport,
     #[display("{node} must catch up first; lockstep node show {node} says why it has not")]
     MustCatchUp { node: String },
     #[display("it has the expected schema")]

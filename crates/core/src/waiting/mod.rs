@@ -8,7 +8,7 @@ use crate::canary::Trial;
 use crate::change::{Change, StepStatus};
 use crate::footprint::Scope;
 use crate::ids::{ChangeId, NodeId, SessionId, Timestamp};
-use crate::in_flight::{Failure, InFlight, Obstacle, Preparation, Stage};
+use crate::in_flight::{Failure, InFlight, Measurement, Obstacle, Preparation, Stage};
 use crate::message::{ApprovalNeed, BeforeAdopting, Cause, Objection, Remedy};
 use crate::node::{Node, Role, Status};
 use crate::session::{Incompatibility, Session};
@@ -134,12 +134,17 @@ impl State {
             }
             Stage::Executing { executed, failures, .. } => {
                 let trial = self.trial(flight.version);
-                if let Some(trial) = trial.filter(|trial| executed.contains_key(&trial.node)) {
-                    let held = self.soaking(flight, trial).next().map(|_| self.held(change)).into_iter().flatten();
-                    return Box::new(held.chain(self.unfit(change)).chain(self.soaking(flight, trial)));
+                if let Some(trial) = trial.filter(|trial| trial.is_soaking(executed)) {
+                    let held = self
+                        .soaking(flight, trial, executed)
+                        .next()
+                        .map(|_| self.held(change))
+                        .into_iter()
+                        .flatten();
+                    return Box::new(held.chain(self.unfit(change)).chain(self.soaking(flight, trial, executed)));
                 }
                 let is_due = move |node: &&Node| {
-                    !executed.contains_key(&node.id) && trial.is_none_or(|trial| trial.node == node.id)
+                    !executed.contains_key(&node.id) && trial.is_none_or(|trial| trial.includes(node.id))
                 };
                 let mut unexecuted = self
                     .fit(change)
@@ -232,15 +237,23 @@ impl State {
         }
     }
 
-    fn soaking<'a>(&'a self, flight: &'a InFlight, trial: &'a Trial) -> impl Iterator<Item = Wait<'a>> {
+    fn soaking<'a>(
+        &'a self,
+        flight: &'a InFlight,
+        trial: &'a Trial,
+        executed: &'a BTreeMap<NodeId, Measurement>,
+    ) -> impl Iterator<Item = Wait<'a>> {
         let (change, since) = (&self.changes[&flight.change], flight.since);
         let (step, soak_ms) =
             (&self.step_of(flight).name, change.canary.as_ref().map_or(0, |canary| canary.soak_ms));
-        let observing =
-            self.fit(change).filter(|node| node.is_primary() && !trial.observations.contains_key(&node.id));
+        let observing = self.fit(change).filter(|node| trial.awaits(node, executed));
         observing.map(move |node| {
-            let cause =
-                if node.id == trial.node { Cause::Canary { soak_ms } } else { Cause::ControlGroup { soak_ms } };
+            let cause = match (trial.wave, trial.includes(node.id)) {
+                (None, true) => Cause::Canary { soak_ms },
+                (None, false) => Cause::ControlGroup { soak_ms },
+                (Some(wave), true) => Cause::InWave { wave, soak_ms },
+                (Some(wave), false) => Cause::ComparedWithWave { wave, soak_ms },
+            };
             of_node(node, cause, Remedy::EndSoak { change: &change.name, step }, since)
         })
     }

@@ -12,6 +12,7 @@ mod canary;
 mod cancel_and_revert;
 mod clock;
 mod compatibility;
+mod fleets;
 mod flights;
 mod format;
 mod gate_blockers;

@@ -205,6 +205,7 @@ impl World {
                 String::new()
             }
             "format" => self.state.format().to_string(),
+            "serves" => crate::fleets::serves(&self.state, &words),
             "outbox" => crate::notices::answer(&self.state, &words),
             "releases" | "check" => crate::releases::answer(&self.state, &words),
             "why" | "remedies" | "ages" | "status" | "reasons" | "audit" | "phase" | "nodes" | "running"
@@ -281,6 +282,14 @@ impl World {
                 (Role::Agent, self.report(words, words.at(0), self.node(words.at(1)), words.version(2)))
             }
             "seen" | "quiet" | "gone" => (Role::Agent, crate::releases::report(words, self.node(words.at(1)))),
+            "park" | "unpark" | "label" | "dropped" | "own" => {
+                crate::fleets::command(words, self.node(words.at(1)))
+            }
+            "batch" => {
+                let rows = words.words[1..].split(|word| *word == "+");
+                let reports = rows.map(|row| self.command(&Words { words: row.to_vec(), ..*words }).1);
+                (Role::Agent, Command::ReportBatch { reports: reports.collect() })
+            }
             "raise" => (Role::Agent, crate::format::raise(&self.state, words)),
             "release" | "connection" => (Role::Operator, crate::releases::command(words)),
             "subscribe" | "blocked" | "delivered" => (Role::Agent, crate::notices::command(&self.state, words)),
@@ -523,6 +532,9 @@ impl World {
     fn outcome(&self, applied: &Applied) -> String {
         let first = match &applied.result {
             Ok(Reply::Unchanged { state, .. }) => format!("no change: {state}"),
+            Ok(Reply::Reported { refusals }) => {
+                format!("ok, refused {:?}", Vec::from_iter(refusals.iter().map(|(at, _)| at)))
+            }
             Ok(_) => "ok".to_owned(),
             Err(refusal) => format!("no: {refusal}"),
         };
@@ -629,6 +641,7 @@ impl World {
     fn nodes(&self) -> String {
         let nodes = self.state.nodes().values().map(|node| {
             let status = match &node.status {
+                _ if node.parking.is_some() => " (parked)",
                 Status::Active if node.drift.is_some() => " (drift)",
                 Status::Active => "",
                 Status::CatchingUp { holds_gates: true, .. } => " (replaces)",
@@ -673,8 +686,8 @@ fn spec(words: &Words<'_>) -> lockstep_core::change::Spec {
     let text = words.after("holding");
     let tables = words.after("on");
     let is_of_file = |word: &str| {
-        ["holding", "on", "urgent", "canary", "pauses"].contains(&word)
-            || [text, tables, words.after("canary")].contains(&Some(word))
+        ["holding", "on", "urgent", "canary", "pauses", "waves"].contains(&word)
+            || [text, tables, words.after("canary"), words.after("waves")].contains(&Some(word))
     };
     let steps = words.words[2..].iter().filter(is_step).filter(|word| !is_engine(word) && !is_of_file(word));
     let name = if words.at(1) == "unnamed" { "" } else { words.at(1) };
@@ -695,6 +708,8 @@ fn spec(words: &Words<'_>) -> lockstep_core::change::Spec {
         soak_ms: 60_000,
         pauses: words.flag("pauses"),
     });
+    let waves = words.after("waves").into_iter().flat_map(|waves| waves.split(',')).map(str::to_owned);
+    spec.waves = lockstep_core::wave::Wave::parse_all(&Vec::from_iter(waves)).expect("waves");
     spec.source = text.map(|text| Source::of(&format!("{name}.sql"), text.as_bytes()));
     spec
 }

@@ -1,5 +1,6 @@
 //! Where a data source name comes from: the configuration itself, a file, or a command.
 
+use super::redirected;
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::fmt;
 use std::io::Read as _;
@@ -27,6 +28,11 @@ enum Origin {
     Fixed,
     File(PathBuf),
     Command(Arc<Helper>),
+    /// Another database on the server of a source.
+    Sibling {
+        of: Arc<DataSource>,
+        database: String,
+    },
 }
 
 /// A shell command that prints a data source name.
@@ -74,6 +80,13 @@ impl DataSource {
         Ok(Self { first, origin: Origin::Command(Arc::new(Helper { command, last_run })) })
     }
 
+    /// The same server and login, with another database.
+    #[must_use]
+    pub fn for_database(&self, database: &str) -> Self {
+        let origin = Origin::Sibling { of: Arc::new(self.clone()), database: database.to_owned() };
+        Self { first: redirected(&self.first, database, None), origin }
+    }
+
     /// The text that was read at the start. Do not log it.
     #[must_use]
     pub fn reveal(&self) -> &str {
@@ -93,6 +106,9 @@ impl DataSource {
     pub(super) async fn read(&self, refused_at: Option<Instant>) -> Result<String, String> {
         match &self.origin {
             Origin::Fixed => Ok(self.first.clone()),
+            Origin::Sibling { of, database } => {
+                Ok(redirected(&Box::pin(of.read(refused_at)).await?, database, None))
+            }
             Origin::File(path) => match tokio::fs::read_to_string(path).await {
                 Ok(text) => Ok(text.trim().to_owned()),
                 Err(error) => Err(format!("its file cannot be read: {error}")),
@@ -160,6 +176,9 @@ impl PartialEq for DataSource {
             (Origin::Fixed, Origin::Fixed) => self.first == other.first,
             (Origin::File(one), Origin::File(other)) => one == other,
             (Origin::Command(one), Origin::Command(other)) => one.command == other.command,
+            (Origin::Sibling { of, database }, Origin::Sibling { of: other, database: its }) => {
+                (of, database) == (other, its)
+            }
             _ => false,
         }
     }

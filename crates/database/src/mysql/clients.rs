@@ -7,9 +7,10 @@ use self::logins::Process;
 use super::Mysql;
 use super::connect::{code, meaning};
 use super::sql::literal;
-use crate::census::{Census, Counters};
+use crate::census::Counters;
 use crate::error::Error;
 use crate::statistics::Statement;
+use crate::tenants::{ByDatabase, Reach, ServerCensus};
 use lockstep_core::connection::Login;
 use mysql_async::Conn;
 use mysql_async::prelude::{FromRow, Queryable as _};
@@ -17,8 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::PoisonError;
 
 /// A connection without a default database may use any. Threads of the server, of events and of replication are no clients.
-const CONNECTIONS: &str =
-    "SELECT ID, USER, HOST, COMMAND = 'Sleep', TIME, COALESCE(DB, DATABASE()) = DATABASE() FROM information_schema.PROCESSLIST
+const CONNECTIONS: &str = "SELECT ID, USER, HOST, COMMAND = 'Sleep', TIME, DB FROM information_schema.PROCESSLIST
     WHERE COMMAND NOT IN ('Daemon', 'Connect', 'Binlog Dump', 'Binlog Dump GTID')
         AND USER NOT IN ('system user', 'event_scheduler', 'unauthenticated user')";
 
@@ -50,13 +50,13 @@ async fn optional<T: FromRow + Send + 'static>(
     }
 }
 
-pub(super) async fn census(database: &Mysql) -> Result<Census, Error> {
-    let (place, own_user) = (&database.server.place, database.server.user());
+pub(super) async fn census(database: &Mysql) -> Result<ServerCensus, Error> {
+    let place = &database.server.place;
     let mut kept = database.reader.lock().await;
     let mut connection = database.take_reader(&mut kept).await?;
-    let rows: Vec<(u64, String, String, bool, i64, bool)> =
+    let rows: Vec<(u64, String, String, bool, i64, Option<String>)> =
         connection.query(CONNECTIONS).await.map_err(|error| meaning(place, CONNECTIONS, &error))?;
-    let here: BTreeSet<u64> = rows.iter().filter(|(.., is_here)| *is_here).map(|(id, ..)| *id).collect();
+    let mut databases = BTreeMap::from_iter(rows.iter().filter_map(|(id, .., name)| Some((*id, name.clone()?))));
     let process = |(id, user, host, is_idle, seconds, _)| Process { id, user, host, is_idle, seconds };
     let users = users(database, &mut connection, rows.into_iter().map(process).collect()).await?;
     let programs: Vec<(u64, Option<String>)> = optional(place, &mut connection, PROGRAMS).await?;
@@ -69,18 +69,21 @@ pub(super) async fn census(database: &Mysql) -> Result<Census, Error> {
     *kept = Some(connection);
     let mut programs = BTreeMap::from_iter(programs);
     // Without the performance schema, nothing tells the agent's connections from others of its user.
-    let mut census = Census::default();
-    for (id, user) in users.into_iter().filter(|(_, user)| user != own_user) {
-        let logins = if here.contains(&id) { &mut census.logins } else { &mut census.logins_elsewhere };
-        logins.insert(Login { user, application: programs.remove(&id).flatten().unwrap_or_default() });
+    let mut census = ServerCensus::default();
+    for (id, user) in users {
+        let login = Login { user, application: programs.remove(&id).flatten().unwrap_or_default() };
+        census.logins_elsewhere.insert(login.clone());
+        match databases.remove(&id) {
+            Some(name) => census.logins.entry(name).or_default().insert(login),
+            None => census.logins_anywhere.insert(login),
+        };
     }
     let counters = (!counted.is_empty()).then(|| Counters {
         by_user: counted.into_iter().collect(),
-        own_user: own_user.to_owned(),
         are_of_server: true,
         ..Counters::default()
     });
-    Ok(Census { counters, ..census })
+    Ok(ServerCensus { counters, ..census })
 }
 
 /// The user of each connection.
@@ -105,21 +108,35 @@ async fn users(
     Ok(users)
 }
 
-pub(super) async fn statements(database: &Mysql, words: &[String]) -> Result<Vec<Statement>, Error> {
+pub(super) async fn statements(
+    database: &Mysql,
+    words: &[String],
+    reach: Reach,
+) -> Result<ByDatabase<Vec<Statement>>, Error> {
+    let within = if reach == Reach::Database { "= DATABASE()" } else { "IS NOT NULL" };
     let has = |word: &String| format!(" OR LOCATE(LOWER({}), LOWER(DIGEST_TEXT))", literal(word));
     // MariaDB does not mark a text that it has cut, and cuts it by the size of its tokens.
     let sql = format!(
-        "SELECT DIGEST, COUNT_STAR, DIGEST_TEXT,
+        "SELECT SCHEMA_NAME, DIGEST, COUNT_STAR, DIGEST_TEXT,
             LENGTH(DIGEST_TEXT) > 0.8 * LEAST(@@max_digest_length, @@performance_schema_max_digest_length)
-         FROM performance_schema.events_statements_summary_by_digest WHERE SCHEMA_NAME = DATABASE() AND (FALSE{})",
+         FROM performance_schema.events_statements_summary_by_digest WHERE SCHEMA_NAME {within} AND (FALSE{})",
         words.iter().map(has).collect::<String>()
     );
     let mut kept = database.reader.lock().await;
     let mut connection = database.take_reader(&mut kept).await?;
-    let rows: Vec<(String, u64, String, bool)> = optional(&database.server.place, &mut connection, &sql).await?;
+    let rows: Vec<(String, String, u64, String, bool)> =
+        optional(&database.server.place, &mut connection, &sql).await?;
     *kept = Some(connection);
-    let statement = |(id, calls, text, is_cut): (_, _, String, _)| {
-        Statement::new(database.server.engine, id, None, calls, &text, is_cut)
-    };
-    Ok(rows.into_iter().map(statement).collect())
+    let mut statements: ByDatabase<Vec<Statement>> = ByDatabase::new();
+    for (name, id, calls, text, is_cut) in rows {
+        statements.entry(name).or_default().push(Statement::new(
+            database.server.engine,
+            id,
+            None,
+            calls,
+            &text,
+            is_cut,
+        ));
+    }
+    Ok(statements)
 }

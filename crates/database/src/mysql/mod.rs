@@ -43,6 +43,7 @@ mod sample;
 mod sizes;
 mod sql;
 mod statement;
+mod tenants;
 mod tls;
 mod transaction;
 mod under_lock;
@@ -62,6 +63,7 @@ use crate::preflight::Limits;
 use crate::probe::Probe;
 use crate::sizes::Sizes;
 use crate::statistics::Statement;
+use crate::tenants::Reach;
 use crate::volume::Volume;
 pub(crate) use connect::{Server, code, meaning};
 use lockstep_core::in_flight::{Measurement, Obstacle};
@@ -238,11 +240,11 @@ impl Database for Mysql {
     }
 
     async fn census(&self) -> Result<Census, Error> {
-        clients::census(self).await
+        Ok(clients::census(self).await?.of(self.server.database(), self.server.user()))
     }
 
     async fn statements(&self, words: &[String]) -> Result<Vec<Statement>, Error> {
-        clients::statements(self, words).await
+        Ok(clients::statements(self, words, Reach::Database).await?.into_values().flatten().collect())
     }
 
     async fn health(&self) -> Health {

@@ -35,6 +35,12 @@ pub(super) async fn claim(database: &Postgres, owner: &Owner) -> Result<Ledger, 
     Ok(ledger)
 }
 
+/// Takes the lock until this connection ends, if it is free and the ledger is this cluster's. Otherwise [`claim`] names the cause.
+pub(super) async fn take_again(client: &Client, owner: &Owner) -> bool {
+    let sql = "SELECT pg_try_advisory_lock($1) FROM lockstep.meta WHERE cluster_id = $2";
+    matches!(client.query_opt(sql, &[&KEY, &owner.cluster_id]).await, Ok(Some(row)) if row.get(0))
+}
+
 /// The same lock on a standby: it is no part of what is replicated, so it stands beside that of the primary's agent.
 pub(super) async fn follow(database: &Postgres, owner: &Owner) -> Result<Ledger, Error> {
     let mut kept = database.claim.lock().await;

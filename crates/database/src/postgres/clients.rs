@@ -10,17 +10,17 @@ use crate::dsn::DataSource;
 use crate::error::Error;
 use crate::options::Options;
 use crate::statistics::Statement;
+use crate::tenants::{ByDatabase, Reach, ServerCensus};
 use lockstep_core::Engine;
 use lockstep_core::connection::Login;
 use std::collections::BTreeSet;
 use tokio::sync::Mutex;
 use tokio_postgres::{Client, Row, SimpleQueryMessage, SimpleQueryRow};
 
-/// The agent runs `pg_dump` for rehearsals.
 const LOGINS: &str = "
-SELECT DISTINCT usename::text, coalesce(application_name, '') FROM pg_stat_activity
-WHERE datname = current_database() AND usename IS NOT NULL AND coalesce(backend_type, 'client backend') = 'client backend'
-    AND NOT (usename = session_user AND application_name IN (current_setting('application_name'), 'pg_dump'))";
+    SELECT DISTINCT datname::text, usename::text, coalesce(application_name, ''), current_setting('application_name')
+    FROM pg_stat_activity
+    WHERE datname IS NOT NULL AND usename IS NOT NULL AND coalesce(backend_type, 'client backend') = 'client backend'";
 
 /// The extension's function, if it counts statements.
 const STATISTICS: &str = "
@@ -31,7 +31,10 @@ FROM pg_extension
 WHERE extname = 'pg_stat_statements' AND current_setting('pg_stat_statements.track', true) IN ('top', 'all')
     AND current_setting('compute_query_id', true) IS DISTINCT FROM 'off' AND has_schema_privilege(extnamespace, 'USAGE')";
 
-const OF_THIS_DATABASE: &str = "dbid = (SELECT oid FROM pg_database WHERE datname = current_database())";
+/// The condition for rows with a `datname`.
+fn within(reach: Reach) -> &'static str {
+    if reach == Reach::Database { "datname = current_database()" } else { "true" }
+}
 
 /// `pg_stat_statements`, as it is installed.
 struct Extension {
@@ -44,6 +47,17 @@ struct Extension {
     follows_renames: bool,
 }
 
+impl Extension {
+    /// What follows FROM for its entries, each with a `datname`. It ends with a condition.
+    fn entries(&self, with_texts: bool, reach: Reach) -> String {
+        format!(
+            "{}({with_texts}) JOIN pg_database ON pg_database.oid = dbid WHERE {}",
+            self.function,
+            within(reach)
+        )
+    }
+}
+
 async fn extension(database: &Postgres) -> Result<Option<Extension>, Error> {
     let row = rows(database, STATISTICS).await?.pop();
     Ok(row.map(|row| Extension {
@@ -54,7 +68,7 @@ async fn extension(database: &Postgres) -> Result<Option<Extension>, Error> {
     }))
 }
 
-async fn rows(database: &Postgres, sql: &str) -> Result<Vec<Row>, Error> {
+pub(super) async fn rows(database: &Postgres, sql: &str) -> Result<Vec<Row>, Error> {
     database.reader().await?.query(sql, &[]).await.map_err(|error| meaning(&database.server.place, sql, &error))
 }
 
@@ -80,25 +94,39 @@ fn calls(row: &SimpleQueryRow) -> u64 {
     text(row, "calls").parse().unwrap_or_default()
 }
 
-pub(super) async fn census(database: &Postgres) -> Result<Census, Error> {
-    let login = |row: &Row| Login { user: row.get(0), application: row.get(1) };
-    let logins = rows(database, LOGINS).await?.iter().map(login).collect();
-    let counters = match extension(database).await? {
-        Some(extension) => counters::read(database, &extension, &logins).await.ok(),
-        None => None,
-    };
-    Ok(Census { logins, counters, ..Census::default() })
+/// A pooler may know the database and the user under other names than the server does.
+pub(super) async fn own_census(database: &Postgres) -> Result<Census, Error> {
+    let names = rows(database, "SELECT current_database()::text, session_user::text").await?;
+    Ok(census(database, Reach::Database).await?.of(names[0].get(0), names[0].get(1)))
 }
 
-pub(super) async fn statements(database: &Postgres, words: &[String]) -> Result<Vec<Statement>, Error> {
-    let Some(extension) = extension(database).await? else { return Ok(Vec::new()) };
+pub(super) async fn census(database: &Postgres, reach: Reach) -> Result<ServerCensus, Error> {
+    // The agent runs `pg_dump` for rehearsals.
+    let mut census = ServerCensus { own_applications: ["pg_dump".to_owned()].into(), ..ServerCensus::default() };
+    for row in rows(database, &format!("{LOGINS} AND {}", within(reach))).await? {
+        census.logins.entry(row.get(0)).or_default().insert(Login { user: row.get(1), application: row.get(2) });
+        census.own_applications.insert(row.get(3));
+    }
+    if let Some(extension) = extension(database).await? {
+        census.counters = counters::read(database, &extension, reach, &mut census).await.ok();
+    }
+    Ok(census)
+}
+
+pub(super) async fn statements(
+    database: &Postgres,
+    words: &[String],
+    reach: Reach,
+) -> Result<ByDatabase<Vec<Statement>>, Error> {
+    let mut statements: ByDatabase<Vec<Statement>> = ByDatabase::new();
+    let Some(extension) = extension(database).await? else { return Ok(statements) };
     let words: Vec<String> = words.iter().map(|word| lockstep_sql::literal(Engine::Postgres, word)).collect();
     let sql = format!(
-        "SELECT concat(userid, ' ', queryid) AS id, pg_get_userbyid(userid) AS login, sum(calls) AS calls, min(query) AS query
-         FROM {}(true) WHERE {OF_THIS_DATABASE}
+        "SELECT datname, concat(userid, ' ', queryid) AS id, pg_get_userbyid(userid) AS login, sum(calls) AS calls, min(query) AS query
+         FROM {}
              AND EXISTS (SELECT FROM unnest(ARRAY[{}]::text[]) AS word WHERE strpos(lower(query), lower(word)) > 0)
-         GROUP BY userid, queryid",
-        extension.function,
+         GROUP BY datname, userid, queryid",
+        extension.entries(true, reach),
         words.join(", ")
     );
     let statement = |row: &SimpleQueryRow| {
@@ -107,9 +135,12 @@ pub(super) async fn statements(database: &Postgres, words: &[String]) -> Result<
         statement.follows_renames = extension.follows_renames;
         statement
     };
-    let rows = statistics_rows(database, &sql).await?;
-    // No program sends the statements of foreign keys, and they follow their tables and columns.
-    Ok(rows.iter().map(statement).filter(|statement| !statement.is_of_foreign_key()).collect())
+    for row in statistics_rows(database, &sql).await? {
+        // No program sends the statements of foreign keys, and they follow their tables and columns.
+        let sent = Some(statement(&row)).filter(|statement| !statement.is_of_foreign_key());
+        statements.entry(text(&row, "datname")).or_default().extend(sent);
+    }
+    Ok(statements)
 }
 
 /// The console of a PgBouncer in front of a database. The server cannot see the pooler's idle clients.

@@ -1,11 +1,15 @@
 //! The schema of a database, read from the system catalogues as the server itself prints it.
 
-use super::connect::{Server, meaning};
+mod part;
+
+use self::part::Part;
+use super::connect::{Reusable, Server, meaning};
 use super::facts;
 use super::printed::{in_order, settled};
 use crate::error::Error;
 use crate::spare::Spare;
 use lockstep_core::facts::Facts;
+use lockstep_core::footprint::Scope;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Table};
 use std::collections::HashMap;
 use tokio_postgres::{Client, IsolationLevel, Row, Statement, Transaction};
@@ -34,14 +38,32 @@ pub(super) async fn schema_with_facts(server: &Server, spare: &Spare<Session>) -
     introspect(server, spare, Extent::SchemaAndFacts).await
 }
 
+/// On the connection of the step, whose caches it warms.
+pub(super) async fn schema_within(server: &Server, scope: &Scope) -> Result<Schema, Error> {
+    crate::retry::introspection(|| async {
+        let Reusable { client, login } = server.acquire().await?;
+        let mut session = Session { client, prepared: HashMap::new() };
+        let (schema, _) = read(server, &mut session, Extent::Within(scope)).await?;
+        server.release_unchanged(Reusable { client: session.client, login });
+        Ok(schema)
+    })
+    .await
+}
+
 /// How much is read.
 #[derive(Clone, Copy)]
-enum Extent {
+enum Extent<'a> {
+    /// At least the objects of a scope.
+    Within(&'a Scope),
     Schema,
     SchemaAndFacts,
 }
 
-async fn introspect(server: &Server, spare: &Spare<Session>, extent: Extent) -> Result<(Schema, Facts), Error> {
+async fn introspect(
+    server: &Server,
+    spare: &Spare<Session>,
+    extent: Extent<'_>,
+) -> Result<(Schema, Facts), Error> {
     crate::retry::introspection(|| async {
         let mut session = match spare.take() {
             Some(session) if session.client.check_connection().await.is_ok() => session,
@@ -62,7 +84,7 @@ fn printed(row: &Row, column: usize) -> String {
 async fn read(
     server: &Server,
     Session { client, prepared }: &mut Session,
-    extent: Extent,
+    extent: Extent<'_>,
 ) -> Result<(Schema, Facts), Error> {
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "introspection", &error);
     let snapshot = client
@@ -73,19 +95,29 @@ async fn read(
         .await
         .map_err(failed)?;
     snapshot.batch_execute(SETTINGS).await.map_err(failed)?;
-    let mut catalogue = Catalogue { place: &server.place, snapshot, prepared };
+    let prepared = (!matches!(extent, Extent::Within(_))).then_some(prepared);
+    let mut catalogue = Catalogue { place: &server.place, snapshot, prepared, part: Part::everything() };
+    if let Extent::Within(scope) = extent {
+        catalogue.part = Part::of(&mut catalogue, scope).await?;
+    }
     let mut schema = Schema::default();
     catalogue.tables(&mut schema).await?;
     catalogue.columns(&mut schema).await?;
     catalogue.constraints(&mut schema).await?;
     catalogue.indexes(&mut schema).await?;
-    catalogue.triggers(&mut schema).await?;
-    catalogue.policies(&mut schema).await?;
+    if catalogue.part.has_triggers {
+        catalogue.triggers(&mut schema).await?;
+    }
+    if catalogue.part.has_policies {
+        catalogue.policies(&mut schema).await?;
+    }
     for (kind, sql) in objects() {
-        catalogue.objects(&mut schema, kind, &sql).await?;
+        if catalogue.part.has_objects(kind) {
+            catalogue.objects(&mut schema, kind, &sql).await?;
+        }
     }
     let facts = match extent {
-        Extent::Schema => Facts::default(),
+        Extent::Within(_) | Extent::Schema => Facts::default(),
         Extent::SchemaAndFacts => facts::read(&mut catalogue).await?,
     };
     catalogue.snapshot.rollback().await.map_err(failed)?;
@@ -99,16 +131,21 @@ async fn read(
 pub(super) struct Catalogue<'a> {
     place: &'a str,
     snapshot: Transaction<'a>,
-    prepared: &'a mut HashMap<String, Statement>,
+    /// `None`: each query runs once.
+    prepared: Option<&'a mut HashMap<String, Statement>>,
+    part: Part,
 }
 
 impl Catalogue<'_> {
     pub(super) async fn rows(&mut self, sql: &str) -> Result<Vec<Row>, Error> {
         let failed = |error| meaning(self.place, sql, &error);
-        if !self.prepared.contains_key(sql) {
-            self.prepared.insert(sql.to_owned(), self.snapshot.prepare(sql).await.map_err(failed)?);
+        let Some(prepared) = &mut self.prepared else {
+            return self.snapshot.query_typed(sql, &[]).await.map_err(failed);
+        };
+        if !prepared.contains_key(sql) {
+            prepared.insert(sql.to_owned(), self.snapshot.prepare(sql).await.map_err(failed)?);
         }
-        self.snapshot.query(&self.prepared[sql], &[]).await.map_err(failed)
+        self.snapshot.query(&prepared[sql], &[]).await.map_err(failed)
     }
 
     async fn tables(&mut self, schema: &mut Schema) -> Result<(), Error> {
@@ -124,7 +161,7 @@ impl Catalogue<'_> {
                 CASE c.relreplident WHEN 'f' THEN 'full' WHEN 'n' THEN 'nothing' WHEN 'i' THEN coalesce((SELECT 'index ' || x.relname
                  FROM pg_index i JOIN pg_class x ON x.oid = i.indexrelid WHERE i.indrelid = c.oid AND i.indisreplident), 'nothing') END
              FROM {}",
-            classes("")
+            self.part.classes("")
         );
         const NAMES: [&str; 7] = [
             "definition",
@@ -153,7 +190,7 @@ impl Catalogue<'_> {
                 pg_get_expr(d.adbin, d.adrelid), a.attidentity::text, a.attgenerated::text,
                 CASE WHEN a.attcollation <> t.typcollation THEN a.attcollation::regcollation::text END
              FROM {} ORDER BY c.oid, a.attnum",
-            classes(
+            self.part.classes(
                 "JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
                  JOIN pg_type t ON t.oid = a.atttypid
                  LEFT JOIN pg_attrdef d ON d.adrelid = c.oid AND d.adnum = a.attnum"
@@ -174,7 +211,7 @@ impl Catalogue<'_> {
                     FROM unnest(k.conkey) WITH ORDINALITY p(number, position)
                     JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = p.number), '{{}}')
              FROM {} AND k.contype IN ('p', 'u', 'f', 'c', 'x')",
-            classes("JOIN pg_constraint k ON k.conrelid = c.oid")
+            self.part.classes("JOIN pg_constraint k ON k.conrelid = c.oid")
         );
         for row in self.rows(&sql).await? {
             let kind = match row.get::<_, &str>(2) {
@@ -198,7 +235,7 @@ impl Catalogue<'_> {
                 pg_get_indexdef(i.indexrelid)
              FROM {} AND NOT EXISTS (
                 SELECT FROM pg_constraint k WHERE k.conindid = i.indexrelid AND k.contype IN ('p', 'u', 'x'))",
-            classes("JOIN pg_index i ON i.indrelid = c.oid JOIN pg_class x ON x.oid = i.indexrelid")
+            self.part.classes("JOIN pg_index i ON i.indrelid = c.oid JOIN pg_class x ON x.oid = i.indexrelid")
         );
         for row in self.rows(&sql).await? {
             if let Some(table) = schema.tables.get_mut(row.get::<_, &str>(0)) {
@@ -214,7 +251,8 @@ impl Catalogue<'_> {
             "SELECT c.oid::regclass::text, t.tgname::text, pg_get_triggerdef(t.oid) ||
                 CASE t.tgenabled WHEN 'O' THEN '' WHEN 'D' THEN ' (disabled)' ELSE ' (' || t.tgenabled::text || ')' END
              FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid JOIN pg_namespace n ON n.oid = c.relnamespace
-             WHERE {OURS} AND NOT t.tgisinternal",
+             WHERE {OURS} AND NOT t.tgisinternal{}",
+self.part.condition()
         );
         for row in self.rows(&sql).await? {
             let (relation, name, definition): (String, String, String) =
@@ -239,7 +277,7 @@ impl Catalogue<'_> {
                  FROM unnest(p.polroles) o(id) LEFT JOIN pg_roles r ON r.oid = o.id),
                 'using ' || pg_get_expr(p.polqual, p.polrelid), 'check ' || pg_get_expr(p.polwithcheck, p.polrelid))
              FROM {}",
-            classes("JOIN pg_policy p ON p.polrelid = c.oid")
+            self.part.classes("JOIN pg_policy p ON p.polrelid = c.oid")
         );
         for row in self.rows(&sql).await? {
             if let Some(table) = schema.tables.get_mut(row.get::<_, &str>(0)) {

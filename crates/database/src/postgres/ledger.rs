@@ -9,7 +9,7 @@ use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State, require_readable
 use crate::ledger_update::OpenLedger;
 use lockstep_core::{Fence, NodeId, Version};
 use tokio::sync::OnceCell;
-use tokio_postgres::types::ToSql;
+use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{GenericClient, Statement};
 
 /// What an operator runs to remove a ledger.
@@ -78,7 +78,8 @@ async fn make(server: &Server, client: &impl GenericClient, owner: &Owner) -> Re
     let place = &server.place;
     // An administrator may have made the schema, so that the agent's role needs no right on the whole database.
     let sql = "SELECT to_regnamespace('lockstep') IS NOT NULL";
-    let has_schema: bool = client.query_one(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?.get(0);
+    let has_schema: bool =
+        client.query_typed_one(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?.get(0);
     let schema = if has_schema { "" } else { "CREATE SCHEMA lockstep;" };
     client.batch_execute(&format!("{schema}{MAKE}")).await.map_err(|error| making_refused(server, &error))?;
     let sql = "INSERT INTO lockstep.meta VALUES (true, $1, $2, $3, NULL, $4, 0)";
@@ -140,7 +141,7 @@ pub(super) async fn forget(place: &str, client: &tokio_postgres::Client, version
 async fn exists(place: &str, client: &impl GenericClient) -> Result<bool, Error> {
     // The catalogue, and not to_regclass: a role without rights on the schema is told so by the first real statement.
     let sql = "SELECT EXISTS (SELECT FROM pg_class WHERE relname = 'meta' AND relnamespace = to_regnamespace('lockstep'))";
-    Ok(client.query_one(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?.get(0))
+    Ok(client.query_typed_one(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?.get(0))
 }
 
 /// Names no column but `format`: a ledger of another format may lack any other.
@@ -149,7 +150,7 @@ async fn check_format(place: &str, client: &impl GenericClient) -> Result<(), Er
         return Err(Error::NoLedger { database: place.to_owned() });
     }
     let sql = "SELECT format, * FROM lockstep.meta";
-    let row = client.query_opt(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?;
+    let row = client.query_typed_opt(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?;
     let row = row.ok_or_else(|| damaged(place, "lockstep.meta is empty"))?;
     let has_incarnation = row.columns().iter().any(|column| column.name() == "incarnation");
     require_readable(place, row.get::<_, i32>(0).cast_unsigned(), has_incarnation)
@@ -164,7 +165,7 @@ pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Led
                FROM lockstep.meta m LEFT JOIN LATERAL (
                    SELECT version, hash FROM lockstep.ledger WHERE state = 'executed' ORDER BY version DESC LIMIT 1
                ) h ON true";
-    let row = client.query_opt(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?;
+    let row = client.query_typed_opt(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?;
     let row = row.ok_or_else(|| damaged(place, "lockstep.meta is empty"))?;
     let claimed = match row.get::<_, Option<i64>>(8) {
         None => None,
@@ -269,13 +270,15 @@ pub(super) async fn rows_after(
         return Err(Error::NoLedger { database: place.to_owned() });
     }
     let sql = format!("SELECT {ROW_COLUMNS} FROM lockstep.ledger WHERE version > $1 ORDER BY version LIMIT $2");
-    let rows = client.query(&sql, &[&signed(after.0), &i64::from(rows_max)]).await;
+    let rows =
+        client.query_typed(&sql, &[(&signed(after.0), Type::INT8), (&i64::from(rows_max), Type::INT8)]).await;
     rows.map_err(|error| meaning(place, &sql, &error))?.iter().map(|row| parse(place, row)).collect()
 }
 
 async fn one_row(place: &str, client: &impl GenericClient, version: Version) -> Result<Option<Row>, Error> {
     let sql = format!("SELECT {ROW_COLUMNS} FROM lockstep.ledger WHERE version = $1");
-    let row = client.query_opt(&sql, &[&signed(version.0)]).await.map_err(|error| meaning(place, &sql, &error))?;
+    let row = client.query_typed_opt(&sql, &[(&signed(version.0), Type::INT8)]).await;
+    let row = row.map_err(|error| meaning(place, &sql, &error))?;
     row.map(|row| parse(place, &row)).transpose()
 }
 

@@ -33,6 +33,8 @@ mod rights;
 mod sample;
 mod sizes;
 mod standbys;
+mod template;
+mod tenants;
 mod tls;
 mod transaction;
 mod watchdog;
@@ -51,12 +53,14 @@ use crate::probe::Probe;
 use crate::sizes::Sizes;
 use crate::spare::Spare;
 use crate::statistics::Statement;
+use crate::tenants::Reach;
 use crate::volume::Volume;
 pub use clients::Pooler;
 use connect::APPLICATION_NAME;
 pub use connect::ignored_libpq_variables;
 pub(crate) use connect::{Server, meaning};
 use lockstep_core::facts::Facts;
+use lockstep_core::footprint::Scope;
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
@@ -139,6 +143,10 @@ impl Database for Postgres {
         introspect::schema(&self.server, &self.introspection).await
     }
 
+    async fn schema_within(&self, scope: &Scope) -> Result<Schema, Error> {
+        introspect::schema_within(&self.server, scope).await
+    }
+
     async fn schema_with_facts(&self) -> Result<(Schema, Facts), Error> {
         introspect::schema_with_facts(&self.server, &self.introspection).await
     }
@@ -198,11 +206,11 @@ impl Database for Postgres {
     }
 
     async fn census(&self) -> Result<Census, Error> {
-        clients::census(self).await
+        clients::own_census(self).await
     }
 
     async fn statements(&self, words: &[String]) -> Result<Vec<Statement>, Error> {
-        clients::statements(self, words).await
+        Ok(clients::statements(self, words, Reach::Database).await?.into_values().flatten().collect())
     }
 
     async fn health(&self) -> Health {

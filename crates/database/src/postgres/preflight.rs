@@ -43,7 +43,7 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
 
 async fn standby(server: &Server, client: &Client) -> Result<Option<Obstacle>, Error> {
     let sql = "SELECT pg_is_in_recovery() OR current_setting('default_transaction_read_only')::boolean";
-    let row = client.query_one(sql, &[]).await.map_err(|error| meaning(&server.place, sql, &error))?;
+    let row = client.query_typed_one(sql, &[]).await.map_err(|error| meaning(&server.place, sql, &error))?;
     Ok(row.get::<_, bool>(0).then(|| Obstacle {
         kind: ObstacleKind::ReadOnly,
         message: format!("{} takes no writes: it is a standby or set to read-only", server.place),

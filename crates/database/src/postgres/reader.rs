@@ -30,6 +30,13 @@ impl Reader {
         self.opened.load(Ordering::Relaxed).saturating_sub(1)
     }
 
+    pub(super) fn discard(&self) {
+        // Whoever holds the lock for longer than a moment is opening a new connection.
+        if let Ok(mut kept) = self.kept.try_lock() {
+            *kept = None;
+        }
+    }
+
     /// Discards the connection if the caller stops waiting for `reading`. A proxy can keep a connection open that leads nowhere.
     pub(super) async fn discard_unless_answered<T>(&self, reading: impl Future<Output = T>) -> T {
         let mut unanswered = Unanswered(Some(self));
@@ -43,9 +50,6 @@ struct Unanswered<'a>(Option<&'a Reader>);
 
 impl Drop for Unanswered<'_> {
     fn drop(&mut self) {
-        // Whoever holds the lock for longer than a moment is opening a new connection.
-        if let Some(mut kept) = self.0.and_then(|reader| reader.kept.try_lock().ok()) {
-            *kept = None;
-        }
+        self.0.into_iter().for_each(Reader::discard);
     }
 }

@@ -16,7 +16,7 @@ SELECT c.oid::regclass::text, quote_ident(pg_get_userbyid(c.relowner)), pg_has_r
     (SELECT rolsuper FROM pg_roles WHERE oid = c.relowner)
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p') AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'lockstep')
-    AND c.relpersistence <> 't' AND ($1::text[] IS NULL OR c.oid IN (SELECT to_regclass(target)::oid FROM unnest($1) target))
+    AND c.relpersistence <> 't' AND ($1::text[] IS NULL OR c.oid = ANY (ARRAY(SELECT to_regclass(target)::oid FROM unnest($1) target)))
     AND NOT (pg_has_role(c.relowner, 'USAGE') AND has_schema_privilege(n.oid, 'CREATE'))
     AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid AND d.deptype = 'e')
 ORDER BY 1";
@@ -87,7 +87,7 @@ pub(super) async fn missing(
 async fn grants(server: &Server, client: &Client, tables: Option<&[String]>) -> Result<Vec<Grant>, Error> {
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "looking for rights", &error);
     let sql = "SELECT quote_ident(current_user), pg_has_role('pg_read_all_stats', 'USAGE')";
-    let row = client.query_one(sql, &[]).await.map_err(failed)?;
+    let row = client.query_typed_one(sql, &[]).await.map_err(failed)?;
     let (role, sees_others): (&str, bool) = (row.get(0), row.get(1));
     let mut grants = Vec::new();
     if !sees_others {

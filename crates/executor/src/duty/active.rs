@@ -32,10 +32,8 @@ impl Place<'_> {
             Stage::Preparing { .. } if self.has_drift(entry) || state.contender(flight).is_some() => Duty::Idle,
             Stage::Preparing { .. } => Duty::Preflight { version, step: state.step_of(flight).clone() },
             Stage::Executing { confirm, executed, .. } => {
-                let soaking = state.trial(version).filter(|trial| executed.contains_key(&trial.node));
-                match soaking
-                    .filter(|trial| self.node.is_primary() && !trial.observations.contains_key(&self.node.id))
-                {
+                let soaking = state.trial(version).filter(|trial| trial.is_soaking(executed));
+                match soaking.filter(|trial| trial.awaits(self.node, executed)) {
                     Some(trial) => Duty::Observe { version, canary: trial.node },
                     None if executed.contains_key(&self.node.id) => Duty::Idle,
                     None => self.execute(entry, *confirm),
@@ -69,7 +67,7 @@ impl Place<'_> {
         if self.ledger.holds(version) {
             return Duty::ReportExecuted { version };
         }
-        let awaits_canary = self.state.trial(version).is_some_and(|trial| trial.node != self.node.id);
+        let awaits_canary = self.state.trial(version).is_some_and(|trial| !trial.includes(self.node.id));
         if awaits_canary || self.has_drift(entry) || self.state.awaited_job(self.node, version).is_some() {
             return Duty::Idle;
         }

@@ -1,6 +1,6 @@
-//! What a node owes that catches up, or is quarantined: one version after the other.
+//! What a node owes that catches up, or is parked or quarantined: one version after the other.
 
-use super::{Duty, Place, detour, job, stop};
+use super::{Duty, Pace, Place, detour, job, stop};
 use lockstep_core::Fence;
 use lockstep_core::in_flight::Stage;
 use lockstep_core::step::Action;
@@ -8,8 +8,16 @@ use lockstep_database::Job;
 
 impl Place<'_> {
     pub(super) fn late(&self) -> Duty {
-        let caught_up = || Duty::ReportCaughtUp { position: self.ledger.position(self.state) };
-        self.step_back().or_else(|| self.next()).unwrap_or_else(caught_up)
+        self.step_back().or_else(|| self.next()).unwrap_or_else(|| self.caught_up())
+    }
+
+    fn caught_up(&self) -> Duty {
+        let position = self.ledger.position(self.state);
+        let is_known = position == self.node.position && self.state.in_doubt(self.node).is_none();
+        match is_known && self.state.stays_parked(self.node) {
+            true => Duty::CompareSchema(Pace::Routine),
+            false => Duty::ReportCaughtUp { position },
+        }
     }
 
     /// The database holds, whole or half, what the cluster has reverted or is reverting.

@@ -109,6 +109,9 @@ impl Monitor {
                 }
                 continue;
             }
+            if self.parts.settings.is_tenant {
+                let _ = self.shared.probing.subscribe().wait_for(|lanes| *lanes > 0).await;
+            }
             let begun = Instant::now();
             self.probe_once(kept, probing).await;
             tokio::time::sleep_until(begun + probing.interval).await;

@@ -3,10 +3,11 @@
 use super::attempts::jittered;
 use super::running::{Next, Running};
 use crate::duty::{Duty, Pace, mismatch};
+use lockstep_core::footprint::Scope;
 use lockstep_core::objects::Delta;
 use lockstep_core::progress::Activity;
 use lockstep_core::schema::Definition;
-use lockstep_core::{Command, Drift, Objects, Schema, drift};
+use lockstep_core::{Command, Drift, Objects, Schema, Version, drift};
 use lockstep_database::Error;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,28 +17,51 @@ use tokio::time::Instant;
 const DRIFTED_PACE: u32 = 5;
 
 impl Running {
-    /// The schema as it is, and its hashes; `None` when the duty is another one by now.
-    pub(super) async fn schema(&mut self, duty: &Duty) -> Option<Result<(Schema, Objects), Error>> {
+    /// The schema as it is; of a tenant at least the objects of `scope`. `None` when the duty is another one by now.
+    pub(super) async fn schema(&mut self, duty: &Duty, scope: &Scope) -> Option<Result<Schema, Error>> {
         let (parts, shared) = (Arc::clone(&self.parts), Arc::clone(&self.shared));
         let liveness = self.liveness.clone();
         let read = async {
             let _permit = shared.introspections.acquire().await;
-            liveness.introspection(parts.database.schema()).await
+            let read = if parts.settings.is_tenant {
+                parts.database.schema_within(scope)
+            } else {
+                parts.database.schema()
+            };
+            liveness.introspection(read).await
         };
-        Some(self.while_owed(duty, read).await?.map(|schema| {
-            let schema = parts.settings.ignored.strip(schema);
-            let objects = self.remember(&schema);
-            (schema, objects)
-        }))
+        Some(self.while_owed(duty, read).await?.map(|schema| parts.settings.ignored.strip(schema)))
+    }
+
+    /// A schema without the node's own indexes, and its hashes.
+    pub(super) fn common_part(&self, mut schema: Schema) -> (Schema, Objects) {
+        schema.remove_indexes(&self.member().map(|node| node.own_indexes).unwrap_or_default());
+        let objects = self.remember(&schema);
+        (schema, objects)
+    }
+
+    /// True for a tenant whose objects of this scope are as expected. Otherwise it takes [`Running::inspect`] to say what differs.
+    pub(super) async fn is_tenant_in_order(&mut self, duty: &Duty, version: Version, scope: &Scope) -> bool {
+        if !self.parts.settings.is_tenant || self.own_index_in_the_way(version).is_some() {
+            return false;
+        }
+        let (Some(Ok(schema)), Some(ledger)) = (self.schema(duty, scope).await, &self.ledger) else {
+            return false;
+        };
+        let (_, objects) = self.common_part(schema);
+        self.look(|state| {
+            !state.unexplained(&objects, &ledger.position(state), &[]).keys().any(|name| scope.uses(name))
+        })
     }
 
     /// The schema, and what the ledger does not explain of it. Other lanes go on meanwhile, so the ledger is read before and after.
     pub(super) async fn inspect(&mut self, duty: &Duty) -> Option<Result<(Schema, Drift), Error>> {
         let before = self.ledger.clone()?;
-        let (schema, objects) = match self.schema(duty).await? {
+        let whole = match self.schema(duty, &Scope::default()).await? {
             Ok(found) => found,
             Err(error) => return Some(Err(error)),
         };
+        let (schema, objects) = self.common_part(whole.clone());
         let after = match self.ledger_above(before.floor).await {
             Ok(after) => after,
             Err(error) => return Some(Err(error)),
@@ -49,6 +73,9 @@ impl Running {
             // A replica's ledger can be ahead of its agent's log.
             mismatch::between(state, &after).is_none().then_some((delta, expected))
         })?;
+        if self.report_own_indexes(duty, &whole, &delta, &expected).await {
+            return None;
+        }
         let drift = self.explain(delta, &schema, &expected);
         Some(Ok((schema, drift)))
     }

@@ -17,6 +17,7 @@ impl Running {
     pub(super) async fn may_begin(&mut self, duty: &Duty, job: &Job) -> bool {
         let since = Instant::now();
         let may_begin = loop {
+            self.stay_connected(!self.is_held(job));
             if !self.must_wait(job) {
                 break true;
             }

@@ -19,20 +19,9 @@ impl Running {
         }
         self.show(Activity::Preflight, Some(version));
         let Some(mut obstacles) = self.obstacles(duty, step).await else { return Next::AtOnce };
-        match self.inspect(duty).await {
-            None => return Next::AtOnce,
-            Some(Ok((schema, drift))) => {
-                if let Err(next) = self.report_drift(duty, &drift).await {
-                    return next;
-                }
-                if self.look(|state| {
-                    state.flight(version).is_some_and(|flight| drift.touches(&state.scope_of(flight.change)))
-                }) {
-                    return Next::After(attempts::jittered(self.parts.settings.recheck_interval));
-                }
-                obstacles.extend(self.outdated(version, &schema));
-            }
-            Some(Err(error)) => obstacles.push(out_of_reach(&error)),
+        match self.schema_obstacle(duty, version).await {
+            Ok(found) => obstacles.extend(found),
+            Err(next) => return next,
         }
         if obstacles.is_empty() {
             let Some(found) = self.clients_in_the_way(duty, version).await else { return Next::AtOnce };
@@ -44,6 +33,31 @@ impl Running {
             return self.answer(duty, version, Preparation::Ready).await;
         }
         self.answer(duty, version, Preparation::NotReady { obstacles, since: Timestamp(0) }).await
+    }
+
+    /// Compares the schema with the expected one, and with the one that the change was planned on.
+    async fn schema_obstacle(&mut self, duty: &Duty, version: Version) -> Result<Option<Obstacle>, Next> {
+        let known = self
+            .look(|state| Some((state.scope_of(state.flight(version)?.change), state.objects().fingerprint())));
+        let (scope, expected) = known.ok_or(Next::AtOnce)?;
+        if self.parts.slots.is_plan_current(version, &expected)
+            && self.is_tenant_in_order(duty, version, &scope).await
+        {
+            return Ok(None);
+        }
+        let (schema, drift) = match self.inspect(duty).await.ok_or(Next::AtOnce)? {
+            Ok(found) => found,
+            Err(error) => return Ok(Some(out_of_reach(&error))),
+        };
+        self.report_drift(duty, &drift).await?;
+        if drift.touches(&scope) {
+            return Err(Next::After(attempts::jittered(self.parts.settings.recheck_interval)));
+        }
+        let outdated = self.outdated(version, &schema);
+        if outdated.is_none() && drift.objects.is_empty() {
+            self.parts.slots.note_current_plan(version, expected);
+        }
+        Ok(outdated.or_else(|| self.own_index_in_the_way(version)))
     }
 
     /// What the change in flight was planned on, and is another thing by now. Once it has begun, it is the change that moves things.

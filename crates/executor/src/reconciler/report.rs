@@ -186,8 +186,9 @@ impl Running {
             may_differ.then(|| (state.objects().within(&scope), scope))
         });
         let Some((before, scope)) = before else { return Ok(Delta::new()) };
-        let found = self.schema(duty).await;
-        let (_, objects) = self.or_next(found)?;
+        let found = self.schema(duty, &scope).await;
+        let schema = self.or_next(found)?;
+        let (_, objects) = self.common_part(schema);
         Ok(objects.within(&scope).delta_from(&before))
     }
 

@@ -4,6 +4,7 @@ use super::attempts::{self, Attempts};
 use super::liveness::Liveness;
 use super::preflight::out_of_reach;
 use super::report::Told;
+use super::slot::Slot;
 use super::{Reconciler, Shared};
 use crate::duty::{Duty, Lane, detour, duty, presumed};
 use crate::ledger_view::LedgerView;
@@ -19,7 +20,7 @@ use lockstep_core::{LogIndex, State, Version};
 use lockstep_database::{Database, Error, Ledger};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
+use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -53,7 +54,7 @@ pub(super) struct Running {
     pub(super) measured: Option<(Version, Measurement)>,
     pub(super) told: Told,
     /// Its turn among the databases of the agent, until the duty is done or only has to be reported.
-    pub(super) slot: Option<OwnedSemaphorePermit>,
+    pub(super) slot: Option<Slot>,
     /// What was observed during a soak.
     pub(super) observed: Option<(Duty, Observation)>,
     /// When an idle node last compared its schema; `None`: that is due.
@@ -139,6 +140,7 @@ impl Running {
     }
 
     async fn wait(&mut self, pause: Duration) {
+        self.slot = None;
         // An order may have come while something else was awaited, and have woken only that.
         if self.ordered_at() > self.hurried_at {
             return;
@@ -204,6 +206,10 @@ impl Running {
     async fn turn(&mut self) -> Next {
         self.hurry();
         self.notice_reconnection();
+        let is_tenant = self.parts.settings.is_tenant;
+        if is_tenant && (self.lane == Lane::Node || self.ledger.is_none()) {
+            self.ledger.clone_from(&self.shared.ledger.borrow());
+        }
         let before = self.owed();
         if before == Duty::End {
             return Next::End;
@@ -213,6 +219,12 @@ impl Running {
         }
         if let Some(rest) = self.held_for(&before) {
             return Next::After(rest);
+        }
+        if is_tenant && before.is_passive() && self.ledger.is_some() {
+            return self.begin(before).await;
+        }
+        if is_tenant && !self.await_slot(&before).await {
+            return Next::AtOnce;
         }
         if let Err(error) = self.read_ledger().await {
             return self.lost_the_database(&error).await;
@@ -226,32 +238,25 @@ impl Running {
         if let Some(rest) = self.held_for(&duty) {
             return Next::After(rest);
         }
+        self.begin(duty).await
+    }
+
+    async fn begin(&mut self, duty: Duty) -> Next {
         // What was held before says nothing any more: it is to be shown again, even if it is owed again at once.
         self.held = None;
-        self.slot = match self.parts.slots.queue(self.lane, &duty) {
-            Some(queue) => match self.await_turn(&duty, queue).await {
-                None => return Next::AtOnce,
-                slot => slot,
-            },
-            None => None,
-        };
+        if !duty.needs_slot() {
+            self.slot = None;
+        } else if !self.await_slot(&duty).await {
+            return Next::AtOnce;
+        }
         let next = self.perform(&duty).await;
-        self.slot = None;
+        if !self.parts.settings.is_tenant {
+            self.slot = None;
+        }
         if let Next::After(pause) = next {
             self.held = Some((duty, Instant::now() + pause));
         }
         next
-    }
-
-    /// `None` when the duty is another one by then.
-    async fn await_turn(&mut self, duty: &Duty, queue: Arc<Semaphore>) -> Option<OwnedSemaphorePermit> {
-        if let Some(job) = duty.job().filter(|_| queue.available_permits() == 0) {
-            self.show(Activity::AwaitingItsTurn, Some(job.version));
-        }
-        let since = Instant::now();
-        let slot = self.while_owed(duty, queue.acquire_owned()).await;
-        self.count_waiting(since.elapsed());
-        slot?.ok()
     }
 
     /// How long the present duty is held back, by the ledger as last read.
@@ -294,6 +299,7 @@ impl Running {
             detour::floor(state, oldest.unwrap_or(Version::BASELINE))
         });
         self.ledger = Some(self.ledger_above(floor).await?);
+        self.shared.ledger.send_replace(self.ledger.clone());
         Ok(())
     }
 

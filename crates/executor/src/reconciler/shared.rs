@@ -1,6 +1,7 @@
 //! What the lanes of one node have in common.
 
 use crate::duty::Lane;
+use crate::ledger_view::LedgerView;
 use crate::monitor::{Doing, Stops};
 use crate::surroundings::{Definitions, ProgressSink};
 use lockstep_core::canary::Observation;
@@ -24,6 +25,10 @@ pub(crate) struct Shared {
     pub(crate) observed: watch::Sender<Observation>,
     /// [`lockstep_database::Database::reconnections`] at the newest reading.
     pub(crate) reconnections: watch::Sender<u64>,
+    /// How many lanes need the readings of a tenant's probe.
+    pub(crate) probing: watch::Sender<usize>,
+    /// A tenant's ledger as any lane last read it. It only tells whether a lane must connect.
+    pub(super) ledger: watch::Sender<Option<LedgerView>>,
     pub(super) is_claimed: tokio::sync::Mutex<bool>,
     /// Jobs of steps share it. Catching up has it alone: a job that is still being cancelled may be about the same version.
     pub(super) jobs: RwLock<()>,
@@ -41,6 +46,8 @@ impl Shared {
             room: watch::Sender::new(1),
             observed: watch::Sender::default(),
             reconnections: watch::Sender::default(),
+            probing: watch::Sender::default(),
+            ledger: watch::Sender::default(),
             is_claimed: false.into(),
             jobs: RwLock::default(),
             introspections: Semaphore::new(INTROSPECTIONS_MAX),

@@ -1,13 +1,13 @@
 //! Observing the database while a step soaks on its canary. An agent that restarts begins the soak again.
 
-use super::liveness::Liveness;
 use super::running::{Next, Running};
+use super::slot::Slot;
 use crate::duty::Duty;
+use crate::slots::Queue;
 use lockstep_core::canary::Observation;
 use lockstep_core::limits::Kind;
 use lockstep_core::progress::Activity;
 use lockstep_core::{Command, Version};
-use lockstep_database::Database;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,9 +22,18 @@ impl Running {
                 let soak_ms = self
                     .look(|state| Some(state.changes()[&state.flight(version)?.change].canary.as_ref()?.soak_ms));
                 let soak = Duration::from_millis(soak_ms.unwrap_or(0));
+                let _slot = self.join_probes(version);
                 let (database, newest) = (Arc::clone(&self.parts.database), self.shared.observed.subscribe());
                 let liveness = self.liveness.clone();
-                let sampling = sample(&*database, &liveness, newest, soak, self.parts.settings.health_interval);
+                let is_tenant = self.parts.settings.is_tenant;
+                let answers = async {
+                    if is_tenant {
+                        database.health().await.reachable
+                    } else {
+                        liveness.call(database.ledger()).await.is_ok()
+                    }
+                };
+                let sampling = sample(answers, newest, soak, self.parts.settings.health_interval);
                 let Some(observation) = self.while_owed(duty, sampling).await else { return Next::AtOnce };
                 observation
             }
@@ -33,12 +42,22 @@ impl Running {
         self.report_and_wait(duty, Command::ReportObservation { node: self.parts.node, version, observation })
             .await
     }
+
+    /// Only some tenants of each group run the probe: it needs a connection.
+    fn join_probes(&self, version: Version) -> Option<Slot> {
+        if !self.parts.settings.is_tenant {
+            return None;
+        }
+        self.shared.observed.send_modify(|observed| observed.means.retain(|kind, _| *kind != Kind::ProbeP99));
+        let is_tried =
+            self.look(|state| state.trial(version).is_some_and(|trial| trial.includes(self.parts.node)));
+        self.try_slot(Queue::Probes { version, is_tried })
+    }
 }
 
 /// Ends only once the database answers or fails: the readings of a silent one are those from before.
 async fn sample(
-    database: &dyn Database,
-    liveness: &Liveness,
+    answers: impl Future<Output = bool>,
     newest: watch::Receiver<Observation>,
     soak: Duration,
     interval: Duration,
@@ -55,7 +74,7 @@ async fn sample(
         }
     }
     // A database that is down at the end has failed every check, whatever was counted.
-    let failures_min = if liveness.call(database.ledger()).await.is_ok() { 0 } else { checks };
+    let failures_min = if answers.await { 0 } else { checks };
     Observation {
         means: sums.into_iter().map(|(kind, (sum, count))| (kind, sum / count)).collect(),
         probe_failures: failures_min.max(newest.borrow().probe_failures - failures_before),

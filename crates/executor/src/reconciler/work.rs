@@ -8,7 +8,7 @@ use crate::failpoint::{self, Failpoint};
 use lockstep_core::in_flight::{Failure, Measurement, Obstacle, ObstacleKind, Stage};
 use lockstep_core::progress::Activity;
 use lockstep_core::step::Phase;
-use lockstep_core::{Command, Step, Version};
+use lockstep_core::{Command, Drift, Step, Version};
 use lockstep_database::{Error, Job, Kind};
 use tokio::time::Instant;
 
@@ -79,14 +79,21 @@ impl Running {
             };
             return clients.pop().map_or(Ok(None), |client| Err(client.into()));
         }
-        let Some(found) = self.inspect(duty).await else { return Ok(Some(Next::AtOnce)) };
-        let (_, drift) = found.map_err(|error| Setback::from(&error))?;
+        let drift = if self.is_tenant_in_order(duty, job.version, &job.scope).await {
+            Drift::default()
+        } else {
+            let Some(found) = self.inspect(duty).await else { return Ok(Some(Next::AtOnce)) };
+            found.map_err(|error| Setback::from(&error))?.1
+        };
         if drift.touches(&job.scope) {
             // Waiting for a repair is no attempt.
             self.attempts = None;
             self.show_error(Some(drift.to_string()));
             let later = Next::After(self.parts.settings.recheck_interval);
             return Ok(Some(self.report_drift(duty, &drift).await.err().unwrap_or(later)));
+        }
+        if let Some(Obstacle { message, remedy, .. }) = self.own_index_in_the_way(job.version) {
+            return Ok(Some(self.blocked(job, format!("{message}; {remedy}"))));
         }
         let Some(step) = self.step(job.version) else { return Ok(None) };
         let Some(mut obstacles) = self.obstacles(duty, &step).await else { return Ok(Some(Next::AtOnce)) };

@@ -93,6 +93,7 @@ pub(crate) fn spec(name: &str, steps: Vec<Step>) -> Spec {
         footprint: None,
         is_urgent: false,
         canary: None,
+        waves: Vec::new(),
     }
 }
 

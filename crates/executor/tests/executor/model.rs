@@ -13,6 +13,7 @@ use lockstep_core::in_flight::{Execution, Preparation, Stage};
 use lockstep_core::node::{Fingerprint, Role};
 use lockstep_core::objects::Delta;
 use lockstep_core::step::Phase;
+use lockstep_core::wave::Wave;
 use lockstep_core::{Command, Drift, LogIndex, NodeId, Objects, SessionId, State, Version};
 use lockstep_database::ledger::State as Row;
 use lockstep_database::{Job, Kind};
@@ -31,7 +32,7 @@ struct Bounds {
     clients: usize,
     /// In one history.
     faults: u32,
-    /// Also a fourth change with two steps and a canary, and databases that are restored from a backup.
+    /// Also a fourth change with two steps in waves, and databases that are restored from a backup or parked.
     is_rich: bool,
 }
 
@@ -45,6 +46,7 @@ struct Database {
     /// Fails for ever.
     broken: Option<(Version, Kind)>,
     was_restored: bool,
+    was_parked: bool,
 }
 
 /// What an agent does about a duty.
@@ -77,6 +79,7 @@ enum Move {
     Acknowledge(SessionId),
     Accept(String),
     Repair(NodeId),
+    Unpark(NodeId),
     Fault(Fault),
 }
 
@@ -88,6 +91,7 @@ enum Fault {
     Cancel(String),
     Expire(SessionId),
     Restore(NodeId),
+    Park(NodeId),
 }
 
 impl Database {
@@ -163,7 +167,11 @@ impl World {
         let clients =
             (0..bounds.clients).map(|_| (commands::open_session(&mut state), Client::default())).collect();
         let canary = Some(Canary { node: None, soak_ms: 0, pauses: false });
-        let beside = bounds.is_rich.then(|| Spec { canary, ..change("beside", "a", "y", 2) });
+        let beside = bounds.is_rich.then(|| Spec {
+            canary,
+            waves: vec![Wave::Percent(1); 2],
+            ..change("beside", "a", "y", 2)
+        });
         let mut first = change("first", "a", "x", 1);
         first.steps[0].needs_approval = true;
         apply(&mut state, commands::upgrade(first)).unwrap();
@@ -236,7 +244,8 @@ impl World {
             moves.extend(database.late.is_some().then_some(Move::Arrive(node)));
             let has_drift = state.nodes()[&node].drift.is_some() && !database.drift(state).objects.is_empty();
             moves.extend(has_drift.then_some(Move::Repair(node)));
-            faults.extend(is_rich.then_some(Fault::Restore(node)));
+            moves.extend(state.nodes()[&node].parking.is_some().then_some(Move::Unpark(node)));
+            faults.extend([Fault::Restore(node), Fault::Park(node)].into_iter().filter(|_| is_rich));
         }
         for (&session, client) in &self.clients {
             moves.extend((client.follows < state.announced_at()).then_some(Move::Follow(session)));
@@ -307,6 +316,9 @@ impl World {
                 }
                 self.database(node).effects.retain(|_, effects| !effects.is_empty());
             }
+            Move::Unpark(node) => {
+                self.propose(Command::UnparkNode { node: self.state.nodes()[&node].name.clone() });
+            }
             Move::Fault(fault) => self.suffer(fault),
         }
     }
@@ -329,7 +341,18 @@ impl World {
                     renew_counter: self.state.sessions()[&session].renew_counter,
                 });
             }
-            Fault::Restore(node) => *self.database(node) = Database { was_restored: true, ..Database::default() },
+            Fault::Park(id) => {
+                let (node, reason) = (self.state.nodes()[&id].name.clone(), "slow".to_owned());
+                self.propose(Command::ParkNode { node, reason, percent_max: None });
+                self.database(id).was_parked = true;
+            }
+            Fault::Restore(node) => {
+                *self.database(node) = Database {
+                    was_restored: true,
+                    was_parked: self.databases[&node].was_parked,
+                    ..Database::default()
+                }
+            }
         }
     }
 
@@ -339,7 +362,13 @@ impl World {
         let has_accepted =
             state.changes().values().any(|change| change.status(false) == lockstep_core::change::Status::Accepted)
                 || state.flights().any(|flight| flight.stage.is_accepting());
-        for database in self.databases.values() {
+        for (node, database) in &self.databases {
+            // A job from before it was parked may arrive after the others have reverted: it then steps back by itself.
+            let steps_back = database.was_parked
+                && database.ledger.rows.iter().any(|(version, row)| {
+                    matches!(row.state, Row::Executed | Row::Claimed)
+                        && state.entry(*version).is_some_and(|entry| !entry.is_effective())
+                });
             let held: Vec<_> =
                 database.effects.values().flatten().filter_map(|version| state.entry(*version)).collect();
             let times = |version| held.iter().filter(|entry| entry.version == version).count();
@@ -348,7 +377,9 @@ impl World {
                 held.iter().filter(|entry| ["first", "second"].contains(&&*state.changes()[&entry.change].name));
             let checks = [
                 (
-                    database.was_restored || used.all(|version| times(*version) > 0),
+                    database.was_restored
+                        || !state.nodes()[node].counts()
+                        || used.all(|version| times(*version) > 0),
                     "1: a client uses what a node lacks",
                 ),
                 (
@@ -356,14 +387,15 @@ impl World {
                         .all(|entry| state.flight(entry.version).is_none_or(|flight| flight.stage.is_confirmed())),
                     "2: executed too early",
                 ),
+                (state.spread() <= 1, "1: active nodes are more than one step apart"),
                 (held.iter().all(|entry| times(entry.version) == 1), "3: executed twice"),
                 (
-                    has_accepted || held.iter().all(|entry| entry.is_effective()),
+                    has_accepted || steps_back || held.iter().all(|entry| entry.is_effective()),
                     "11: a reverted version has an effect",
                 ),
                 (conflicting.is_sorted_by_key(|entry| entry.change), "15: conflicting changes out of order"),
                 (
-                    has_accepted || database.drift(state).objects.is_empty(),
+                    has_accepted || steps_back || database.drift(state).objects.is_empty(),
                     "15: a node has another schema than its versions give",
                 ),
             ];

@@ -7,6 +7,7 @@ use lockstep_core::change::{Approval, Change, Hold, Spec, Status, StepRecord, St
 use lockstep_core::footprint::{Claim, Footprint, Object, Seen};
 use lockstep_core::in_flight::RevertReason;
 use lockstep_core::upgrade::UpgradeFile;
+use lockstep_core::wave::Wave;
 use lockstep_core::{ChangeId, LogIndex, NodeId, SessionId, Source, Timestamp, Version};
 
 same_variants!(
@@ -41,6 +42,7 @@ impl From<Spec> for v1::ChangeSpec {
             footprint: spec.footprint.map(Into::into),
             is_urgent: spec.is_urgent,
             canary: spec.canary.map(Into::into),
+            waves: spec.waves.iter().map(ToString::to_string).collect(),
         }
     }
 }
@@ -61,6 +63,7 @@ impl TryFrom<v1::ChangeSpec> for Spec {
             footprint: spec.footprint.map(Into::into),
             is_urgent: spec.is_urgent,
             canary: spec.canary.map(Into::into),
+            waves: waves(&spec.waves)?,
         })
     }
 }
@@ -92,6 +95,10 @@ impl From<v1::Footprint> for Footprint {
         };
         Self { claims: footprint.claims.into_iter().map(claim).collect() }
     }
+}
+
+pub(super) fn waves(texts: &[String]) -> Result<Vec<Wave>, Error> {
+    Wave::parse_all(texts).map_err(|problem| Error::new("waves", problem))
 }
 
 impl From<Canary> for v1::Canary {
@@ -147,6 +154,7 @@ impl From<view::Change> for v1::Change {
             footprint: change.footprint.map(Into::into),
             is_urgent: change.is_urgent,
             canary: change.canary.map(Into::into),
+            waves: change.waves.iter().map(ToString::to_string).collect(),
             heavy_steps_max: change.heavy_steps_max,
             submitted_by: change.submitted_by,
             submitted_at_ms: change.submitted_at.0,
@@ -183,6 +191,7 @@ impl TryFrom<v1::Change> for view::Change {
             footprint: message.footprint.map(Into::into),
             is_urgent: message.is_urgent,
             canary: message.canary.map(Into::into),
+            waves: waves(&message.waves)?,
             heavy_steps_max: message.heavy_steps_max,
             submitted_by: message.submitted_by,
             submitted_at: Timestamp(message.submitted_at_ms),

@@ -3,6 +3,7 @@
 use super::{Error, enumeration, list, optional, present, required, same_variants};
 use crate::{v1, view};
 use lockstep_core::node::{Addresses, Agent, Fingerprint, Node, Role, Status};
+use lockstep_core::parking::Parking;
 use lockstep_core::{AgentId, Difference, Drift, LogIndex, NodeId, Position, Timestamp, Version};
 
 same_variants!(v1::NodeRole, Role, Primary, Replica);
@@ -47,6 +48,9 @@ impl From<Node> for v1::Node {
             joined_at_ms: node.joined_at.0,
             holds_gates,
             drift: node.drift.map(Into::into),
+            parking: node.parking.map(Into::into),
+            labels: node.labels.into_iter().collect(),
+            own_indexes: node.own_indexes.into_iter().collect(),
             versions_beyond: node.position.beyond.iter().map(|version| version.0).collect(),
         }
     }
@@ -74,7 +78,22 @@ impl TryFrom<v1::Node> for Node {
             drift: optional("drift", node.drift)?,
             fingerprint: Fingerprint(node.fingerprint),
             joined_at: Timestamp(node.joined_at_ms),
+            parking: node.parking.map(Into::into),
+            labels: node.labels.into_iter().collect(),
+            own_indexes: node.own_indexes.into_iter().collect(),
         })
+    }
+}
+
+impl From<Parking> for v1::Parking {
+    fn from(Parking { by, reason, since, is_automatic }: Parking) -> Self {
+        Self { by, reason, since_ms: since.0, is_automatic }
+    }
+}
+
+impl From<v1::Parking> for Parking {
+    fn from(v1::Parking { by, reason, since_ms, is_automatic }: v1::Parking) -> Self {
+        Self { by, reason, since: Timestamp(since_ms), is_automatic }
     }
 }
 

@@ -74,7 +74,9 @@ same_variants!(
     ShowStatus,
     RepairClock,
     EndDatabaseSession,
-    RunJob
+    RunJob,
+    ParkNode,
+    UnparkNode
 );
 
 impl From<RemedyCommand> for v1::RemedyCommand {

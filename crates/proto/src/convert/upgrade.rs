@@ -19,6 +19,7 @@ impl From<Upgrade> for v1::Upgrade {
             retention_ms: upgrade.retention_ms,
             limits: Some(upgrade.limits.into()),
             canary: upgrade.canary.map(Into::into),
+            waves: upgrade.waves.iter().map(ToString::to_string).collect(),
         }
     }
 }
@@ -38,6 +39,7 @@ impl TryFrom<v1::Upgrade> for Upgrade {
             retention_ms: message.retention_ms,
             limits: optional("limits", message.limits)?.unwrap_or_default(),
             canary: message.canary.map(Into::into),
+            waves: super::change::waves(&message.waves)?,
         })
     }
 }

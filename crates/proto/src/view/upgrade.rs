@@ -5,6 +5,7 @@ use lockstep_core::change::Spec;
 use lockstep_core::limits::Limits;
 use lockstep_core::release::{Declaration, ReleaseName};
 use lockstep_core::session::Compatibility;
+use lockstep_core::wave::Wave;
 use serde::{Deserialize, Serialize};
 
 /// A release with its migrations, and how they are to run.
@@ -24,6 +25,8 @@ pub struct Upgrade {
     pub limits: Limits,
     /// See [`Spec::canary`].
     pub canary: Option<Canary>,
+    /// See [`Spec::waves`].
+    pub waves: Vec<Wave>,
 }
 
 impl Upgrade {
@@ -38,6 +41,7 @@ impl Upgrade {
             retention_ms: None,
             limits: Limits::default(),
             canary: None,
+            waves: Vec::new(),
         }
     }
 }

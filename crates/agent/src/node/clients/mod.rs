@@ -57,7 +57,9 @@ impl Watcher {
                 tracing::warn!(database = self.database.place(), error, "cannot tell who is connected");
             }
             self.read_statistics(self.settings.interval * LOOKS_PER_STATISTICS).await;
-            tokio::time::sleep(self.settings.interval).await;
+            // Tenants that look at the same moment share one reading of their server.
+            let passed = self.around.started.elapsed().as_nanos() % self.settings.interval.as_nanos();
+            tokio::time::sleep(self.settings.interval - Duration::from_nanos(passed as u64)).await;
         }
     }
 
@@ -76,10 +78,10 @@ impl Watcher {
             consensus.with_state(|state| connections::all_gone(state, self.node))
         };
         if !news.is_empty() {
-            let report = self.around.propose(Command::ReportConnections { node: self.node, news }).await;
+            let report = self.around.send_report(Command::ReportConnections { node: self.node, news }).await;
             // The next look compares with the state.
             consensus
-                .wait_applied(report.map_err(|error| error.to_string())?.index)
+                .wait_applied(report.map_err(|error| error.to_string())?)
                 .await
                 .map_err(|error| error.to_string())?;
         }

@@ -2,6 +2,7 @@
 
 use super::submission::{Flags, Submission, follow};
 use super::{confirm, files, grouping, known, missing, plan};
+use crate::command::left_out;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -72,6 +73,9 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         let mut submission = Submission::begin(context, &client, &arguments.flags, arguments.until_usable).await?;
         let applied = apply(arguments, context, &client, &changes, &mut submission).await;
         if !submission.was_overtaken(&applied, &changes).await {
+            if matches!(applied, Ok(Exit::Ok)) && !arguments.detach {
+                left_out::warn(context, &client).await;
+            }
             return applied;
         }
     }

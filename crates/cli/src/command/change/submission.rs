@@ -10,8 +10,10 @@ use crate::view::{Basis, Plan};
 use lockstep_client::{Client, Submitted};
 use lockstep_core::Footprint;
 use lockstep_core::canary::Canary;
+use lockstep_core::command::FLEETS_FORMAT;
 use lockstep_core::job::JOBS_FORMAT;
 use lockstep_core::limits::{self, Limits};
+use lockstep_core::wave::Wave;
 use lockstep_planner::source::Change;
 use lockstep_rollout::known::Known;
 use lockstep_rollout::obstacles::{postpone, refuse_conflicts, refuse_differences, refuse_gap, refuse_unfit};
@@ -21,6 +23,7 @@ use std::time::Duration;
 
 /// How changes are rehearsed and run.
 #[derive(clap::Args, Debug)]
+#[command(group(clap::ArgGroup::new("trial").args(["canary", "waves"]).multiple(true)))]
 pub(crate) struct Flags {
     /// How long to keep the old column or table after all clients have left it, e.g. 72h or 0s [default: from the plan file or the agent's settings, 24h]
     #[arg(long, value_name = "DURATION", value_parser = humantime::parse_duration)]
@@ -52,11 +55,14 @@ pub(crate) struct Flags {
     /// Run each step on one node first, and compare that node with the others [default node: the first by name]
     #[arg(long, value_name = "NODE")]
     canary: Option<Option<String>>,
+    /// Run each step on these groups first, e.g. canary,10%,rest: nodes with a label, or a share of all. Each is compared with the untouched nodes
+    #[arg(long, value_name = "WAVES", value_delimiter = ',')]
+    waves: Vec<String>,
     /// How long to compare them [default: 1m]
-    #[arg(long, value_name = "DURATION", value_parser = humantime::parse_duration, requires = "canary")]
+    #[arg(long, value_name = "DURATION", value_parser = humantime::parse_duration, requires = "trial")]
     canary_soak: Option<Duration>,
-    /// Pause the change if the canary does worse, instead of reverting the step
-    #[arg(long, requires = "canary")]
+    /// Pause the change if the canary or a wave does worse, instead of reverting the step
+    #[arg(long, requires = "trial")]
     canary_pauses: bool,
 }
 
@@ -72,10 +78,13 @@ impl Flags {
         }
         let milliseconds = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
         let soak_ms = self.canary_soak.map_or(Canary::SOAK_DEFAULT_MS, milliseconds);
+        let waves = Wave::parse_all(&self.waves).map_err(Failure::usage)?;
+        let canary = self.canary.clone().or((!waves.is_empty()).then_some(None));
         for change in plans.iter_mut().map(|plan| &mut plan.planned.change) {
             change.retention_ms = self.retention.map(milliseconds).or(change.retention_ms);
             change.is_urgent = self.urgent;
-            change.canary = self.canary.clone().map(|node| Canary { node, soak_ms, pauses: self.canary_pauses });
+            change.waves.clone_from(&waves);
+            change.canary = canary.clone().map(|node| Canary { node, soak_ms, pauses: self.canary_pauses });
             change.limits = limits.over(&change.limits);
         }
         Ok(())
@@ -213,7 +222,10 @@ impl<'a> Submission<'a> {
         approves_preparation: bool,
     ) -> Result<Submitted, Failure> {
         if plan.planned.change.has_job() {
-            refuse_older_format(self.client).await?;
+            refuse_older_format(self.client, "a job", JOBS_FORMAT).await?;
+        }
+        if !plan.planned.change.waves.is_empty() {
+            refuse_older_format(self.client, "--waves", FLEETS_FORMAT).await?;
         }
         let footprint = plan.planned.change.footprint.clone();
         if plan.basis != Basis::ByHand {
@@ -225,14 +237,14 @@ impl<'a> Submission<'a> {
     }
 }
 
-/// An older agent would accept the step without its job.
-async fn refuse_older_format(client: &Client) -> Result<(), Failure> {
-    if client.status().await?.format.is_some_and(|format| format.current >= JOBS_FORMAT) {
+/// An older agent would accept the change without this feature.
+async fn refuse_older_format(client: &Client, feature: &str, needed: u32) -> Result<(), Failure> {
+    if client.status().await?.format.is_some_and(|format| format.current >= needed) {
         return Ok(());
     }
     Err(Failure::new(
         Exit::Failed,
-        format!("a job needs a cluster of format {JOBS_FORMAT}, and nothing was submitted"),
+        format!("{feature} needs a cluster of format {needed}, and nothing was submitted"),
     )
     .hint("upgrade all agents; lockstep cluster status shows the format"))
 }

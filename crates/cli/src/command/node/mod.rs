@@ -1,10 +1,14 @@
 //! `lockstep node ...`
 
 mod accept;
+mod create;
+mod label;
 mod list;
+mod park;
 mod remove;
 mod repair;
 mod show;
+mod unpark;
 
 use crate::context::Context;
 use crate::exit::Exit;
@@ -21,6 +25,14 @@ pub(crate) enum Command {
     Repair(repair::Arguments),
     /// Accept a schema that was changed by hand on every node as the expected one
     Accept(accept::Arguments),
+    /// Create a tenant from a template, and wait until it is active
+    Create(create::Arguments),
+    /// Add or remove labels, by which waves select nodes
+    Label(label::Arguments),
+    /// Let changes go on without a node, which catches up by itself
+    Park(park::Arguments),
+    /// Let changes wait for a parked node again
+    Unpark(unpark::Arguments),
     /// Remove a node from the cluster for good
     Remove(remove::Arguments),
 }
@@ -32,6 +44,10 @@ pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Fai
         Command::Show(arguments) => show::run(&arguments, context).await,
         Command::Repair(arguments) => repair::run(&arguments, context).await,
         Command::Accept(arguments) => accept::run(&arguments, context).await,
+        Command::Create(arguments) => create::run(&arguments, context).await,
+        Command::Label(arguments) => label::run(&arguments, context).await,
+        Command::Park(arguments) => park::run(&arguments, context).await,
+        Command::Unpark(arguments) => unpark::run(&arguments, context).await,
         Command::Remove(arguments) => remove::run(&arguments, context).await,
     }
 }

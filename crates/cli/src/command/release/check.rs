@@ -11,7 +11,7 @@ use lockstep_core::release::ReleaseName;
 use std::time::{Duration, Instant};
 
 /// Between two checks while it waits.
-const PAUSE: Duration = Duration::from_millis(500);
+pub(super) const PAUSE: Duration = Duration::from_millis(500);
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
@@ -24,7 +24,7 @@ pub(crate) struct Arguments {
     /// Ask about an older release [default version: the one that ran before the newest]
     #[arg(long)]
     rollback: bool,
-    /// Exit with 4 for a warning too: a database that has not joined or is catching up, or a newer version in alembic_version
+    /// Exit with 4 for a warning too: a database that has not joined, is catching up or is parked, or a newer version in alembic_version
     #[arg(long)]
     strict: bool,
     /// Wait until it may start, or until --timeout has passed

@@ -18,7 +18,10 @@ use lockstep_core::release::ReleaseName;
 use lockstep_planner::source::Change;
 use lockstep_rollout::{Grouping, obstacles};
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
+
+/// For a tenant that is signing up just now.
+const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Repeating the command is safe: it follows the same upgrade again.
 #[derive(clap::Args, Debug)]
@@ -179,6 +182,8 @@ impl Preparation<'_> {
         output.say(&format!("{}\n", render::upgrade(&self.report.release, upgrade, look)));
         if self.arguments.statements || self.context.is_verbose() {
             output.say(&format!("{}\n", render::plan(&upgrade.plan, Detail::Statements, look)));
+        } else {
+            output.say("-v shows the whole plan\n");
         }
     }
 
@@ -193,7 +198,23 @@ impl Preparation<'_> {
     }
 
     async fn check_start(&mut self) -> Result<Exit, Failure> {
-        let start = check::check(self.client, &self.report.release, self.arguments.hold).await?;
+        let begun = Instant::now();
+        let start = loop {
+            let start = check::check(self.client, &self.report.release, self.arguments.hold).await?;
+            // Parking a node is the decision to go on without it.
+            let left_out =
+                start.warnings.iter().filter(|warning| ["not_joined", "catching_up"].contains(&&*warning.kind));
+            let left_out = Vec::from_iter(left_out.map(|warning| warning.message.as_str()));
+            if left_out.is_empty() || !start.blockers.is_empty() {
+                break start;
+            }
+            if begun.elapsed() >= JOIN_TIMEOUT {
+                let problem = format!("{} is not prepared everywhere: {}", start.release, left_out.join("; "));
+                return Err(Failure::new(Exit::Blocked, problem)
+                    .hint("lockstep cluster status says why; fix that, and repeat this command"));
+            }
+            tokio::time::sleep(check::PAUSE).await;
+        };
         if self.context.output.is_table() {
             output::write(&render::start(&start, stdout_look()))?;
         }

@@ -5,6 +5,7 @@
 
 use super::{Name, is_live, lineage, needed_changes, refuse_request_id};
 use crate::command::change::confirm;
+use crate::command::left_out;
 use crate::context::{Context, now};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -73,6 +74,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         waiting: left.into_iter().filter_map(|found| found.gate).collect(),
     };
     context.output.print(&report, |look| render::rolled_back(&report, look, now()))?;
+    left_out::warn(context, &client).await;
     Ok(if report.is_complete { Exit::Ok } else { Exit::Blocked })
 }
 

@@ -41,6 +41,7 @@ pub(crate) fn change_view() -> Change {
             footprint: spec.footprint,
             is_urgent: spec.is_urgent,
             canary: None,
+            waves: Vec::new(),
             heavy_steps_max: 1,
             files: Vec::new(),
             submitted_by: "dana".to_owned(),

@@ -83,6 +83,9 @@ fn member(name: &str, id: u64, version: u64) -> Member {
             drift: None,
             fingerprint: Fingerprint("4be1c0ffee1234567890".to_owned()),
             joined_at: ago(86_400),
+            parking: None,
+            labels: [].into(),
+            own_indexes: [].into(),
         },
         agent: node::Agent {
             id: AgentId(id),

@@ -12,13 +12,13 @@
 //!
 //! Views and ordinary triggers do not change the current role.
 
-use super::{Extension, OF_THIS_DATABASE, calls, rows, statistics_rows, text};
+use super::{Extension, calls, rows, statistics_rows, text};
 use crate::census::Counters;
 use crate::error::Error;
 use crate::postgres::Postgres;
 use crate::statistics::{RoutineBody, Statement};
+use crate::tenants::{Reach, ServerCensus};
 use lockstep_core::Engine;
-use lockstep_core::connection::Login;
 use std::collections::{BTreeMap, BTreeSet};
 use tokio_postgres::SimpleQueryRow;
 
@@ -44,33 +44,38 @@ WHERE NOT taken.rolcanlogin GROUP BY 1";
 /// The entries of the statistics whose texts were read, by id: true for those that the server runs by itself.
 pub(in crate::postgres) type KnownEntries = BTreeMap<String, bool>;
 
-/// `logins` are connected now. Their new entries count unread: texts are costly to read, and a connected user is there anyway.
+/// Adds the calls to a census that has its logins. New entries of those count unread: texts are costly to read, and a connected user is there anyway.
 pub(super) async fn read(
     database: &Postgres,
     extension: &Extension,
-    logins: &BTreeSet<Login>,
+    reach: Reach,
+    census: &mut ServerCensus,
 ) -> Result<Counters, Error> {
     let top_level = if extension.tells_nesting { "AND toplevel" } else { "" };
     let sql = format!(
-        "SELECT concat(userid, ' ', queryid) AS id, pg_get_userbyid(userid) AS login, calls
-         FROM {}(false) WHERE {OF_THIS_DATABASE} {top_level}",
-        extension.function
+        "SELECT concat(dbid, ' ', userid, ' ', queryid) AS id, pg_get_userbyid(userid) AS login, calls, datname
+         FROM {} {top_level}",
+        extension.entries(false, reach)
     );
     let entries = statistics_rows(database, &sql).await?;
     let ids: BTreeSet<String> = entries.iter().map(|entry| text(entry, "id")).collect();
 
     let mut known = database.server.known_entries.lock().await;
     known.retain(|id, _| ids.contains(id));
-    let is_absent = |user: String| user != extension.own_user && !logins.iter().any(|login| login.user == user);
+    let is_absent = |entry: &SimpleQueryRow| {
+        let (user, logins) = (text(entry, "login"), census.logins.get(&text(entry, "datname")));
+        user != extension.own_user && !logins.into_iter().flatten().any(|login| login.user == user)
+    };
     let is_new = |entry: &&SimpleQueryRow| !known.contains_key(&text(entry, "id"));
-    if entries.iter().filter(is_new).any(|entry| is_absent(text(entry, "login"))) {
-        let read = read_texts(database, extension, &known).await?;
+    if entries.iter().filter(is_new).any(is_absent) {
+        let read = read_texts(database, extension, reach, &known).await?;
         known.extend(read);
     }
 
-    let mut counters = Counters { own_user: extension.own_user.clone(), ..Counters::default() };
+    let mut counters = Counters::default();
     for entry in entries.iter().filter(|entry| known.get(&text(entry, "id")) != Some(&true)) {
-        *counters.by_user.entry(text(entry, "login")).or_default() += calls(entry);
+        *census.calls.entry(text(entry, "datname")).or_default().entry(text(entry, "login")).or_default() +=
+            calls(entry);
     }
     for group in rows(database, GROUPS).await? {
         counters.members.insert(group.get(0), group.get::<_, Vec<String>>(1).into_iter().collect());
@@ -82,6 +87,7 @@ pub(super) async fn read(
 async fn read_texts(
     database: &Postgres,
     extension: &Extension,
+    reach: Reach,
     known: &KnownEntries,
 ) -> Result<KnownEntries, Error> {
     let mut routines: BTreeMap<String, Vec<RoutineBody>> = BTreeMap::new();
@@ -89,9 +95,9 @@ async fn read_texts(
         routines.entry(routine.get(0)).or_default().push(RoutineBody::new(routine.get(1)));
     }
     let sql = format!(
-        "SELECT concat(userid, ' ', queryid) AS id, pg_get_userbyid(userid) AS login, query
-         FROM {}(true) WHERE {OF_THIS_DATABASE}",
-        extension.function
+        "SELECT concat(dbid, ' ', userid, ' ', queryid) AS id, pg_get_userbyid(userid) AS login, query
+         FROM {}",
+        extension.entries(true, reach)
     );
     let classify = |entry: &SimpleQueryRow| {
         let statement = Statement::new(Engine::Postgres, text(entry, "id"), None, 0, &text(entry, "query"), false);

@@ -52,6 +52,16 @@ impl Server {
         }
     }
 
+    /// As [`Server::release`], after work that has set nothing in the session.
+    pub(in crate::postgres) fn release_unchanged(&self, connection: Reusable) {
+        self.released.keep(connection);
+    }
+
+    pub(in crate::postgres) fn close_spares(&self) {
+        self.released.take();
+        self.watcher.take();
+    }
+
     async fn login_state(&self, client: &Client) -> Result<LoginState, Error> {
         let messages =
             client.simple_query(LOGIN_STATE).await.map_err(|error| meaning(&self.place, LOGIN_STATE, &error))?;

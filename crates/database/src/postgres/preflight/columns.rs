@@ -20,7 +20,7 @@ WITH RECURSIVE tables (id) AS (
 SELECT * FROM (
     SELECT attrelid::regclass::text AS name, count(*) AS used, count(*) FILTER (WHERE attisdropped) AS dropped,
         cardinality($2::text[]) - count(*) FILTER (WHERE attname = ANY ($2::text[]::name[])) AS added
-    FROM pg_catalog.pg_attribute JOIN tables ON attrelid = id WHERE attnum > 0 GROUP BY attrelid
+    FROM pg_catalog.pg_attribute WHERE attrelid = ANY (ARRAY(SELECT id FROM tables)) AND attnum > 0 GROUP BY attrelid
 ) AS counted WHERE used + added > $3 ORDER BY name LIMIT 1";
 
 /// What follows `ADD` in a clause that adds no column.

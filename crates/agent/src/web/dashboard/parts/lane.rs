@@ -96,7 +96,7 @@ pub(crate) fn progress(scene: &Scene<'_>, change: &Change, nodes_max: usize) -> 
     };
     let active = || scene.state.nodes().values().filter(|node| node.is_active());
     let trial = scene.state.trial(flight.version);
-    let is_canary = |node: &Node| trial.is_some_and(|trial| trial.node == node.id);
+    let is_canary = |node: &Node| trial.is_some_and(|trial| trial.includes(node.id));
     let mut left: Vec<_> =
         active().filter(|node| !is_done(node)).map(|node| (node, work_of(scene, node, flight))).collect();
     let (left_count, all_count) = (left.len(), active().count());
@@ -106,7 +106,7 @@ pub(crate) fn progress(scene: &Scene<'_>, change: &Change, nodes_max: usize) -> 
     left.truncate(nodes_max);
     // Rows keep their places from one update to the next.
     left.sort_by_key(|(node, _)| &node.name);
-    let rows = left.iter().map(|(node, work)| row(node, *work, is_canary(node)));
+    let rows = left.iter().map(|(node, work)| row(node, *work, trial));
     html! {
         @if left_count > 0 {
             (table(["Node", "Progress", "Rate", "Time left", "Waits for"], rows, ""))
@@ -114,7 +114,11 @@ pub(crate) fn progress(scene: &Scene<'_>, change: &Change, nodes_max: usize) -> 
                 (all_count - left_count) " of " (count(all_count as u64, "node")) " done."
                 @if is_cut { " The " (nodes_max) " slowest are shown." }
             }
-            @if let Some(trial) = trial { (canary(scene, trial)) }
+            @match trial {
+                Some(trial) if trial.wave.is_some() => (wave(scene, trial, is_done)),
+                Some(trial) => (canary(scene, trial)),
+                None => {}
+            }
         }
     }
 }
@@ -129,8 +133,9 @@ fn waits(work: &Progress) -> Vec<String> {
     stops.chain(work.blockers.first().map(ToString::to_string)).chain(work.last_error.clone()).collect()
 }
 
-fn row(node: &Node, work: Option<&Progress>, is_canary: bool) -> [Markup; 5] {
-    let name = html! { (text::node_link(&node.name)) @if is_canary { " " (text::badge(Tone::Busy, "canary")) } };
+fn row(node: &Node, work: Option<&Progress>, trial: Option<&Trial>) -> [Markup; 5] {
+    let group = trial.map(|trial| trial.wave.map_or_else(|| "canary".to_owned(), |wave| format!("wave {wave}")));
+    let name = html! { (text::node_link(&node.name)) @if let Some(group) = group { " " (text::badge(Tone::Busy, &group)) } };
     let Some(work) = work else {
         return [name, html! { span.faint { "no report" } }, html! {}, html! {}, html! {}];
     };
@@ -151,6 +156,20 @@ fn row(node: &Node, work: Option<&Progress>, is_canary: bool) -> [Markup; 5] {
         html! { @if let Some(left_ms) = work.remaining_ms() { (duration(left_ms)) } },
         html! { @for reason in waits(work) { div.care { (reason) } } },
     ]
+}
+
+/// A grid of the nodes in the earlier waves, in this one, and in those to come.
+fn wave(scene: &Scene<'_>, trial: &Trial, is_done: impl Fn(&Node) -> bool) -> Markup {
+    let members = crate::view::cluster::members(scene.state, scene.around);
+    let (present, others): (Vec<_>, Vec<_>) =
+        super::node::by_urgency(&members).into_iter().partition(|member| trial.includes(member.node.id));
+    let (earlier, later): (Vec<_>, Vec<_>) = others.into_iter().partition(|member| is_done(&member.node));
+    let title = format!("Wave {}, which is compared with the untouched nodes", trial.wave.unwrap_or(1));
+    html! {
+        @for (title, members) in [("Earlier waves", earlier), (&title, present), ("Untouched", later)] {
+            @if !members.is_empty() { p { (title) } (super::node::map(&members)) }
+        }
+    }
 }
 
 /// The canary's present readings beside those of the untouched nodes.

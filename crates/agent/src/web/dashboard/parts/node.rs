@@ -68,6 +68,7 @@ pub(crate) fn doing(scene: &Scene<'_>, member: &Member, in_full: bool) -> Markup
     let works: Vec<_> = works.filter(|_| member.health != Health::Unreachable).collect();
     let shown = if in_full { works.len() } else { STEPS_MAX };
     html! {
+        @if let Some(parking) = &member.node.parking { div { "Parked by " (parking.by) ": " (text::brief(&parking.reason)) } }
         @let message = text::sentence(&member.health_message);
         @if !message.is_empty() { div { @if in_full { (message) } @else { (text::brief(&message)) } } }
         @else if works.is_empty() { span.faint { "idle" } }

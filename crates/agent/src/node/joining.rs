@@ -1,0 +1,208 @@
+//! How a database becomes a node of an agent that is a member.
+
+use super::admission;
+use super::databases::Databases;
+use super::fleet::Wanted;
+use crate::Error;
+use lockstep_core::command::FLEETS_FORMAT;
+use lockstep_core::message::JoinProblem;
+use lockstep_core::node::{Candidate, Role};
+use lockstep_core::step::Action;
+use lockstep_core::version::Entry;
+use lockstep_core::{
+    AgentId, Command, Drift, Engine, Fence, NodeId, Objects, Position, Refusal, Schema, State, Version,
+};
+use lockstep_database::{Control, Database, Host, Job, Kind, Patience};
+use tokio::sync::watch;
+
+/// The step's name in the ledger rows of versions that a database had when it joined.
+const INHERITED: &str = "(present when it joined)";
+
+impl Databases {
+    /// One attempt. A failed one leaves the database unclaimed: it may be another agent's.
+    pub(super) async fn try_join(&self, wanted: &Wanted, database: &dyn Database) -> Result<NodeId, Error> {
+        let (consensus, agent) = (&self.around.consensus, AgentId(self.identity.node_id));
+        let name = self.config.node_name(&wanted.settings);
+        let mut known =
+            consensus.with_state(|state| state.nodes_of(agent).find(|node| node.name == name).map(|node| node.id));
+        if let Some(node) = known.filter(|_| wanted.generation == 0) {
+            return Ok(node);
+        }
+        let _permit = self.joining.acquire().await;
+        let _visit = database.visit();
+
+        if wanted.is_found && self.is_copy_of_template(wanted, database).await? {
+            if let Some(node) = known.take() {
+                self.around.propose_and_await(Command::ReportDropped { node }).await?;
+            }
+            Host::renew_id(database).await?;
+        }
+        if let Some(node) = known {
+            return Ok(node);
+        }
+        let candidate = self.candidate(wanted, database).await?;
+        Ok(NodeId(self.around.propose_and_await(Command::AddNode { agent, candidate }).await?.0))
+    }
+
+    /// Fails for a database without a ledger whose schema or grants do not fit. It gets no ledger: it may be half restored, or no tenant at all.
+    async fn is_copy_of_template(&self, wanted: &Wanted, database: &dyn Database) -> Result<bool, Error> {
+        let (consensus, settings) = (&self.around.consensus, &wanted.settings);
+        let id = match database.ledger().await {
+            Err(lockstep_database::Error::NoLedger { .. }) => {
+                let schema = self.config.ignored().strip(database.schema().await?);
+                let can_join = consensus
+                    .with_state(|state| has_first_schema(state, &schema) || history(state, &schema).is_some());
+                if !can_join {
+                    return Err(self.differences(&schema).await);
+                }
+                return self.check_grants(wanted, database).await.map(|()| false);
+            }
+            ledger => ledger?.database_id,
+        };
+        let template =
+            settings.tenant_template.as_ref().filter(|template| settings.name.as_ref() != Some(template));
+        Ok(consensus.with_state(|state| {
+            template.and_then(|name| state.node_named(name)).is_some_and(|node| node.database_id == id)
+        }))
+    }
+
+    /// Fails if a tenant lacks a grant that its host has. Without default privileges every step succeeds, and requests fail.
+    async fn check_grants(&self, wanted: &Wanted, database: &dyn Database) -> Result<(), Error> {
+        let Some(server) = wanted.server.as_ref().filter(|_| database.engine() == Engine::Postgres) else {
+            return Ok(());
+        };
+        let of_host = self.config.connect(&server.settings)?.missing_grants().await?;
+        let mut missing = database.missing_grants().await?;
+        missing.retain(|grant| of_host.iter().all(|other| other.statement != grant.statement));
+        let Some(first) = missing.first() else { return Ok(()) };
+        let statements = Vec::from_iter(missing.iter().map(|grant| grant.statement.as_str())).join("; ");
+        let (database, reason) = (database.place().to_owned(), first.reason.clone());
+        Err(lockstep_database::Error::NoPermission {
+            database,
+            reason,
+            remedy: format!("let an administrator run there: {statements}"),
+        }
+        .into())
+    }
+
+    /// Fails unless the cluster would admit it: retries must not fill the log.
+    async fn candidate(&self, wanted: &Wanted, database: &dyn Database) -> Result<Candidate, Error> {
+        let (consensus, agent) = (&self.around.consensus, AgentId(self.identity.node_id));
+        let read = || {
+            admission::candidate(
+                &self.config,
+                &wanted.settings,
+                database,
+                &self.addresses,
+                &self.identity.cluster_id,
+            )
+        };
+        let (mut candidate, mut schema) = read().await?;
+        if wanted.settings.role == Role::Primary && self.inherit_history(database, &schema).await? {
+            (candidate, schema) = read().await?;
+        }
+        let checked = consensus.with_state(|state| {
+            // A cluster of the oldest format admits no candidate that names a newer one.
+            candidate.command_format = state.format();
+            if let Some(position) =
+                state.check_new_node(agent, &candidate).err().as_ref().and_then(differing_position)
+            {
+                candidate.objects = without_own_indexes(state, &schema, &state.objects_at(position));
+            }
+            state.check_new_node(agent, &candidate)
+        });
+        match checked {
+            Ok(()) => Ok(candidate),
+            Err(refusal) if differing_position(&refusal) == Some(&Position::default()) => {
+                Err(self.differences(&schema).await)
+            }
+            Err(refusal) => Err(lockstep_consensus::Error::from(refusal).into()),
+        }
+    }
+
+    /// Writes the settled versions into the ledger of a database that has today's schema and has executed nothing. True if it is one.
+    async fn inherit_history(&self, database: &dyn Database, schema: &Schema) -> Result<bool, Error> {
+        if database.ledger_rows(Version::BASELINE, u32::MAX).await?.iter().any(|row| row.step_name != INHERITED) {
+            return Ok(false);
+        }
+        let Some(jobs) = self.around.consensus.with_state(|state| history(state, schema)) else {
+            return Ok(false);
+        };
+        for job in jobs {
+            database.execute(&job, &watch::Sender::default(), &Control::default()).await?;
+        }
+        Ok(true)
+    }
+
+    /// The error for a new database whose schema does not fit.
+    async fn differences(&self, schema: &Schema) -> Error {
+        let first = &self.config.database[0];
+        let expected = match async { self.config.connect(first)?.schema().await }.await {
+            Ok(expected) => self.config.ignored().strip(expected),
+            Err(error) => return error.into(),
+        };
+        let refusal = match self.around.consensus.with_state(|state| half_done(state).cloned()) {
+            Some(change) => format!(
+                "change {change} has not ended, so it needs the cluster's first schema, or to be a copy of the template"
+            ),
+            None => "it has neither today's schema nor the cluster's first".to_owned(),
+        };
+        let Drift { differences, left_out, .. } = Drift::of(schema, &expected);
+        Error::SchemaDiffers { refusal, node: self.config.node_name(first).to_owned(), differences, left_out }
+    }
+}
+
+fn differing_position(refusal: &Refusal) -> Option<&Position> {
+    match refusal {
+        Refusal::JoinRefused { problem: JoinProblem::SchemaDiffers { position, .. }, .. } => Some(position),
+        _ => None,
+    }
+}
+
+/// The hashes of a schema, without the indexes that it has beyond the expected one.
+fn without_own_indexes(state: &State, schema: &Schema, expected: &Objects) -> Objects {
+    let mut objects = schema.hashed();
+    let differing = objects.delta_from(expected);
+    // The search is costly, and of no use once one table differs otherwise.
+    if state.format() >= FLEETS_FORMAT
+        && differing.keys().all(|table| schema.extra_indexes(table, expected).is_some())
+    {
+        objects.clone_from(expected);
+    }
+    objects
+}
+
+fn has_first_schema(state: &State, schema: &Schema) -> bool {
+    let first = state.objects_at(&Position::default());
+    without_own_indexes(state, schema, &first) == first
+}
+
+/// A change between two steps may need helper tables and rows that no schema shows.
+fn half_done(state: &State) -> Option<&String> {
+    state.unfinished_changes().find(|change| change.is_in_effect()).map(|change| &change.name)
+}
+
+/// Jobs that only record the settled versions, if the schema shows that a database has them all.
+fn history(state: &State, schema: &Schema) -> Option<Vec<Job>> {
+    if half_done(state).is_some()
+        || has_first_schema(state, schema)
+        || without_own_indexes(state, schema, state.objects()) != *state.objects()
+    {
+        return None;
+    }
+    let record = |entry: &Entry| {
+        Some(Job {
+            version: entry.version,
+            base: entry.base,
+            hash: entry.hash.clone(),
+            step_name: INHERITED.to_owned(),
+            kind: Kind::Forward,
+            action: Action::Nothing,
+            targets: Vec::new(),
+            scope: state.scope_of(entry.change),
+            fence: Fence(state.confirmation(entry)?.0),
+            patience: Patience::default(),
+        })
+    };
+    state.version_log().iter().filter(|entry| entry.is_settled()).map(record).collect()
+}

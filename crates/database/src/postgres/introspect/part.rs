@@ -1,0 +1,72 @@
+//! The part of the catalogues that has the objects of a scope. Planning a query in a new session costs more than running it, so queries
+//! that would find nothing are left out.
+
+use super::{Catalogue, classes};
+use crate::error::Error;
+use crate::statement::literal;
+use lockstep_core::footprint::Scope;
+
+/// Which queries run, and for which tables.
+pub(super) struct Part {
+    /// Their ids. `None`: all.
+    tables: Option<Vec<String>>,
+    pub(super) has_triggers: bool,
+    pub(super) has_policies: bool,
+    /// True: all objects that belong to no table are read. Otherwise only those whose names have no schema.
+    has_other_objects: bool,
+}
+
+impl Part {
+    pub(super) fn everything() -> Self {
+        Self { tables: None, has_triggers: true, has_policies: true, has_other_objects: true }
+    }
+
+    /// Everything, unless each name of the scope is a plain one that the server folds as the scope does.
+    pub(super) async fn of(catalogue: &mut Catalogue<'_>, scope: &Scope) -> Result<Self, Error> {
+        let is_plain = |name: &&str| {
+            name.matches('.').count() <= 1
+                && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.".contains(&byte))
+        };
+        let Some(names) = scope.names().filter(|names| names.iter().all(is_plain)) else {
+            return Ok(Self::everything());
+        };
+        let bare = Vec::from_iter(names.iter().filter_map(|name| name.rsplit('.').next()).map(literal)).join(", ");
+        let is_named = |column: &str| {
+            format!("lower(translate(split_part({column}, '(', 1), '\"`', '')) = ANY (ARRAY[{bare}]::text[])")
+        };
+        let sql = format!(
+            "SELECT c.oid::text, lower(concat(n.nspname, '.', c.relname)), c.relhastriggers,
+                c.oid IN (SELECT polrelid FROM pg_policy), EXISTS (SELECT FROM pg_proc WHERE oid >= 16384 AND {})
+             FROM {} AND {}",
+            is_named("proname"),
+            classes(""),
+            is_named("c.relname"),
+        );
+        let rows = catalogue.rows(&sql).await?;
+        let is_table = |name: &&str| rows.iter().any(|row| row.get::<_, &str>(1) == *name);
+        let any = |column: usize| rows.iter().any(|row| row.get(column));
+        Ok(Self {
+            tables: Some(rows.iter().map(|row| row.get(0)).collect()),
+            has_triggers: any(2),
+            has_policies: any(3),
+            has_other_objects: any(4) || !names.iter().filter(|name| name.contains('.')).all(is_table),
+        })
+    }
+
+    pub(super) fn has_objects(&self, kind: &str) -> bool {
+        self.has_other_objects || ["schema", "extension"].contains(&kind)
+    }
+
+    /// As [`classes`], for its tables.
+    pub(super) fn classes(&self, joined: &str) -> String {
+        match self.tables {
+            Some(_) => format!("pg_class c {joined} WHERE true{}", self.condition()),
+            None => classes(joined),
+        }
+    }
+
+    /// More of a condition for the table `c`.
+    pub(super) fn condition(&self) -> String {
+        self.tables.as_ref().map(|ids| format!(" AND c.oid = ANY ('{{{}}}')", ids.join(","))).unwrap_or_default()
+    }
+}

@@ -1,0 +1,79 @@
+//! What a host reads of all databases of its server, and how a tenant executes.
+
+use super::clients::{self, rows};
+use super::template::UNFINISHED;
+use super::{Postgres, claim, execute};
+use crate::statistics::Statement;
+use crate::tenants::{Adapter, ByDatabase, Reach, ServerCensus};
+use crate::{Control, Error, Health, Job, Owner};
+use lockstep_core::in_flight::Measurement;
+use lockstep_core::progress::Progress;
+use tokio::sync::watch;
+
+const DATABASES: &str =
+    "SELECT datname::text, oid FROM pg_database WHERE datname NOT IN ('postgres', 'template0', 'template1')";
+
+const SESSIONS: &str = "
+    SELECT d.datname::text, count(*) FILTER (WHERE state = 'active'), count(*) FILTER (WHERE wait_event_type = 'Lock')
+    FROM pg_database d LEFT JOIN pg_stat_activity ON datid = d.oid AND backend_type = 'client backend'
+        AND application_name <> current_setting('application_name')
+    WHERE datallowconn GROUP BY d.datname";
+
+#[async_trait::async_trait]
+impl Adapter for Postgres {
+    fn name(&self) -> &str {
+        self.server.database()
+    }
+
+    fn user(&self) -> &str {
+        self.server.user()
+    }
+
+    async fn census_of_server(&self) -> Result<ServerCensus, Error> {
+        clients::census(self, Reach::Server).await
+    }
+
+    async fn statements_of_server(&self, words: &[String]) -> Result<ByDatabase<Vec<Statement>>, Error> {
+        clients::statements(self, words, Reach::Server).await
+    }
+
+    async fn databases(&self) -> Result<ByDatabase<u32>, Error> {
+        let mut databases =
+            ByDatabase::from_iter(rows(self, DATABASES).await?.iter().map(|row| (row.get(0), row.get(1))));
+        databases.retain(|name, _| !name.starts_with(UNFINISHED));
+        Ok(databases)
+    }
+
+    async fn sessions(&self) -> Result<ByDatabase<Health>, Error> {
+        let health = |row: &tokio_postgres::Row| {
+            let count = |column: usize| u32::try_from(row.get::<_, i64>(column)).ok();
+            (
+                row.get(0),
+                Health { sessions_running: count(1), sessions_waiting_on_locks: count(2), ..Health::default() },
+            )
+        };
+        Ok(rows(self, SESSIONS).await?.iter().map(health).collect())
+    }
+
+    fn close_idle(&self) {
+        self.reader.discard();
+        self.introspection.take();
+        self.server.close_spares();
+    }
+
+    /// The reader holds the claim and is the watchdog: a new server process costs more than most steps.
+    async fn claim_and_execute(
+        &self,
+        owner: &Owner,
+        job: &Job,
+        progress: &watch::Sender<Progress>,
+        control: &Control,
+    ) -> Result<Measurement, Error> {
+        let reader = self.reader().await?;
+        if !claim::take_again(&reader, owner).await {
+            claim::claim(self, owner).await?;
+        }
+        self.server.watcher.keep(reader.clone());
+        execute::execute(&self.server, job, progress, control).await
+    }
+}
