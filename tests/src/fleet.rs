@@ -29,6 +29,43 @@ impl Cluster {
         self.wait_active(self.agents.len() + 1).await;
     }
 
+    /// Restarts the first agent as the host of all other schemas in its database, and accepts the template, which must exist.
+    ///
+    /// # Panics
+    ///
+    /// When the server refuses.
+    pub async fn find_schemas(&mut self) {
+        let grant =
+            "DO $$ BEGIN EXECUTE format('GRANT CREATE ON DATABASE %I TO lockstep', current_database()); END $$";
+        self.sql(&node(1), grant).await;
+        self.reload_with(toml::toml! {
+            tenants = "*"
+            template_schema = TEMPLATE
+        });
+        self.kill(&node(1));
+        self.start_agent(&node(1), &[]);
+        self.accept_schema().await;
+    }
+
+    /// Makes the first node's schema the expected one.
+    pub async fn accept_schema(&self) {
+        let accept =
+            async || match self.program(&["node", "accept", &node(1), "--reason", "migrated by hand"]).await {
+                (Some(0), said) if said.contains("accepted") => Ok(()),
+                (_, said) => Err(said),
+            };
+        crate::wait::until("the schema is accepted", accept).await;
+    }
+
+    /// Creates a schema in the first node's database, and runs statements there as the application's owner.
+    pub async fn create_schema(&self, name: &str, sql: &str) {
+        let sql = format!(
+            r#"CREATE SCHEMA "{name}" AUTHORIZATION shop_owner; SET ROLE shop_owner; SET search_path = "{name}", public; {sql};
+            GRANT USAGE ON SCHEMA "{name}" TO shop_app"#
+        );
+        self.sql(&node(1), &sql).await;
+    }
+
     /// Has the first agent reload its settings, with these further keys for its database.
     ///
     /// # Panics

@@ -623,6 +623,7 @@ impl Stand {
             fence: Fence(self.version),
             kind,
             targets: vec![],
+            part: None,
             scope: Default::default(),
             patience: Patience::default(),
         };

@@ -40,7 +40,7 @@ async fn django(engine: Engine) {
     shop.execute("INSERT INTO django_content_type (app_label, model) VALUES ('gone', 'model')").await;
     shop.execute("INSERT INTO shop_customer (mail) VALUES ('Ann@Example.org')").await;
     shop.cluster.start_agent(&node(1), &[]);
-    shop.accept_schema().await;
+    shop.cluster.accept_schema().await;
 
     let migrate = manage(5, "migrate");
     let said = shop.capture(&migrate, NEEDS_DECISION).await;
@@ -89,6 +89,57 @@ async fn django(engine: Engine) {
         "a renamed model keeps its permissions"
     );
     assert_eq!(shop.capture(&migrate, 0).await, "the command ran no migration\n");
+    shop.cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn django_tenants() {
+    let manage = |migrations: u32, command: &str| {
+        format!(
+            "env TENANTS=1 MIGRATIONS={migrations} {} {} {command}",
+            tool("python-frameworks/bin/python"),
+            project("django/manage.py")
+        )
+    };
+    let mut shop = Shop::start(Engine::Postgres).await;
+    shop.on_node(&manage(1, "migrate_schemas --shared")).await;
+    for schema in ["tenant_template", "acme"] {
+        shop.cluster.create_schema(schema, "").await;
+        shop.on_node(&manage(1, &format!("migrate_schemas --schema {schema}"))).await;
+    }
+    shop.cluster.find_schemas().await;
+    shop.cluster.wait_active(2).await;
+
+    let said = shop.capture(&manage(3, "migrate_schemas"), FAILED).await;
+    assert!(said.contains("did not look at the schema tenant_template"), "{said}");
+    let script = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(
+        &script,
+        ["--shared", "--schema tenant_template"]
+            .map(|part| manage(3, &format!("migrate_schemas {part}")))
+            .join(" && "),
+    )
+    .unwrap();
+    let migrate = format!("sh {}", script.path().display());
+    shop.capture(&migrate, 0).await;
+    shop.prepare(2).await;
+    shop.run("node create newcomer", 0).await;
+
+    assert_eq!(shop.capture(&migrate, 0).await, "the command ran no migration\n");
+    for schema in ["acme", "newcomer"] {
+        shop.on_node(&manage(3, &format!("migrate_schemas --schema {schema} --check"))).await;
+        assert_eq!(
+            shop.texts(&format!("SELECT name FROM {schema}.auth_permission WHERE codename = 'add_order'")).await,
+            ["Can add order"]
+        );
+    }
+    let schemas_with = |column: &str| {
+        format!(
+            "SELECT table_schema::text FROM information_schema.columns WHERE column_name = '{column}' ORDER BY 1"
+        )
+    };
+    assert_eq!(shop.texts(&schemas_with("note")).await, ["acme", "newcomer", "tenant_template"]);
+    assert_eq!(shop.texts(&schemas_with("paid_until")).await, ["public"]);
     shop.cluster.finish().await;
 }
 
@@ -239,19 +290,6 @@ impl Shop {
             .await
             .unwrap();
         assert!(ended.status.success(), "{line}: {}", String::from_utf8_lossy(&ended.stderr));
-    }
-
-    /// Makes the node's schema the expected one.
-    async fn accept_schema(&self) {
-        let accept = async || match self
-            .cluster
-            .program(&["node", "accept", &node(1), "--reason", "migrated by hand"])
-            .await
-        {
-            (Some(0), said) if said.contains("accepted") => Ok(()),
-            (_, said) => Err(said),
-        };
-        lockstep_tests::wait::until("the schema is accepted", accept).await;
     }
 
     async fn execute(&self, sql: &str) {

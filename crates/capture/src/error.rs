@@ -46,6 +46,11 @@ pub enum Error {
     /// Two runs of the command applied different migrations.
     #[error("the command ran other migrations the second time, or ran them in another order")]
     NotRepeatable,
+    /// The tenants would miss their migrations.
+    #[error(
+        "the command did not look at the schema {0}, and the copy has no tenants; with django-tenants, run: sh -c './manage.py migrate_schemas --shared && ./manage.py migrate_schemas --schema {0}'"
+    )]
+    TemplateNotMigrated(String),
     /// A person has edited a file, and its migration has changed too.
     #[error("{file} was edited, and its migration {migration} has changed as well")]
     Diverged {

@@ -18,6 +18,7 @@ mod permissions;
 mod recording;
 mod sandbox;
 mod syntax;
+mod tenant_schemas;
 
 pub use command::Command;
 pub use error::Error;
@@ -33,6 +34,7 @@ use permissions::{Changes, Snapshot};
 use sandbox::{Ids, Sandbox, Server};
 use std::collections::BTreeSet;
 use std::time::SystemTime;
+use tenant_schemas::Part;
 
 /// The schema on which the pending migrations run.
 #[derive(Clone, Debug)]
@@ -45,6 +47,8 @@ pub struct Base {
     pub scripts: Vec<String>,
     /// True: a statement that the throwaway server refuses is a warning, not an error.
     pub may_be_incomplete: bool,
+    /// Set for a PostgreSQL database with a schema for each tenant.
+    pub template_schema: Option<String>,
 }
 
 /// The files that the folder should have.
@@ -67,35 +71,37 @@ pub async fn capture(base: &Base, command: Command<'_>, existing: &[Change]) -> 
     let mut warnings = Vec::from_iter(sandbox.refused.iter().map(|refused| format!("the copy lacks {refused}")));
     let schema = sandbox.schema().await?;
     let applied = applied_migrations(&sandbox, &schema).await?;
-    let old_permissions = Snapshot::read(&sandbox, &schema).await?;
+    let parts = Part::all(base.template_schema.as_deref());
+    let old_permissions = permissions(&sandbox, &schema, &parts).await?;
 
-    let run = record(&sandbox, command).await?;
+    let runs = record(&sandbox, command, &parts).await?;
     let wanted = sandbox.schema().await?;
-    let new_permissions = Snapshot::read(&sandbox, &wanted).await?;
-    warnings.extend(
-        run.tables_written_outside
-            .iter()
-            .map(|table| format!("the command writes {table} outside of its migrations; if your databases need those rows, add them in a migration")),
-    );
+    let new_permissions = permissions(&sandbox, &wanted, &parts).await?;
+    warnings.extend(runs.iter().flat_map(|run| &run.tables_written_outside).map(|table| {
+        format!("the command writes {table} outside of its migrations; if your databases need those rows, add them in a migration")
+    }));
 
-    let twin = match run.migrations.is_empty() {
-        true => Run::default(),
-        false => record(&server.sandbox(Ids::Shifted).await?, command).await?,
+    let twins = match runs.iter().all(|run| run.migrations.is_empty()) {
+        true => parts.iter().map(|_| Run::default()).collect(),
+        false => record(&server.sandbox(Ids::Shifted).await?, command, &parts).await?,
     };
-    if !run.ids().eq(twin.ids()) {
-        return Err(Error::NotRepeatable);
+    let (mut folder, mut drafts, mut last_writes) = (Folder::new(existing), Vec::new(), Vec::new());
+    for (at, (run, twin)) in runs.into_iter().zip(twins).enumerate() {
+        if !run.ids().eq(twin.ids()) {
+            return Err(Error::NotRepeatable);
+        }
+        let mut permissions = Changes::between(base.engine, &old_permissions[at], &new_permissions[at]);
+        for (mut migration, mut twin) in run.migrations.into_iter().zip(twin.migrations) {
+            let writes = permissions.take_named(&migration.permission_words(base.engine));
+            migration.replace_permission_writes(&writes);
+            twin.replace_permission_writes(&writes);
+            parts[at].add(&mut drafts, Draft::of(base.engine, &migration, &twin));
+        }
+        let writes = permissions.statements(&folder.captured_permissions());
+        last_writes.extend(writes.iter().map(|text| parts[at].enclose(&terminated(base.engine, text))));
     }
-
-    let mut folder = Folder::new(existing);
-    let mut permissions = Changes::between(base.engine, &old_permissions, &new_permissions);
-    for (mut migration, mut twin) in run.migrations.into_iter().zip(twin.migrations) {
-        let writes = permissions.take_named(&migration.permission_words(base.engine));
-        migration.replace_permission_writes(&writes);
-        twin.replace_permission_writes(&writes);
-        folder.add_migration(Draft::of(base.engine, &migration, &twin))?;
-    }
-    let writes = permissions.statements(&folder.captured_permissions());
-    folder.add_permissions(&Vec::from_iter(writes.iter().map(|text| terminated(base.engine, text))));
+    drafts.into_iter().try_for_each(|draft| folder.add_migration(draft))?;
+    folder.add_permissions(&last_writes);
     let files = folder.finish(&applied)?;
     if !files.is_empty() {
         replay(&server.sandbox(Ids::Usual).await?, &files, &wanted).await?;
@@ -103,8 +109,8 @@ pub async fn capture(base: &Base, command: Command<'_>, existing: &[Change]) -> 
     Ok(Capture { files, warnings })
 }
 
-/// Runs the command, and sorts its statements into migrations.
-async fn record(sandbox: &Sandbox, command: Command<'_>) -> Result<Run, Error> {
+/// Runs the command, and sorts its statements into the migrations of each part.
+async fn record(sandbox: &Sandbox, command: Command<'_>, parts: &[Part<'_>]) -> Result<Vec<Run>, Error> {
     let started = SystemTime::now();
     sandbox.start_log().await?;
     command.run(&sandbox.address).await?;
@@ -113,11 +119,28 @@ async fn record(sandbox: &Sandbox, command: Command<'_>) -> Result<Run, Error> {
         return Err(Error::NotConnected(sandbox.address.engine));
     }
     let (engine, period) = (sandbox.address.engine, started..=SystemTime::now());
-    let mut statements = recording::read(engine, &log, sandbox.names().await?)?;
-    for statement in &mut statements {
-        statement.text.sql = clock::without_current_times(engine, &statement.text.sql, &period);
+    let mut runs = Vec::new();
+    for part in parts {
+        let mut statements = recording::read(engine, &part.entries_of(&log)?, sandbox.names().await?)?;
+        if let Part::Tenants { template } = part
+            && statements.is_empty()
+        {
+            return Err(Error::TemplateNotMigrated((*template).to_owned()));
+        }
+        for statement in &mut statements {
+            statement.text.sql = clock::without_current_times(engine, &statement.text.sql, &period);
+        }
+        runs.push(Run::of(engine, statements)?);
     }
-    Run::of(engine, statements)
+    Ok(runs)
+}
+
+async fn permissions(sandbox: &Sandbox, schema: &Schema, parts: &[Part<'_>]) -> Result<Vec<Snapshot>, Error> {
+    let mut snapshots = Vec::new();
+    for part in parts {
+        snapshots.push(Snapshot::read(sandbox, &part.tables_of(schema)).await?);
+    }
+    Ok(snapshots)
 }
 
 /// The migrations that the tools' tables list.

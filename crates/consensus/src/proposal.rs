@@ -92,7 +92,9 @@ impl Proposal {
             Command::ReportBatch { reports } => {
                 reports.iter().all(|report| Self::is_report_of(report, state, sender))
             }
-            Command::MoveAgent { agent, .. } | Command::AddNode { agent, .. } => *agent == sender,
+            Command::MoveAgent { agent, .. }
+            | Command::AddNode { agent, .. }
+            | Command::AddSchema { agent, .. } => *agent == sender,
             Command::ReportCaughtUp { node, .. }
             | Command::ReportDrift { node, .. }
             | Command::ReportLedgerMismatch { node, .. }

@@ -122,7 +122,9 @@ pub(crate) fn start_trial(state: &mut State, flight: &InFlight, wave: usize) {
     let record = &change.steps[flight.step];
     let writes = matches!(record.step.forward, Action::Statements { .. } | Action::Backfill(_));
     let Some(canary) = change.canary.as_ref().filter(|_| writes && !record.is_rollback()) else { return };
-    let mut untouched = Vec::from_iter(state.nodes.values().filter(|node| node.is_primary() && node.counts()));
+    let mut untouched = Vec::from_iter(
+        state.nodes.values().filter(|node| node.is_primary() && node.counts() && !node.skips(&record.step)),
+    );
     let primaries = untouched.len();
     untouched.retain(|node| change.waves.is_empty() || !node.position.holds(flight.version));
     untouched.sort_by_key(|node| (Some(&node.name) != canary.node.as_ref(), &node.name));

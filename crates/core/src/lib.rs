@@ -43,6 +43,7 @@ pub mod session;
 pub mod source;
 pub mod state;
 pub mod step;
+pub mod tenant_schema;
 pub mod text;
 pub mod token;
 pub mod turn;

@@ -6,6 +6,7 @@ use crate::ids::{AgentId, NodeId, Timestamp, Version};
 use crate::objects::Objects;
 use crate::parking::Parking;
 use crate::position::Position;
+use crate::tenant_schema::TenantSchema;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::collections::BTreeSet;
@@ -114,6 +115,9 @@ pub struct Node {
     /// Names of the indexes that only this node has. They are no drift.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub own_indexes: BTreeSet<String>,
+    /// Set when it is one schema of a database.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tenant_schema: Option<TenantSchema>,
 }
 
 /// Whether a node counts in the gates.

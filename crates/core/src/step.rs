@@ -1,6 +1,7 @@
 //! A step: the smallest unit that a cluster executes, settles or reverts as one.
 
 use crate::message::Flaw;
+use crate::tenant_schema::Part;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use std::fmt;
@@ -100,6 +101,9 @@ pub struct Step {
     /// The name of a [job](crate::job) that must run on a node's database before the node executes this step. Needs format 13.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub job: Option<String>,
+    /// Set where each tenant has a schema. Needs format 14.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub part: Option<Part>,
 }
 
 /// What a step takes of one node's database, projected from what it took on a sample of that node's rows.
@@ -133,6 +137,7 @@ impl Step {
             is_scaffolding: false,
             restores_at_once: false,
             is_point_of_no_return: false,
+            part: None,
             job: None,
             can_follow_release: false,
             is_housekeeping: false,
@@ -244,6 +249,15 @@ impl Step {
         self.forward.changes_schema() || self.revert.as_ref().is_some_and(Action::changes_schema)
     }
 
+    /// All of its texts that may name a table.
+    pub fn sql_mut(&mut self) -> Vec<&mut String> {
+        let actions = [&mut self.forward].into_iter().chain(&mut self.revert).flat_map(Action::sql_mut);
+        actions
+            .chain(self.preconditions.iter_mut().flat_map(Assertion::sql_mut))
+            .chain(&mut self.targets)
+            .collect()
+    }
+
     /// What is wrong with it; `None` if nothing is.
     #[must_use]
     pub fn problem(&self) -> Option<Flaw> {
@@ -263,7 +277,31 @@ impl Step {
     }
 }
 
+impl Assertion {
+    /// Its name may hold a remedy.
+    fn sql_mut(&mut self) -> [&mut String; 2] {
+        [&mut self.name, &mut self.violations_query]
+    }
+}
+
 impl Action {
+    /// All of its texts that may name a table.
+    pub fn sql_mut(&mut self) -> Vec<&mut String> {
+        match self {
+            Self::Nothing => Vec::new(),
+            Self::Statements { statements, .. } => statements.iter_mut().collect(),
+            Self::Assert { assertions } => assertions.iter_mut().flat_map(Assertion::sql_mut).collect(),
+            Self::Backfill(Backfill { table, write, only_where, .. }) => {
+                let written = match write {
+                    RowWrite::Set(set) | RowWrite::Copy(set) => vec![set],
+                    RowWrite::Insert { select, end } => vec![select, end],
+                    RowWrite::Delete => Vec::new(),
+                };
+                written.into_iter().chain([table]).chain(only_where).collect()
+            }
+        }
+    }
+
     fn problem(&self) -> Option<Flaw> {
         match self {
             Self::Nothing => None,

@@ -188,6 +188,7 @@ mod tests {
             fence: Fence(50),
             kind: Kind::from_name(kind).unwrap(),
             targets: vec![],
+            part: None,
             scope: Default::default(),
             patience: Patience::default(),
         }

@@ -3,6 +3,7 @@
 use crate::ledger::State;
 use lockstep_core::footprint::Scope;
 use lockstep_core::step::Action;
+use lockstep_core::tenant_schema::Part;
 use lockstep_core::{Fence, Version};
 use std::time::Duration;
 
@@ -25,6 +26,8 @@ pub struct Job {
     pub kind: Kind,
     /// The tables that it is about ([`lockstep_core::Step::targets`]): who holds them is waited out before each attempt.
     pub targets: Vec<String>,
+    /// [`lockstep_core::Step::part`].
+    pub part: Option<Part>,
     /// The objects that it may change. Other jobs may change all others meanwhile.
     pub scope: Scope,
     /// How long to wait for what.

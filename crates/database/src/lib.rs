@@ -61,7 +61,7 @@ pub use grant::{Grant, Need};
 pub use health::Health;
 pub use job::{Job, Kind, Patience};
 pub use ledger::{Ledger, Owner};
-pub use options::Options;
+pub use options::{HostSchemas, Options};
 pub use postgres::{Pooler, ignored_libpq_variables};
 pub use preflight::Limits;
 pub use probe::Probe;

@@ -7,4 +7,15 @@ pub struct Options {
     pub ignored_standbys: Vec<String>,
     /// True: a step may stop all commits of a Galera cluster or a replication group while it rebuilds a table.
     pub allows_cluster_stall: bool,
+    /// Set for a PostgreSQL database with a schema for each tenant.
+    pub host_schemas: Option<HostSchemas>,
+}
+
+/// The schemas that belong to such a database's own node, beside those of extensions. It ignores all others.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct HostSchemas {
+    /// A name that needs no quotes.
+    pub template: String,
+    /// Those that all tenants use.
+    pub shared: Vec<String>,
 }

@@ -28,20 +28,33 @@ struct Kept<T> {
     _keeper: Arc<Keeper>,
 }
 
-/// At most one unused connection. Clones share it.
-#[derive(Clone)]
-pub(crate) struct Spare<T>(Arc<Mutex<Option<Kept<T>>>>);
+/// Unused connections: at most one, unless it is a [pool](Spare::pool). Clones share them.
+pub(crate) struct Spare<T> {
+    kept: Arc<Mutex<VecDeque<Kept<T>>>>,
+    capacity: usize,
+}
 
 impl<T> Default for Spare<T> {
     fn default() -> Self {
-        Self(Arc::default())
+        Self { kept: Arc::default(), capacity: 1 }
+    }
+}
+
+impl<T> Clone for Spare<T> {
+    fn clone(&self) -> Self {
+        Self { kept: Arc::clone(&self.kept), ..*self }
     }
 }
 
 impl<T: Send + 'static> Spare<T> {
+    /// The same connections, for many users at once.
+    pub(crate) fn pool(&self) -> Self {
+        Self { capacity: SPARES_MAX, ..self.clone() }
+    }
+
     /// The server may have closed it meanwhile.
     pub(crate) fn take(&self) -> Option<T> {
-        let kept = lock(&self.0).take()?;
+        let kept = lock(&self.kept).pop_front()?;
         lock(&*kept.connection.upgrade()?).take()
     }
 
@@ -54,7 +67,9 @@ impl<T: Send + 'static> Spare<T> {
             drop(held);
         });
         let keeper = Arc::new(Keeper(task.abort_handle()));
-        *lock(&self.0) = Some(Kept { connection, _keeper: Arc::clone(&keeper) });
+        let mut kept = lock(&self.kept);
+        kept.push_front(Kept { connection, _keeper: Arc::clone(&keeper) });
+        kept.truncate(self.capacity);
 
         let mut keepers = lock(&KEEPERS);
         keepers.retain(|keeper| keeper.strong_count() > 0);

@@ -68,6 +68,7 @@ fn nothing() -> lockstep_core::Step {
         is_scaffolding: false,
         restores_at_once: false,
         is_point_of_no_return: false,
+        part: None,
         job: None,
         can_follow_release: false,
         is_housekeeping: false,

@@ -19,6 +19,7 @@ mod shared;
 mod slot;
 mod soak;
 mod standbys;
+mod tenant_schema;
 mod work;
 
 use crate::duty::Lane;

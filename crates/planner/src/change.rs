@@ -7,6 +7,8 @@ use crate::plan::{self, Error, Plan, Target};
 use crate::plan_file;
 use crate::script::{Directive, Line, Script};
 use crate::source::{self, Change, File, Language, annotations};
+use crate::tenant_schemas::Resolver;
+use lockstep_core::tenant_schema::Part;
 use std::sync::Arc;
 
 /// Plans a change. The catalog is moved on to what it will be after it; after a plan file whose steps were written by hand,
@@ -28,8 +30,14 @@ pub fn plan_change(target: Target, change: &Change, catalog: &mut Catalog) -> Re
 }
 
 fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
-    let spec = plan_file::parse(&change.file.shown, &change.name, &change.file.text)?;
-    *catalog = Catalog::unknown();
+    let mut spec = plan_file::parse(&change.file.shown, &change.name, &change.file.text)?;
+    let before = std::mem::replace(catalog, Catalog::unknown());
+    if let Some(template) = before.schema.template() {
+        catalog.schema.set_template(template);
+        for step in &mut spec.steps {
+            step.part.get_or_insert_with(|| Part::Tenants { template: template.to_owned() });
+        }
+    }
     let remarks = vec!["its steps were written by hand: nothing is known of what they cost".to_owned()];
     Ok(Plan {
         change: spec,
@@ -50,6 +58,7 @@ fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
 pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mut Catalog) -> Result<Plan, Error> {
     refuse_unsupported(target, changes)?;
     let (mut all, mut remarks, mut bookkeeping) = (Script::default(), Vec::new(), Bookkeeping::default());
+    let mut resolver = Resolver::new(catalog);
     for change in changes {
         let shown = &change.file.shown;
         if change.language == Language::Toml {
@@ -59,6 +68,7 @@ pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mu
         }
         let (mut script, own) = read(target, change)?;
         remarks.extend(own);
+        resolver.resolve(&mut script.statements);
 
         let file: Arc<str> = shown.as_str().into();
         let lines = script.statements.iter_mut().map(|statement| &mut statement.line);
@@ -83,7 +93,8 @@ pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mu
 
 fn of_script(target: Target, change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
     refuse_unsupported(target, std::slice::from_ref(change))?;
-    let (script, remarks) = read(target, change)?;
+    let (mut script, remarks) = read(target, change)?;
+    Resolver::new(catalog).resolve(&mut script.statements);
     // Written statements stay in place: separate changes keep their order only where their footprints meet.
     let mut bookkeeping = Bookkeeping::default();
     bookkeeping.add_file(target.engine, change, &Line::from(1), &script.statements, catalog);

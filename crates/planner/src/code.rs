@@ -10,6 +10,7 @@ use crate::plan::{self, Target};
 use crate::rules;
 use crate::script::{self, Statement};
 use crate::source::{Change, Language};
+use crate::tenant_schemas::{Resolver, Session};
 use crate::tokens::plain_words;
 use lockstep_core::Engine;
 use lockstep_core::rehearsal::{Recording, Script};
@@ -41,21 +42,23 @@ impl Code {
             return None;
         }
         let (mut code, mut earlier) = (Self::default(), Vec::new());
+        let (mut resolver, mut session) = (Resolver::new(catalog), Session::default());
         for (change, Change { file, .. }) in
             changes.iter().take_while(|one| one.language == Language::Sql).enumerate()
         {
-            for (at, statement) in
-                plan::read(target, &file.shown, &file.text).ok()?.statements.into_iter().enumerate()
-            {
+            let mut statements = plan::read(target, &file.shown, &file.text).ok()?.statements;
+            resolver.resolve(&mut statements);
+            for (at, statement) in statements.into_iter().enumerate() {
+                session.push(&statement.sql, statement.part.as_ref());
                 if rules::is_self_contained(&statement, &earlier, catalog) {
-                    code.script.code.push(earlier.len());
+                    code.script.code.push(session.statements.len() - 1);
                     code.places.push(Place { change, statement: at, line: statement.line.number });
                 }
                 earlier.push(statement);
             }
         }
-        earlier.truncate(code.script.code.last()? + 1);
-        code.script.statements = earlier.into_iter().map(|statement| statement.sql).collect();
+        session.statements.truncate(code.script.code.last()? + 1);
+        code.script.statements = session.statements;
         Some(code)
     }
 

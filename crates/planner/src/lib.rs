@@ -16,6 +16,7 @@ mod replay;
 mod rules;
 pub mod script;
 pub mod source;
+mod tenant_schemas;
 mod tokens;
 mod wording;
 

@@ -28,6 +28,7 @@ use lockstep_core::Engine;
 use lockstep_core::change::Spec;
 use lockstep_core::limits::{Limits, Table, read_setting};
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, RowWrite, Step};
+use lockstep_core::tenant_schema::Part;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 
@@ -71,6 +72,8 @@ struct StepTable {
     targets: Vec<String>,
     requires: Option<ClientRequirement>,
     approval: Option<bool>,
+    #[serde(default)]
+    shared: bool,
 }
 
 #[derive(Deserialize)]
@@ -160,6 +163,7 @@ fn step(table: StepTable) -> Result<Step, String> {
     Ok(Step {
         preconditions: assertions(table.preconditions),
         targets: table.targets,
+        part: table.shared.then_some(Part::Shared),
         requires: table.requires.unwrap_or(usual.requires),
         needs_approval: table.approval.unwrap_or(usual.needs_approval),
         is_heavy: matches!(usual.forward, Action::Backfill(_)),

@@ -4,6 +4,7 @@ use crate::catalog::Catalog;
 use crate::plan::{self, Error, Target};
 use crate::script::Statement;
 use crate::source::File;
+use crate::tenant_schemas::Resolver;
 use crate::tokens::{Reader, opened};
 use crate::wording::Refused;
 use crate::{name, rules};
@@ -47,7 +48,8 @@ fn read(
     catalog: &mut Catalog,
     mut skipped: Option<&mut Vec<String>>,
 ) -> Result<(), Error> {
-    let statements = plan::read(target, file, text)?.statements;
+    let mut statements = plan::read(target, file, text)?.statements;
+    Resolver::new(catalog).resolve(&mut statements);
     let mut rest = &statements[..];
     while let Some(statement) = rest.first() {
         let (taken, drafts) = rules::plan(target, rest, catalog);

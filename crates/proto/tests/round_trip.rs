@@ -14,6 +14,7 @@ use lockstep_core::progress::{Activity, LockHolder, Progress};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Size, Table};
 use lockstep_core::session::{self, Compatibility, Eviction};
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, Prediction, RowWrite, Step};
+use lockstep_core::tenant_schema::{Part, TenantSchema};
 use lockstep_core::version::{Entry, Outcome};
 use lockstep_core::wave::Wave;
 use lockstep_core::{
@@ -87,6 +88,7 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
         is_scaffolding: true,
         restores_at_once: true,
         is_point_of_no_return: true,
+        part: Some(Part::Tenants { template: "template".into() }),
         job: Some("fill_slugs".to_owned()),
         can_follow_release: true,
         is_housekeeping: true,
@@ -334,6 +336,7 @@ fn member(status: node::Status, raft_role: Option<view::RaftRole>, health: view:
         }),
         labels: ["internal".into()].into(),
         own_indexes: ["by_name".into()].into(),
+        tenant_schema: Some(TenantSchema { host: "shop".into(), template: "template".into() }),
     };
     view::Member {
         node,

@@ -140,6 +140,7 @@ impl Copy {
             fence: Fence(self.version),
             kind: Kind::Forward,
             targets: Vec::new(),
+            part: step.part.clone(),
             scope: Default::default(),
             patience: Patience::default(),
         };

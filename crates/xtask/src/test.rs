@@ -16,10 +16,11 @@ use tempfile::TempDir;
 const SQUAWK: &str = "squawk-cli==2.70.0";
 
 /// The frameworks whose migrations are captured, with their drivers.
-const PYTHON_FRAMEWORKS: [&str; 6] = [
+const PYTHON_FRAMEWORKS: [&str; 7] = [
     "alembic==1.20.1",
     "dj-database-url==3.2.0",
     "Django==5.2.20",
+    "django-tenants==4.0.1",
     "psycopg[binary]==3.3.11",
     "PyMySQL==1.2.4",
     "SQLAlchemy==2.1.10",

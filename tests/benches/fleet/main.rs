@@ -2,6 +2,7 @@
 
 #[path = "../shared/machine.rs"]
 mod machine;
+mod schemas;
 mod simulated;
 mod story;
 #[path = "../shared/summary.rs"]
@@ -27,7 +28,7 @@ const CREATE_PLAIN: &str = "CREATE TABLE plain (id bigint PRIMARY KEY, name text
 async fn main() -> Result<()> {
     let mut fleets = Vec::from_iter(std::env::args().skip(1).filter(|argument| argument != "--bench"));
     if fleets.is_empty() {
-        fleets = ["postgres:200", "postgres:1000", "mariadb:200", "story:200", "simulated:100000"]
+        fleets = ["postgres:200", "postgres:1000", "mariadb:200", "schemas:2000", "story:200", "simulated:100000"]
             .map(str::to_owned)
             .into();
     }
@@ -36,6 +37,7 @@ async fn main() -> Result<()> {
         println!("{fleet}");
         match fleet.split_once(':').context("write ENGINE:TENANTS")? {
             ("simulated", nodes) => simulated::run(nodes.parse()?)?,
+            ("schemas", tenants) => schemas::run(tenants.parse()?).await?,
             ("story", tenants) => story::run(tenants.parse()?).await?,
             (engine, tenants) => measure(engine.parse().ok().context("no such engine")?, tenants.parse()?).await?,
         }
@@ -74,6 +76,11 @@ async fn start(engine: Engine, tenants: usize) -> Cluster {
     }
     let begun = Instant::now();
     cluster.start_agent(&node(1), &[]);
+    await_joins(&cluster, tenants + 2, begun).await;
+    cluster
+}
+
+async fn await_joins(cluster: &Cluster, nodes: usize, begun: Instant) {
     let client = cluster.client().await;
     let count = async || {
         client
@@ -81,11 +88,10 @@ async fn start(engine: Engine, tenants: usize) -> Cluster {
             .await
             .map_or(0, |status| status.members.iter().filter(|member| member.node.is_active()).count())
     };
-    while count().await < tenants + 2 {
+    while count().await < nodes {
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
     println!("  all join for the first time: {:.1?}", begun.elapsed());
-    cluster
 }
 
 async fn measure(engine: Engine, tenants: usize) -> Result<()> {

@@ -1,4 +1,7 @@
-"""A Django project whose only setting of note is the database from DATABASE_URL. MIGRATIONS says how many it has."""
+"""A Django project whose only setting of note is the database from DATABASE_URL. MIGRATIONS says how many it has.
+
+With TENANTS, each customer has a schema.
+"""
 
 import os
 import sys
@@ -15,6 +18,13 @@ settings.configure(
     DATABASES={"default": dj_database_url.config()},
     INSTALLED_APPS=["django.contrib.contenttypes", "django.contrib.auth", "shop"],
 )
+if "TENANTS" in os.environ:
+    settings.DATABASES["default"]["ENGINE"] = "django_tenants.postgresql_backend"
+    settings.DATABASE_ROUTERS = ["django_tenants.routers.TenantSyncRouter"]
+    settings.TENANT_MODEL = "customers.Tenant"
+    settings.TENANT_APPS = settings.INSTALLED_APPS
+    settings.SHARED_APPS = ["django_tenants", "customers", "django.contrib.contenttypes", "django.contrib.auth"]
+    settings.INSTALLED_APPS = [*settings.SHARED_APPS, "shop"]
 django.setup()
 load_all = MigrationLoader.load_disk
 
@@ -23,7 +33,7 @@ def load_release(loader):
     load_all(loader)
     last = int(os.environ["MIGRATIONS"])
     for app, name in list(loader.disk_migrations):
-        if app == "shop" and int(name[:4]) > last:
+        if app in ("shop", "customers") and int(name[:4]) > last:
             del loader.disk_migrations[app, name]
 
 

@@ -22,7 +22,7 @@ async fn start(mut tables: toml::Table) -> Cluster {
     cluster
 }
 
-async fn run(cluster: &Cluster, line: &str, expected: i32) -> String {
+pub(super) async fn run(cluster: &Cluster, line: &str, expected: i32) -> String {
     let (exit, said) = cluster.program(&Vec::from_iter(line.split(' '))).await;
     assert_eq!(exit, Some(expected), "{line}: {said}");
     said
@@ -32,11 +32,11 @@ fn has(status: &ClusterStatus, name: &str, holds: impl Fn(&Node) -> bool) -> boo
     status.members.iter().any(|member| member.node.name == name && holds(&member.node))
 }
 
-async fn wait_warning(cluster: &Cluster, text: &str) {
+pub(super) async fn wait_warning(cluster: &Cluster, text: &str) {
     cluster.wait_status(text, |status| status.warnings.iter().any(|warning| warning.message.contains(text))).await;
 }
 
-async fn wait_blocker(cluster: &Cluster, text: &str) {
+pub(super) async fn wait_blocker(cluster: &Cluster, text: &str) {
     let is_named = |status: &ClusterStatus| {
         let mut blockers = status.gates.iter().flat_map(|gate| &gate.gate.blockers);
         blockers.any(|blocker| format!("{}: {}", blocker.name, blocker.reason).contains(text))

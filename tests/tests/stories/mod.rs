@@ -21,6 +21,7 @@ pub(crate) mod recovery;
 pub(crate) mod rehearsal;
 pub(crate) mod replica;
 pub(crate) mod restored;
+mod schemas;
 pub(crate) mod secrets;
 mod shop;
 pub(crate) mod tenants;

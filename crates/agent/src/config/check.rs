@@ -20,6 +20,14 @@ pub(super) fn optional_name(given: &Option<String>) -> Check {
     given.as_deref().map_or(Ok(()), name)
 }
 
+/// It is replaced wherever it stands in SQL, so it must be no word of the language or of Lockstep's own.
+pub(super) fn template_schema(given: &Option<String>) -> Check {
+    let is_plain = |name: &str| name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'_'));
+    let is_valid =
+        given.as_deref().is_none_or(|name| is_plain(name) && name.contains('_') && name.contains("template"));
+    must_be(is_valid, "a name of small letters with `_` and `template` in it, such as tenant_template")
+}
+
 pub(super) fn pattern(given: &Option<String>) -> Check {
     let is_valid = given.as_ref().is_none_or(|pattern| node::is_name(&pattern.replace('*', "_")));
     must_be(is_valid, "one name, in which `*` stands for any text")

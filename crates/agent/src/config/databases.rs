@@ -61,13 +61,33 @@ impl Database {
 
     /// False when it needs connections of its own all the time.
     pub(crate) fn can_share_server(&self) -> bool {
-        self.engine != Engine::Sqlite && self.role == Role::Primary && self.pooler_dsn.is_none()
+        self.engine != Engine::Sqlite
+            && self.role == Role::Primary
+            && (self.pooler_dsn.is_none() || self.has_tenant_schemas())
+    }
+
+    pub(crate) fn has_tenant_schemas(&self) -> bool {
+        self.template_schema.is_some()
+    }
+
+    /// The database or schema that new tenants are copies of.
+    pub(crate) fn template(&self) -> Option<&str> {
+        self.tenant_template.as_deref().or(self.template_schema.as_deref())
     }
 
     fn check_tenants(&self, values: &Values) -> Result<(), Error> {
         if self.finds_tenants() && !self.can_share_server() {
             let key = if self.tenants.is_some() { "database.tenants" } else { "database.tenants_query" };
             return Err(values.invalid(key, "left out on SQLite, for a replica, and beside `pooler_dsn`"));
+        }
+        if self.has_tenant_schemas() && (self.engine != Engine::Postgres || self.tenant_template.is_some()) {
+            return Err(values
+                .invalid("database.template_schema", "set only on PostgreSQL, and not beside `tenant_template`"));
+        }
+        if self.has_tenant_schemas() && self.role == Role::Primary && !self.finds_tenants() {
+            return Err(
+                values.invalid("database.template_schema", "set together with `tenants` or `tenants_query`")
+            );
         }
         if self.tenant_template.is_some() && !self.finds_tenants() {
             return Err(

@@ -2,19 +2,23 @@
 
 use super::{Config, Database};
 use lockstep_core::Engine;
-use lockstep_database::{DataSource, Error, Options, Pooler, ignored_libpq_variables};
+use lockstep_database::{DataSource, Error, HostSchemas, Options, Pooler, ignored_libpq_variables};
 use std::sync::Arc;
 
 impl Config {
     /// The adapter of one of its databases. Opens nothing yet.
     pub(crate) fn connect(&self, database: &Database) -> Result<Arc<dyn lockstep_database::Database>, Error> {
-        lockstep_database::connect_with(database.engine, &database.dsn, &self.database_options())
+        lockstep_database::connect_with(database.engine, &database.dsn, &self.database_options(database))
     }
 
-    pub(crate) fn database_options(&self) -> Options {
+    pub(crate) fn database_options(&self, database: &Database) -> Options {
         Options {
             ignored_standbys: self.throttle.ignore_standbys.clone(),
             allows_cluster_stall: self.locks.allow_cluster_stall,
+            host_schemas: database
+                .template_schema
+                .clone()
+                .map(|template| HostSchemas { template, shared: database.shared_schemas.clone() }),
         }
     }
 

@@ -95,6 +95,10 @@ settings! {
         tenants_query: Option<String>,
         /// The database on its server that `lockstep node create` copies. It is a tenant itself, so it gets every change.
         tenant_template: Option<String> where check::optional_name,
+        /// On PostgreSQL: the tenants are schemas of this database, and this one is their template; see [schemas.md](guide/schemas.md).
+        template_schema: Option<String> where check::template_schema,
+        /// With `template_schema`: the schemas that all tenants share.
+        shared_schemas: Vec<String> = "public",
     }
 }
 

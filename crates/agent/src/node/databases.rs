@@ -131,7 +131,9 @@ impl Databases {
             return Ok(name.to_owned());
         };
         let incarnation = Incarnation::new(&self.config, &self.store, &database);
-        let (around, clients) = (Arc::clone(&self.around), self.config.clients.clone());
+        let (around, mut clients) = (Arc::clone(&self.around), self.config.clients.clone());
+        // Clients connect to the host, which watches them for all its schemas.
+        clients.watch &= wanted.tenant_schema().is_none();
         let watcher = Arc::new(Watcher::new(node, Arc::clone(&database), pooler, around, clients));
         let ended = tokio::select! {
             ended = self.reconciler(node, &wanted, database, Arc::clone(&watcher)).run(stop) => ended,
@@ -162,6 +164,7 @@ impl Databases {
             let attempt = async {
                 let database = match (database.take(), &wanted.server) {
                     (Some(first), _) => first,
+                    (None, Some(server)) if wanted.is_found => server.host.tenant_named(name)?,
                     (None, Some(server)) => server.host.tenant(&wanted.settings.dsn)?,
                     (None, None) => self.config.connect(&wanted.settings)?,
                 };

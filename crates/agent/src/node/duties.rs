@@ -106,7 +106,7 @@ impl Neighbours for Surroundings {
     fn replicas(&self, primary: NodeId) -> Vec<Replica> {
         let names = self.consensus.with_state(|state| {
             // A replica has the database id of its primary: that is replicated with the ledger.
-            let own = state.nodes().get(&primary).map(|node| &node.database_id);
+            let own = state.nodes().get(&primary).map(|node| &state.host_of(node).unwrap_or(node).database_id);
             let follows = |node: &&Node| {
                 node.role == node::Role::Replica && node.is_active() && Some(&node.database_id) == own
             };

@@ -5,6 +5,7 @@ mod server;
 use super::duties::Surroundings;
 use crate::{Config, config};
 use futures_util::future::join_all;
+use lockstep_core::tenant_schema::TenantSchema;
 use lockstep_core::{AgentId, Command, NodeId};
 use lockstep_database::Host;
 pub(crate) use server::Server;
@@ -20,7 +21,7 @@ const UNHOSTED_MAX: usize = 8;
 /// A database to look after.
 #[derive(Clone, PartialEq)]
 pub(super) struct Wanted {
-    /// With the name of its node.
+    /// With the name of its node. A tenant that was found has its host's data source name.
     pub(super) settings: config::Database,
     /// Set for a tenant.
     pub(super) server: Option<Arc<Server>>,
@@ -28,6 +29,14 @@ pub(super) struct Wanted {
     pub(super) is_found: bool,
     /// How often it was dropped and created again between two looks.
     pub(super) generation: u32,
+}
+
+impl Wanted {
+    /// Set for a tenant that is a schema.
+    pub(super) fn tenant_schema(&self) -> Option<TenantSchema> {
+        let host = &self.server.as_ref()?.settings;
+        Some(TenantSchema { host: host.name.clone()?, template: host.template_schema.clone()? })
+    }
 }
 
 /// All databases, by the names of their nodes.
@@ -119,7 +128,7 @@ impl Configured {
         }
         let before = std::mem::take(&mut self.servers);
         let host = |database: &config::Database| {
-            Host::new(database.engine, &database.dsn, &config.database_options()).ok()
+            Host::new(database.engine, &database.dsn, &config.database_options(database)).ok()
         };
         let hosts = Vec::from_iter(config.database.iter().map(host));
         self.places = hosts
@@ -137,7 +146,7 @@ impl Configured {
                 let (address, _) = host.place();
                 let is_crowded =
                     self.places.iter().filter(|(other, _)| other == address).nth(UNHOSTED_MAX).is_some();
-                let earlier = self.servers.iter().find(|server| server.host.place().0 == address);
+                let earlier = self.servers.iter().find(|server| server.address() == address);
                 wanted.server = earlier.filter(|_| is_crowded && !database.finds_tenants()).cloned();
                 if wanted.server.is_none() && (is_crowded || database.finds_tenants()) {
                     let known = before.iter().find(|server| server.settings == wanted.settings).cloned();
@@ -153,17 +162,17 @@ impl Configured {
     fn listing(&self) -> Listing {
         let mut listing = Listing { wanted: self.wanted.clone(), problems: BTreeMap::new() };
         for server in &self.servers {
-            let ((address, _), host) = (server.host.place(), server.settings.name.as_deref().unwrap_or_default());
+            let (address, host) = (server.address(), server.settings.name.as_deref().unwrap_or_default());
             listing.problems.extend(server.problem().map(|problem| (format!("* (tenants of {host})"), problem)));
             for (name, tenant) in server.tenants() {
-                let place = (address.to_owned(), name);
+                let place = (address.clone(), name);
                 if self.places.contains(&place) {
                     continue;
                 }
                 let (_, name) = place;
                 let problem = if !lockstep_core::node::is_name(&name) {
                     format!("the name of a node has {}", lockstep_core::node::NAME_RULE)
-                } else if self.servers.iter().any(|other| other.has(&name) && other.host.place().0 != address) {
+                } else if self.servers.iter().any(|other| other.has(&name) && other.address() != address) {
                     // A tenant is moving, and only its operator knows which of the two is in use.
                     "another server has a tenant of that name; drop one of them".to_owned()
                 } else if let Entry::Vacant(free) = listing.wanted.entry(name.clone()) {

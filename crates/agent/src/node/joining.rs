@@ -8,6 +8,7 @@ use lockstep_core::command::FLEETS_FORMAT;
 use lockstep_core::message::JoinProblem;
 use lockstep_core::node::{Candidate, Role};
 use lockstep_core::step::Action;
+use lockstep_core::tenant_schema::{TenantSchema, is_in};
 use lockstep_core::version::Entry;
 use lockstep_core::{
     AgentId, Command, Drift, Engine, Fence, NodeId, Objects, Position, Refusal, Schema, State, Version,
@@ -17,6 +18,23 @@ use tokio::sync::watch;
 
 /// The step's name in the ledger rows of versions that a database had when it joined.
 const INHERITED: &str = "(present when it joined)";
+
+/// The schema with which a database wants to join.
+struct Offer {
+    schema: Schema,
+    tenant: Option<TenantSchema>,
+}
+
+impl Offer {
+    fn of(wanted: &Wanted, schema: Schema) -> Self {
+        Self { schema, tenant: wanted.tenant_schema() }
+    }
+
+    /// See [`lockstep_core::node::Node::covers`].
+    fn covers(&self, object: &str) -> bool {
+        self.tenant.as_ref().is_none_or(|tenant| is_in(object, &tenant.template))
+    }
+}
 
 impl Databases {
     /// One attempt. A failed one leaves the database unclaimed: it may be another agent's.
@@ -28,20 +46,32 @@ impl Databases {
         if let Some(node) = known.filter(|_| wanted.generation == 0) {
             return Ok(node);
         }
+        if let Some(TenantSchema { host, .. }) = wanted.tenant_schema() {
+            // Its claim on the database covers the tenants.
+            let mut applied = consensus.applied();
+            while consensus.with_state(|state| state.node_named(&host).is_none())
+                && applied.changed().await.is_ok()
+            {}
+        }
         let _permit = self.joining.acquire().await;
         let _visit = database.visit();
 
-        if wanted.is_found && self.is_copy_of_template(wanted, database).await? {
-            if let Some(node) = known.take() {
-                self.around.propose_and_await(Command::ReportDropped { node }).await?;
-            }
+        let is_copy = wanted.is_found && self.is_copy_of_template(wanted, database).await?;
+        if let Some(node) = known.take_if(|_| is_copy || wanted.tenant_schema().is_some()) {
+            self.around.propose_and_await(Command::ReportDropped { node }).await?;
+        }
+        if is_copy {
             Host::renew_id(database).await?;
         }
         if let Some(node) = known {
             return Ok(node);
         }
         let candidate = self.candidate(wanted, database).await?;
-        Ok(NodeId(self.around.propose_and_await(Command::AddNode { agent, candidate }).await?.0))
+        let command = match wanted.tenant_schema() {
+            Some(schema) => Command::AddSchema { agent, candidate, schema },
+            None => Command::AddNode { agent, candidate },
+        };
+        Ok(NodeId(self.around.propose_and_await(command).await?.0))
     }
 
     /// Fails for a database without a ledger whose schema or grants do not fit. It gets no ledger: it may be half restored, or no tenant at all.
@@ -49,11 +79,11 @@ impl Databases {
         let (consensus, settings) = (&self.around.consensus, &wanted.settings);
         let id = match database.ledger().await {
             Err(lockstep_database::Error::NoLedger { .. }) => {
-                let schema = self.config.ignored().strip(database.schema().await?);
+                let offer = Offer::of(wanted, self.config.ignored().strip(database.schema().await?));
                 let can_join = consensus
-                    .with_state(|state| has_first_schema(state, &schema) || history(state, &schema).is_some());
+                    .with_state(|state| has_first_schema(state, &offer) || history(state, &offer).is_some());
                 if !can_join {
-                    return Err(self.differences(&schema).await);
+                    return Err(self.differences(&offer).await);
                 }
                 return self.check_grants(wanted, database).await.map(|()| false);
             }
@@ -68,7 +98,11 @@ impl Databases {
 
     /// Fails if a tenant lacks a grant that its host has. Without default privileges every step succeeds, and requests fail.
     async fn check_grants(&self, wanted: &Wanted, database: &dyn Database) -> Result<(), Error> {
-        let Some(server) = wanted.server.as_ref().filter(|_| database.engine() == Engine::Postgres) else {
+        let Some(server) = wanted
+            .server
+            .as_ref()
+            .filter(|_| database.engine() == Engine::Postgres && wanted.tenant_schema().is_none())
+        else {
             return Ok(());
         };
         let of_host = self.config.connect(&server.settings)?.missing_grants().await?;
@@ -88,18 +122,19 @@ impl Databases {
     /// Fails unless the cluster would admit it: retries must not fill the log.
     async fn candidate(&self, wanted: &Wanted, database: &dyn Database) -> Result<Candidate, Error> {
         let (consensus, agent) = (&self.around.consensus, AgentId(self.identity.node_id));
-        let read = || {
-            admission::candidate(
+        let read = || async {
+            let read = admission::candidate(
                 &self.config,
                 &wanted.settings,
                 database,
                 &self.addresses,
                 &self.identity.cluster_id,
-            )
+            );
+            read.await.map(|(candidate, schema)| (candidate, Offer::of(wanted, schema)))
         };
-        let (mut candidate, mut schema) = read().await?;
-        if wanted.settings.role == Role::Primary && self.inherit_history(database, &schema).await? {
-            (candidate, schema) = read().await?;
+        let (mut candidate, mut offer) = read().await?;
+        if wanted.settings.role == Role::Primary && self.inherit_history(database, &offer).await? {
+            (candidate, offer) = read().await?;
         }
         let checked = consensus.with_state(|state| {
             // A cluster of the oldest format admits no candidate that names a newer one.
@@ -107,25 +142,25 @@ impl Databases {
             if let Some(position) =
                 state.check_new_node(agent, &candidate).err().as_ref().and_then(differing_position)
             {
-                candidate.objects = without_own_indexes(state, &schema, &state.objects_at(position));
+                candidate.objects = without_own_indexes(state, &offer, &state.objects_at(position));
             }
             state.check_new_node(agent, &candidate)
         });
         match checked {
             Ok(()) => Ok(candidate),
             Err(refusal) if differing_position(&refusal) == Some(&Position::default()) => {
-                Err(self.differences(&schema).await)
+                Err(self.differences(&offer).await)
             }
             Err(refusal) => Err(lockstep_consensus::Error::from(refusal).into()),
         }
     }
 
     /// Writes the settled versions into the ledger of a database that has today's schema and has executed nothing. True if it is one.
-    async fn inherit_history(&self, database: &dyn Database, schema: &Schema) -> Result<bool, Error> {
+    async fn inherit_history(&self, database: &dyn Database, offer: &Offer) -> Result<bool, Error> {
         if database.ledger_rows(Version::BASELINE, u32::MAX).await?.iter().any(|row| row.step_name != INHERITED) {
             return Ok(false);
         }
-        let Some(jobs) = self.around.consensus.with_state(|state| history(state, schema)) else {
+        let Some(jobs) = self.around.consensus.with_state(|state| history(state, offer)) else {
             return Ok(false);
         };
         for job in jobs {
@@ -135,9 +170,9 @@ impl Databases {
     }
 
     /// The error for a new database whose schema does not fit.
-    async fn differences(&self, schema: &Schema) -> Error {
+    async fn differences(&self, offer: &Offer) -> Error {
         let first = &self.config.database[0];
-        let expected = match async { self.config.connect(first)?.schema().await }.await {
+        let mut expected = match async { self.config.connect(first)?.schema().await }.await {
             Ok(expected) => self.config.ignored().strip(expected),
             Err(error) => return error.into(),
         };
@@ -147,7 +182,9 @@ impl Databases {
             ),
             None => "it has neither today's schema nor the cluster's first".to_owned(),
         };
-        let Drift { differences, left_out, .. } = Drift::of(schema, &expected);
+        expected.tables.retain(|name, _| offer.covers(name));
+        expected.objects.values_mut().for_each(|objects| objects.retain(|name, _| offer.covers(name)));
+        let Drift { differences, left_out, .. } = Drift::of(&offer.schema, &expected);
         Error::SchemaDiffers { refusal, node: self.config.node_name(first).to_owned(), differences, left_out }
     }
 }
@@ -159,22 +196,23 @@ fn differing_position(refusal: &Refusal) -> Option<&Position> {
     }
 }
 
-/// The hashes of a schema, without the indexes that it has beyond the expected one.
-fn without_own_indexes(state: &State, schema: &Schema, expected: &Objects) -> Objects {
-    let mut objects = schema.hashed();
+/// The hashes of a schema, without the indexes that it has beyond the expected one. Its host's objects count as expected.
+fn without_own_indexes(state: &State, offer: &Offer, expected: &Objects) -> Objects {
+    let mut objects = offer.schema.hashed();
+    objects.0.extend(expected.0.clone().into_iter().filter(|(name, _)| !offer.covers(name)));
     let differing = objects.delta_from(expected);
     // The search is costly, and of no use once one table differs otherwise.
     if state.format() >= FLEETS_FORMAT
-        && differing.keys().all(|table| schema.extra_indexes(table, expected).is_some())
+        && differing.keys().all(|table| offer.schema.extra_indexes(table, expected).is_some())
     {
         objects.clone_from(expected);
     }
     objects
 }
 
-fn has_first_schema(state: &State, schema: &Schema) -> bool {
+fn has_first_schema(state: &State, offer: &Offer) -> bool {
     let first = state.objects_at(&Position::default());
-    without_own_indexes(state, schema, &first) == first
+    without_own_indexes(state, offer, &first) == first
 }
 
 /// A change between two steps may need helper tables and rows that no schema shows.
@@ -183,10 +221,10 @@ fn half_done(state: &State) -> Option<&String> {
 }
 
 /// Jobs that only record the settled versions, if the schema shows that a database has them all.
-fn history(state: &State, schema: &Schema) -> Option<Vec<Job>> {
+fn history(state: &State, offer: &Offer) -> Option<Vec<Job>> {
     if half_done(state).is_some()
-        || has_first_schema(state, schema)
-        || without_own_indexes(state, schema, state.objects()) != *state.objects()
+        || has_first_schema(state, offer)
+        || without_own_indexes(state, offer, state.objects()) != *state.objects()
     {
         return None;
     }
@@ -199,6 +237,7 @@ fn history(state: &State, schema: &Schema) -> Option<Vec<Job>> {
             kind: Kind::Forward,
             action: Action::Nothing,
             targets: Vec::new(),
+            part: None,
             scope: state.scope_of(entry.change),
             fence: Fence(state.confirmation(entry)?.0),
             patience: Patience::default(),

@@ -28,5 +28,10 @@ async fn dump_of(database: &dyn Database) -> Result<v1::GetSchemaDumpResponse, E
         }
     }
     let engine_version = database.sizes().await?.engine_version;
-    Ok(v1::GetSchemaDumpResponse { engine: v1::Engine::from(database.engine()).into(), engine_version, scripts })
+    Ok(v1::GetSchemaDumpResponse {
+        engine: v1::Engine::from(database.engine()).into(),
+        engine_version,
+        scripts,
+        template_schema: schema.template().map(str::to_owned),
+    })
 }

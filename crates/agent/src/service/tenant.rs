@@ -29,7 +29,7 @@ pub(super) async fn create(
     }
     context.read().await?;
     let servers = context.fleet.refresh().await;
-    if servers.iter().any(|server| server.settings.tenant_template.as_ref() == Some(name)) {
+    if servers.iter().any(|server| server.settings.template() == Some(name)) {
         return Err(status::not_created(&format!("{name} is a template, whose rows every new tenant gets")));
     }
     let is_node = context.consensus.with_state(|state| state.node_named(name).is_some());
@@ -55,9 +55,8 @@ async fn choose<'a>(
     request: &v1::CreateNodeRequest,
 ) -> Result<(&'a Server, &'a str), Status> {
     let (name, agent) = (&request.name, &context.own.agent_name);
-    let mut templates = Vec::from_iter(
-        servers.iter().filter_map(|server| Some((&**server, server.settings.tenant_template.as_deref()?))),
-    );
+    let mut templates =
+        Vec::from_iter(servers.iter().filter_map(|server| Some((&**server, server.settings.template()?))));
     templates.sort_by_key(|(server, _)| server.count());
     let mut problem = match templates.is_empty() {
         true => format!("agent {agent} has no `database.tenant_template`; set it, or ask an agent that has one"),
@@ -69,12 +68,14 @@ async fn choose<'a>(
     for (server, template) in
         templates.into_iter().filter(|(_, template)| ["", template].contains(&&*request.template))
     {
+        let node = server.template_node();
         let is_in_order = context.consensus.with_state(|state| {
-            state.node_named(template).is_some_and(|node| node.is_active() && node.drift.is_none())
+            node.and_then(|name| state.node_named(name))
+                .is_some_and(|node| node.is_active() && node.drift.is_none())
         });
         if !server.selection().await.map_err(|error| failure(name, &error))?(name) {
             problem = format!("`database.tenants` or `tenants_query` of agent {agent} does not select that name");
-        } else if !is_in_order || !server.has(template) {
+        } else if !is_in_order {
             problem = format!(
                 "the template {template} is not an active node without drift; see lockstep cluster status"
             );
@@ -97,7 +98,7 @@ async fn activation(context: &Context, name: &str) -> Result<Member, Status> {
     let member = context.look(|state, around| Some(view::member::member(state, state.node_named(name)?, around)));
     member.filter(|member| member.node.is_active()).ok_or_else(|| {
         status::not_created(&format!(
-            "database {name} exists, but its node is not active; lockstep cluster status says why"
+            "{name} exists, but its node is not active; lockstep cluster status says why"
         ))
     })
 }

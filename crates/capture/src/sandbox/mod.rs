@@ -31,13 +31,13 @@ const USER: &str = "lockstep_capture";
 const QUOTED_CHARS_MAX: usize = 80;
 
 /// One entry of a server's log.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Entry {
     pub(crate) session: String,
     pub(crate) event: Event,
 }
 
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Event {
     /// One or more statements, with their parameters filled in. Only PostgreSQL leaves failed ones out.
     Executed(String),
@@ -56,6 +56,7 @@ pub(crate) struct Server {
     engine: Engine,
     statements: Vec<String>,
     may_be_incomplete: bool,
+    template_schema: Option<String>,
     /// `None` for SQLite. It stops before its folder is removed.
     local: Option<LocalServer>,
     folder: TempDir,
@@ -103,7 +104,16 @@ impl Server {
         let local = tokio::task::spawn_blocking(start).await.map_err(std::io::Error::other)??;
 
         let may_be_incomplete = base.may_be_incomplete;
-        Ok(Self { engine, statements, may_be_incomplete, local, folder, password: random(), sandboxes: 0 })
+        Ok(Self {
+            engine,
+            statements,
+            may_be_incomplete,
+            template_schema: base.template_schema.clone(),
+            local,
+            folder,
+            password: random(),
+            sandboxes: 0,
+        })
     }
 
     /// A new database with the base schema. Each has another name, so a statement that holds the name differs between runs.
@@ -117,7 +127,7 @@ impl Server {
         match &self.local {
             Some(LocalServer::Postgres(server)) => {
                 address.port = server.port();
-                postgres::create(server, &address).await?;
+                postgres::create(server, &address, self.template_schema.as_deref()).await?;
             }
             Some(LocalServer::Mysql(server)) => {
                 address.port = server.port();

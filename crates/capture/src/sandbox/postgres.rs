@@ -43,9 +43,21 @@ const SHIFT_NEW_SEQUENCES: &str = "CREATE SCHEMA lockstep_shift;
     END $$;
     CREATE EVENT TRIGGER lockstep_shift ON ddl_command_end EXECUTE FUNCTION lockstep_shift.shift()";
 
-pub(super) async fn create(server: &LocalPostgres, address: &Address) -> Result<(), Error> {
+pub(super) async fn create(
+    server: &LocalPostgres,
+    address: &Address,
+    template_schema: Option<&str>,
+) -> Result<(), Error> {
     let administrator = plain::connect(Postgres, &server.dsn("postgres")).await?;
     create_role(&administrator, USER, &format!("LOGIN PASSWORD '{}'", address.password)).await?;
+    if let Some(schema) = template_schema {
+        administrator
+            .batch(&format!(
+                "ALTER ROLE {USER} SET search_path = {}, public",
+                lockstep_sql::quote(Postgres, schema)
+            ))
+            .await?;
+    }
     Ok(administrator.batch(&format!("CREATE DATABASE {} OWNER {USER}", address.database)).await?)
 }
 

@@ -27,6 +27,7 @@ pub(crate) fn node(member: &Member, look: Look, now: Timestamp) -> String {
         ("joined", format!("{} ago ({})", time::age(node.joined_at, now), time::point(node.joined_at))),
     ];
     lines.extend(node.parking.iter().map(|parking| ("parked by", format!("{}: {}", parking.by, parking.reason))));
+    lines.extend(node.tenant_schema.iter().map(|schema| ("schema in", schema.host.clone())));
     lines.extend(node.labels.iter().map(|label| ("label", label.clone())));
     lines.extend(node.own_indexes.iter().map(|index| ("own index", index.clone())));
     if let Some(drift) = &node.drift {

@@ -8,6 +8,7 @@ use crate::message::{Action, Flaw, JoinProblem, Refusal};
 use crate::node::{Agent, Candidate, NODES_PER_AGENT_MAX, Node, Role, Status, is_name};
 use crate::position::Position;
 use crate::state::{Cluster, Context, State};
+use crate::tenant_schema::TenantSchema;
 use std::collections::BTreeSet;
 
 pub(super) fn bootstrap(
@@ -118,6 +119,19 @@ pub(super) fn add_node(
     Ok(Reply::Joined { node: id, cluster_id })
 }
 
+pub(super) fn add_schema(
+    state: &mut State,
+    context: &mut Context<'_>,
+    agent: AgentId,
+    candidate: &Candidate,
+    schema: &TenantSchema,
+) -> Result<Reply, Refusal> {
+    state.require_node(&schema.host)?;
+    let reply = add_node(state, context, agent, candidate)?;
+    state.node_mut(NodeId(context.index.0))?.tenant_schema = Some(schema.clone());
+    Ok(reply)
+}
+
 fn add_agent(state: &mut State, first: NodeId, candidate: &Candidate) -> AgentId {
     let id = AgentId(first.0);
     state.agents.insert(id, Agent { id, name: candidate.agent.clone(), addresses: candidate.addresses.clone() });
@@ -145,6 +159,7 @@ fn add(
         parking: None,
         labels: BTreeSet::new(),
         own_indexes: BTreeSet::new(),
+        tenant_schema: None,
     };
     state.nodes.insert(id, node);
     context.events.push(Event::NodeJoined { node: id });

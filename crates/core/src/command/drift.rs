@@ -124,8 +124,10 @@ pub(super) fn accept(
 /// Adopts the objects that every node's configuration allows to adopt without an operator.
 pub(crate) fn adopt_where_allowed(state: &mut State, context: &mut Context<'_>) {
     let mut common = state.common_drift();
-    let drifts = || state.nodes.values().filter(|node| node.counts()).filter_map(|node| node.drift.as_ref());
-    common.retain(|name, _| drifts().all(|drift| drift.adoptable.contains(name)));
+    common.retain(|name, _| {
+        let nodes = state.nodes.values().filter(|node| node.counts() && node.covers(name));
+        nodes.filter_map(|node| node.drift.as_ref()).all(|drift| drift.adoptable.contains(name))
+    });
     if !common.is_empty() && !state.is_unproved {
         let action = Action::Adopt { objects: common.keys().cloned().collect() };
         context.record(state, action, Reason::AdoptedBySetting, Vec::new());
@@ -178,15 +180,15 @@ pub(crate) fn note_repaired(state: &mut State) {
 impl State {
     /// The objects that differ on all nodes in the same way, and that no confirmed step is changing.
     fn common_drift(&self) -> Delta {
-        let mut drifts = self
-            .nodes
-            .values()
-            .filter(|node| node.counts())
-            .map(|node| node.drift.as_ref().filter(|_| node.is_active()));
-        let Some(Some(first)) = drifts.next() else { return Delta::new() };
+        let nodes = || self.nodes.values().filter(|node| node.counts());
+        let first = nodes().find(|node| node.tenant_schema.is_none());
+        let Some(first) = first.and_then(|node| node.drift.as_ref()) else { return Delta::new() };
         let mut common = first.objects.clone();
-        for drift in drifts {
-            common.retain(|name, hash| drift.is_some_and(|drift| drift.objects.get(name) == Some(hash)));
+        for node in nodes() {
+            let drift = node.drift.as_ref().filter(|_| node.is_active());
+            common.retain(|name, hash| {
+                !node.covers(name) || drift.is_some_and(|drift| drift.objects.get(name) == Some(hash))
+            });
         }
         let busy = self.changing().map(|flight| flight.change).chain(self.copying().map(|change| change.id));
         for scope in busy.map(|change| self.scope_of(change)) {

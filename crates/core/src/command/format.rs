@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 /// The newest format that this program reads, and that of the clusters that it bootstraps.
 pub const FORMAT: u32 = 14;
 
-/// The first format that has parking, labels, waves, own indexes and batches of reports.
+/// The first format that has parking, labels, waves, own indexes, tenants' schemas and batches of reports.
 pub const FLEETS_FORMAT: u32 = 14;
 
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
@@ -52,11 +52,14 @@ impl Command {
         match self {
             Self::Bootstrap { candidate, .. } => candidate.command_format.max(OLDEST_FORMAT),
             Self::RaiseFormat { format, .. } => (*format).max(11),
-            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. } if !spec.waves.is_empty() => {
+            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
+                if !spec.waves.is_empty() || spec.steps.iter().any(|step| step.part.is_some()) =>
+            {
                 FLEETS_FORMAT
             }
             Self::Subscribe { occasions, .. } if occasions.contains(&Occasion::Parked) => FLEETS_FORMAT,
-            Self::ParkNode { .. }
+            Self::AddSchema { .. }
+            | Self::ParkNode { .. }
             | Self::UnparkNode { .. }
             | Self::LabelNode { .. }
             | Self::ReportBatch { .. }

@@ -44,6 +44,7 @@ use crate::release::{Declaration, Mark, ReleaseName};
 pub use crate::role::Role;
 use crate::session::Compatibility;
 use crate::state::{Context, State};
+use crate::tenant_schema::TenantSchema;
 use crate::text;
 use crate::upgrade::UpgradeFile;
 pub use clock::CLOCKS_DISAGREE_MS;
@@ -147,6 +148,15 @@ pub enum Command {
         agent: AgentId,
         /// The database.
         candidate: Candidate,
+    },
+    /// As [`Command::AddNode`], for a tenant's schema.
+    AddSchema {
+        /// Which agent.
+        agent: AgentId,
+        /// The schema, with the shared objects as they are expected.
+        candidate: Candidate,
+        /// Where it belongs.
+        schema: TenantSchema,
     },
     /// An agent leaves the cluster for good, with all its nodes.
     RemoveAgent {
@@ -653,6 +663,9 @@ impl Command {
             }
             Self::JoinNode { candidate, token_hash, replace } => {
                 cluster::join(state, context, candidate, token_hash, *replace)
+            }
+            Self::AddSchema { agent, candidate, schema } => {
+                cluster::add_schema(state, context, *agent, candidate, schema)
             }
             Self::AddNode { agent, candidate } => cluster::add_node(state, context, *agent, candidate),
             Self::MoveAgent { agent, addresses } => node::move_agent(state, context, *agent, addresses),

@@ -188,6 +188,7 @@ impl Step {
             is_scaffolding: false,
             restores_at_once: false,
             is_point_of_no_return: false,
+            part: self.part.clone(),
             job: None,
             can_follow_release: false,
             is_housekeeping: false,

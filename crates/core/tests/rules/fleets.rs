@@ -202,7 +202,22 @@ fn a_fleet_replays_to_the_same_state_and_needs_its_format() {
     );
     assert!(world.commands[known..].iter().all(|(_, stamped)| stamped.command.format() == 14));
 
-    let golden = crate::golden::read("fleet-14.json", &(&world.commands, &world.state));
+    check_replay("fleet-14.json", &world);
+}
+
+#[test]
+fn schemas_replay_to_the_same_state_and_need_their_format() {
+    let mut world = World::default();
+    world.run("cluster 1");
+    let known = world.commands.len();
+    world.run("add acme of shard-1 schema-of shard-1\nsubmit users expand&");
+    assert!(world.commands[known..].iter().all(|(_, stamped)| stamped.command.format() == 14));
+    assert!(world.state.host_of(world.state.node_named("acme").unwrap()).is_some());
+    check_replay("schemas-14.json", &world);
+}
+
+fn check_replay(file: &str, world: &World) {
+    let golden = crate::golden::read(file, &(&world.commands, &world.state));
     let (commands, stored): (Vec<(LogIndex, Stamped)>, State) = serde_json::from_str(&golden).unwrap();
     let mut state = State::default();
     commands.iter().for_each(|(index, stamped)| drop(state.apply(*index, stamped)));

@@ -18,6 +18,7 @@ use lockstep_core::limits::Kind;
 use lockstep_core::node::Status;
 use lockstep_core::objects::Delta;
 use lockstep_core::session::Compatibility;
+use lockstep_core::tenant_schema::TenantSchema;
 use lockstep_core::{
     Applied, Drift, Event, LogIndex, NodeId, RequestId, SessionId, Source, State, Timestamp, Version,
 };
@@ -322,7 +323,13 @@ impl World {
             "add" => {
                 let candidate = self.candidate(words, name);
                 let agent = self.state.agent_named(&candidate.agent).map(|agent| agent.id).unwrap_or_default();
-                (Role::Agent, Command::AddNode { agent, candidate })
+                match words
+                    .after("schema-of")
+                    .map(|host| TenantSchema { host: host.to_owned(), template: "tpl".to_owned() })
+                {
+                    Some(schema) => (Role::Agent, Command::AddSchema { agent, candidate, schema }),
+                    None => (Role::Agent, Command::AddNode { agent, candidate }),
+                }
             }
             "remove-agent" => {
                 let (agent, reason, force) = (name.to_owned(), words.reason(), words.flag("force"));

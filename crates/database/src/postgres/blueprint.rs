@@ -2,6 +2,7 @@
 
 use super::connect::{Server, meaning};
 use super::printed::{in_order, settled};
+use super::schemas::{self, Visible};
 use super::{introspect, tls};
 use crate::blueprint::{Access, Blueprint, Object};
 use crate::error::Error;
@@ -41,7 +42,9 @@ const MEMBERS: &str = "
 const SETTINGS: &str = "SELECT name, current_setting(name)
     FROM unnest(ARRAY['TimeZone', 'DateStyle', 'IntervalStyle', 'default_text_search_config']) AS name";
 
-const SCHEMAS: &str = "SELECT nspname::text, pg_get_userbyid(nspowner)::text FROM pg_namespace ORDER BY 1";
+const SCHEMAS: &str = "SELECT nspname::text, pg_get_userbyid(nspowner)::text FROM pg_namespace n";
+
+const NAMES_PER_PATTERN: usize = 50;
 
 const EXTENSIONS: &str =
     "SELECT extname::text, nspname::text FROM pg_extension JOIN pg_namespace ON pg_namespace.oid = extnamespace
@@ -88,10 +91,18 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
     ));
 
     let mut of_database = Vec::new();
-    let schemas = pairs(SCHEMAS).await?;
-    let is_of_original =
-        |name: &str| !name.starts_with("pg_") && !["information_schema", "lockstep"].contains(&name);
-    for (name, _) in schemas.iter().filter(|(name, _)| is_of_original(name)) {
+    let schemas = pairs(&format!("{SCHEMAS} WHERE {} ORDER BY 1", Visible::to(server).schemas())).await?;
+    let mut arguments = ["--schema-only", "--exclude-schema=lockstep", "--no-tablespaces", "--no-security-labels"]
+        .map(str::to_owned)
+        .to_vec();
+    if let Some(sql) = schemas::tenants_query(server) {
+        // With `--schema`, the dump would lack the extensions. Each pattern costs a query.
+        let others = pairs(&format!("SELECT nspname, '' FROM ({sql}) others")).await?;
+        let others = Vec::from_iter(others.iter().map(|(name, _)| quote(name)));
+        arguments
+            .extend(others.chunks(NAMES_PER_PATTERN).map(|names| format!("--exclude-schema={}", names.join("|"))));
+    }
+    for (name, _) in &schemas {
         let name = quote(name);
         of_database.push(format!(
             "CREATE SCHEMA IF NOT EXISTS {name} AUTHORIZATION {LOADER}; GRANT ALL ON SCHEMA {name} TO {HELPER}"
@@ -114,19 +125,19 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
             owner_of_public: schemas.into_iter().find(|(name, _)| name == "public").map(|(_, owner)| owner),
             creators: first(pairs(CREATORS).await?).collect(),
         },
-        objects: objects(&dump(server, release).await?),
+        objects: objects(&dump(server, release, &arguments).await?),
     })
 }
 
 /// What `pg_dump` says.
-async fn dump(server: &Server, release: u32) -> Result<String, Error> {
+pub(super) async fn dump(server: &Server, release: u32, arguments: &[String]) -> Result<String, Error> {
     let failed = |reason: String| Error::Engine { database: server.place.clone(), reason };
     let program = local_postgres::find_pg_dump(release).ok_or_else(|| {
         let reason = "pg_dump is not on the agent's machine: install PostgreSQL there, or its client programs";
         failed(reason.to_owned())
     })?;
     let mut command = Command::new(program);
-    command.args(["--schema-only", "--exclude-schema=lockstep", "--no-tablespaces", "--no-security-labels"]);
+    command.args(arguments);
     // It waits behind nobody for long, and nobody behind it.
     command.args(["--lock-wait-timeout=5s", "--no-password"]);
     command.env_remove("PGSERVICE").envs(environment(server)).env("LC_ALL", "C.UTF-8").stdin(Stdio::null());

@@ -1,7 +1,7 @@
-//! The exclusive claim: a session advisory lock on a connection that is kept for nothing else.
+//! The exclusive claim: a session advisory lock on a connection that is kept for nothing else. The claim of a host covers its tenants' schemas.
 
 use super::Postgres;
-use super::connect::meaning;
+use super::connect::{Server, meaning};
 use super::ledger;
 use super::pooler;
 use crate::error::Error;
@@ -28,6 +28,9 @@ pub(super) struct Claim {
 }
 
 pub(super) async fn claim(database: &Postgres, owner: &Owner) -> Result<Ledger, Error> {
+    if database.server.tenant.is_some() {
+        return ledger::take(&database.server, &mut database.server.connect_for_own().await?, owner).await;
+    }
     let mut kept = database.claim.lock().await;
     let mut client = locked(database, &mut kept).await?;
     let ledger = ledger::take(&database.server, &mut client, owner).await?;
@@ -52,7 +55,7 @@ pub(super) async fn follow(database: &Postgres, owner: &Owner) -> Result<Ledger,
         let reason = "its server is not in recovery".to_owned();
         return Err(Error::NotReplica { database: place.clone(), reason });
     }
-    let ledger = ledger::read_of(place, &client, owner).await?;
+    let ledger = ledger::read_of(&database.server, &client, owner).await?;
     *kept = Some(Claim { client, owner: owner.clone() });
     Ok(ledger)
 }
@@ -67,6 +70,9 @@ async fn locked(database: &Postgres, kept: &mut Option<Claim>) -> Result<Client,
 
 /// Refuses to execute without a claim; takes it again when its connection was lost.
 pub(super) async fn check(database: &Postgres) -> Result<(), Error> {
+    if database.server.tenant.is_some() {
+        return Ok(());
+    }
     let mut kept = database.claim.lock().await;
     let Some(claim) = kept.as_mut() else {
         return Err(Error::NotClaimed { database: database.server.place.clone() });
@@ -93,14 +99,18 @@ async fn lock(database: &Postgres) -> Result<Client, Error> {
         }
         if started.elapsed() > PATIENCE {
             let session = client.query_opt(SESSION, &[&KEY]).await.ok().flatten().map(|row| row.get(0));
-            return Err(Error::Claimed { database: place.clone(), holder: holder(place, &client).await, session });
+            return Err(Error::Claimed {
+                database: place.clone(),
+                holder: holder(&database.server, &client).await,
+                session,
+            });
         }
         tokio::time::sleep(POLL_RHYTHM).await;
     }
 }
 
-async fn holder(place: &str, client: &Client) -> String {
-    match ledger::read(place, client).await {
+async fn holder(server: &Server, client: &Client) -> String {
+    match ledger::read(server, client).await {
         Ok(ledger) => ledger.owner.node_name,
         // The lock is held, its holder has not written its name yet (or hides it): the refusal stands all the same.
         Err(_) => "(not known yet)".to_owned(),

@@ -43,15 +43,12 @@ const SETTINGS: &str = "
     SELECT pg_catalog.set_config('synchronous_commit', 'on', false)
         WHERE pg_catalog.current_setting('synchronous_commit') OPERATOR(pg_catalog.=) 'off'";
 
-/// A schema that is called like the agent's role, as the ledger's may be, is not where statements without a schema mean to make their tables.
-const SEARCH_PATH: &str = "SELECT pg_catalog.set_config('search_path',
-    pg_catalog.regexp_replace(pg_catalog.current_setting('search_path'), '\"[$]user\" *, *', ''), false)";
-
-/// Where a database is, and how to get in. Prints nothing secret.
+/// Where a database is, and how to get in. Prints nothing secret. Clones share their connections.
+#[derive(Clone)]
 pub(crate) struct Server {
-    logins: Logins<Dsn>,
+    logins: Arc<Logins<Dsn>>,
     /// Which of the hosts took the last login.
-    last_host: AtomicUsize,
+    last_host: Arc<AtomicUsize>,
     application: String,
     user: String,
     database: String,
@@ -61,7 +58,11 @@ pub(crate) struct Server {
     /// Left by the previous preflight or execution.
     released: Spare<Reusable>,
     /// Left by the previous census.
-    pub(super) known_entries: tokio::sync::Mutex<KnownEntries>,
+    pub(super) known_entries: Arc<tokio::sync::Mutex<KnownEntries>>,
+    /// The schema that is the node, if it is a tenant's.
+    pub(super) tenant: Option<String>,
+    /// The schema that its connections have first in their search path.
+    first_schema: Option<String>,
     /// Host, port and database name.
     pub(crate) place: String,
 }
@@ -79,17 +80,39 @@ impl Server {
         tls::connector(&dsn.tls).map_err(unusable)?;
         let user = dsn.user().unwrap_or("the agent's user");
         Ok(Self {
-            logins,
-            last_host: AtomicUsize::new(0),
+            logins: logins.into(),
+            last_host: Arc::default(),
             application: application.to_owned(),
             user: user.to_owned(),
             database: dsn.hosts[0].get_dbname().unwrap_or(user).to_owned(),
             options: options.clone(),
             watcher: Spare::default(),
             released: Spare::default(),
-            known_entries: tokio::sync::Mutex::default(),
+            known_entries: Arc::default(),
+            tenant: None,
+            first_schema: None,
             place: dsn.place(),
         })
+    }
+
+    /// For a tenant's schema. All tenants share their connections.
+    pub(super) fn for_tenant(&self, schema: &str) -> Self {
+        Self {
+            tenant: Some(schema.to_owned()),
+            place: format!("{}/{schema}", self.place),
+            watcher: self.watcher.pool(),
+            released: self.released.pool(),
+            ..self.searching(schema)
+        }
+    }
+
+    /// With this schema first in the search path.
+    pub(super) fn searching(&self, schema: &str) -> Self {
+        Self { first_schema: Some(schema.to_owned()), ..self.clone() }
+    }
+
+    fn set_search_path(&self) -> String {
+        lockstep_sql::postgres::set_search_path(self.first_schema.as_deref())
     }
 
     /// The host and the password of the last login.
@@ -124,7 +147,7 @@ impl Server {
     /// A connection for steps and what else people wrote, with an agent's settings.
     pub(super) async fn connect(&self) -> Result<Client, Error> {
         let client = self.connect_plain().await?;
-        let settings = format!("{SETTINGS}; {SEARCH_PATH}");
+        let settings = format!("{SETTINGS}; {}", self.set_search_path());
         client.batch_execute(&settings).await.map_err(|error| meaning(&self.place, "SET", &error))?;
         Ok(client)
     }
@@ -132,7 +155,10 @@ impl Server {
     /// A connection that finds tables where an agent does, and else is as the server gives it.
     pub(crate) async fn connect_confined(&self) -> Result<Client, Error> {
         let client = self.connect_plain().await?;
-        client.batch_execute(SEARCH_PATH).await.map_err(|error| meaning(&self.place, "SET", &error))?;
+        client
+            .batch_execute(&self.set_search_path())
+            .await
+            .map_err(|error| meaning(&self.place, "SET", &error))?;
         Ok(client)
     }
 

@@ -49,7 +49,11 @@ pub(super) async fn run_in_transaction(here: &Here<'_>, sql: &str) -> Result<u64
     match here.transaction.execute(sql, &[]).await {
         Ok(rows) => own("RELEASE SAVEPOINT lockstep").await.map(|()| rows),
         Err(error) if is_done(sql, &error) => {
-            tracing::info!(database = here.place, statement = sql, "nothing to do for a statement in doubt");
+            tracing::info!(
+                database = &here.server.place,
+                statement = sql,
+                "nothing to do for a statement in doubt"
+            );
             own("ROLLBACK TO SAVEPOINT lockstep").await.map(|()| 0)
         }
         Err(error) => Err(here.meaning(sql, &error)),

@@ -3,7 +3,7 @@
 //! Objects and dependencies are read apart and joined here: the server has no statistics for such a union, and may join it in
 //! quadratic time.
 
-use super::introspect::{Catalogue, OURS, not_of_extension};
+use super::introspect::{Catalogue, not_of_extension};
 use crate::error::Error;
 use lockstep_core::facts::{Dependent, Domain, Facts, ObjectKind, ObjectRef};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -29,7 +29,8 @@ impl Address {
 }
 
 pub(super) async fn read(catalogue: &mut Catalogue<'_>) -> Result<Facts, Error> {
-    let objects = catalogue.rows(&objects_query()).await?;
+    let schemas = catalogue.visible.schemas();
+    let objects = catalogue.rows(&objects_query(&schemas)).await?;
     let objects: HashMap<Address, ObjectRef> =
         objects.iter().filter_map(|row| Some((Address::read(row, 0), object(row)?))).collect();
 
@@ -49,13 +50,13 @@ pub(super) async fn read(catalogue: &mut Catalogue<'_>) -> Result<Facts, Error> 
 
     Ok(Facts {
         dependents: uses.into_iter().map(|(object, uses)| Dependent { object, uses }).collect(),
-        domains: catalogue.rows(&domains_query()).await?.iter().filter_map(domain).collect(),
+        domains: catalogue.rows(&domains_query(&schemas)).await?.iter().filter_map(domain).collect(),
     })
 }
 
 /// The address, kind, relation and name of each object. The query of a view counts as the view, and the checks of a domain and
 /// the fields of a composite type count as the type.
-fn objects_query() -> String {
+fn objects_query(schemas: &str) -> String {
     format!(
         "SELECT o.catalog, o.id, o.part, o.kind, o.relation::regclass::text, o.name FROM (
             SELECT c.tableoid, c.oid, 0, 'relation', c.relnamespace, NULL::oid, c.oid::regclass::text
@@ -90,8 +91,8 @@ fn objects_query() -> String {
             FROM pg_constraint k WHERE k.contypid <> 0
             UNION ALL SELECT c.tableoid, c.oid, a.attnum, 'type', c.relnamespace, NULL, c.reltype::regtype::text
             FROM pg_attribute a JOIN pg_class c ON c.oid = a.attrelid WHERE c.relkind = 'c' AND a.attnum > 0
-        ) o (catalog, id, part, kind, namespace, relation, name) JOIN pg_namespace n ON n.oid = o.namespace
-        WHERE o.id >= 16384 AND {OURS}",
+        ) o (catalog, id, part, kind, namespace, relation, name)
+        WHERE o.id >= 16384 AND o.namespace = ANY (ARRAY(SELECT oid FROM pg_namespace n WHERE {schemas}))",
         not_of_extension("pg_proc", "p.oid")
     )
 }
@@ -114,13 +115,13 @@ fn object(row: &Row) -> Option<ObjectRef> {
     Some(ObjectRef { kind, relation: row.get(4), name: row.get(5) })
 }
 
-fn domains_query() -> String {
+fn domains_query(schemas: &str) -> String {
     format!(
         "SELECT t.oid::regtype::text, format_type(t.typbasetype, t.typtypmod), t.typnotnull,
             ARRAY(SELECT pg_get_expr(k.conbin, 0) FROM pg_constraint k
                 WHERE k.contypid = t.oid AND k.contype = 'c' ORDER BY k.conname),
             t.typdefault IS NOT NULL
-         FROM pg_type t JOIN pg_namespace n ON n.oid = t.typnamespace WHERE {OURS} AND t.typtype = 'd' AND {}",
+         FROM pg_type t JOIN pg_namespace n ON n.oid = t.typnamespace WHERE {schemas} AND t.typtype = 'd' AND {}",
         not_of_extension("pg_type", "t.oid")
     )
 }

@@ -6,6 +6,7 @@ use self::part::Part;
 use super::connect::{Reusable, Server, meaning};
 use super::facts;
 use super::printed::{in_order, settled};
+use super::schemas::{Renaming, Visible};
 use crate::error::Error;
 use crate::spare::Spare;
 use lockstep_core::facts::Facts;
@@ -19,10 +20,6 @@ pub(super) const SESSION_SETTINGS: &str = "SET search_path = ''; SET lock_timeou
 
 /// As [`SESSION_SETTINGS`], for one transaction.
 const SETTINGS: &str = "SET LOCAL search_path = ''; SET LOCAL lock_timeout = '2s'";
-
-/// What is left out of `pg_class`: the system's, Lockstep's, sessions' own, and what extensions made.
-pub(super) const OURS: &str = "n.nspname NOT IN ('pg_catalog', 'information_schema', 'pg_toast', 'lockstep')
-    AND n.nspname NOT LIKE 'pg\\_temp\\_%' AND n.nspname NOT LIKE 'pg\\_toast\\_temp\\_%'";
 
 /// A connection with its prepared queries. Connecting and planning cost several times more than reading a small schema.
 pub(super) struct Session {
@@ -96,7 +93,15 @@ async fn read(
         .map_err(failed)?;
     snapshot.batch_execute(SETTINGS).await.map_err(failed)?;
     let prepared = (!matches!(extent, Extent::Within(_))).then_some(prepared);
-    let mut catalogue = Catalogue { place: &server.place, snapshot, prepared, part: Part::everything() };
+    let renaming = server.options.host_schemas.as_ref().map(|host| Renaming::of(server, &host.template));
+    let mut catalogue = Catalogue {
+        place: &server.place,
+        snapshot,
+        prepared,
+        part: Part::everything(),
+        visible: Visible::to(server),
+        renaming,
+    };
     if let Extent::Within(scope) = extent {
         catalogue.part = Part::of(&mut catalogue, scope).await?;
     }
@@ -111,8 +116,8 @@ async fn read(
     if catalogue.part.has_policies {
         catalogue.policies(&mut schema).await?;
     }
-    for (kind, sql) in objects() {
-        if catalogue.part.has_objects(kind) {
+    for (kind, sql) in objects(&catalogue.visible) {
+        if catalogue.part.has_objects(kind) && (kind != "extension" || server.tenant.is_none()) {
             catalogue.objects(&mut schema, kind, &sql).await?;
         }
     }
@@ -124,6 +129,12 @@ async fn read(
     // What was dropped meanwhile has only its number left.
     schema.tables.retain(|name, _| name.parse::<u32>().is_err());
     schema.objects.values_mut().for_each(|objects| objects.retain(|name, _| name.parse::<u32>().is_err()));
+    if let Some(renaming) = renaming {
+        schema = renaming.schema_to_template(schema).ok_or_else(|| Error::Unreachable {
+            database: server.place.clone(),
+            reason: format!("schema {} does not exist", renaming.tenant),
+        })?;
+    }
     Ok((schema, facts))
 }
 
@@ -134,6 +145,8 @@ pub(super) struct Catalogue<'a> {
     /// `None`: each query runs once.
     prepared: Option<&'a mut HashMap<String, Statement>>,
     part: Part,
+    pub(super) visible: Visible,
+    renaming: Option<Renaming<'a>>,
 }
 
 impl Catalogue<'_> {
@@ -161,7 +174,7 @@ impl Catalogue<'_> {
                 CASE c.relreplident WHEN 'f' THEN 'full' WHEN 'n' THEN 'nothing' WHEN 'i' THEN coalesce((SELECT 'index ' || x.relname
                  FROM pg_index i JOIN pg_class x ON x.oid = i.indexrelid WHERE i.indrelid = c.oid AND i.indisreplident), 'nothing') END
              FROM {}",
-            self.part.classes("")
+            self.part.classes(&self.visible, "")
         );
         const NAMES: [&str; 7] = [
             "definition",
@@ -191,6 +204,7 @@ impl Catalogue<'_> {
                 CASE WHEN a.attcollation <> t.typcollation THEN a.attcollation::regcollation::text END
              FROM {} ORDER BY c.oid, a.attnum",
             self.part.classes(
+                &self.visible,
                 "JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
                  JOIN pg_type t ON t.oid = a.atttypid
                  LEFT JOIN pg_attrdef d ON d.adrelid = c.oid AND d.adnum = a.attnum"
@@ -211,7 +225,7 @@ impl Catalogue<'_> {
                     FROM unnest(k.conkey) WITH ORDINALITY p(number, position)
                     JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = p.number), '{{}}')
              FROM {} AND k.contype IN ('p', 'u', 'f', 'c', 'x')",
-            self.part.classes("JOIN pg_constraint k ON k.conrelid = c.oid")
+            self.part.classes(&self.visible, "JOIN pg_constraint k ON k.conrelid = c.oid")
         );
         for row in self.rows(&sql).await? {
             let kind = match row.get::<_, &str>(2) {
@@ -234,8 +248,8 @@ impl Catalogue<'_> {
             "SELECT c.oid::regclass::text, x.relname::text, i.indisunique, i.indisvalid AND i.indisready,
                 pg_get_indexdef(i.indexrelid)
              FROM {} AND NOT EXISTS (
-                SELECT FROM pg_constraint k WHERE k.conindid = i.indexrelid AND k.contype IN ('p', 'u', 'x'))",
-            self.part.classes("JOIN pg_index i ON i.indrelid = c.oid JOIN pg_class x ON x.oid = i.indexrelid")
+                SELECT FROM pg_constraint k WHERE k.conrelid = c.oid AND k.conindid = i.indexrelid AND k.contype IN ('p', 'u', 'x'))",
+            self.part.classes(&self.visible, "JOIN pg_index i ON i.indrelid = c.oid JOIN pg_class x ON x.oid = i.indexrelid")
         );
         for row in self.rows(&sql).await? {
             if let Some(table) = schema.tables.get_mut(row.get::<_, &str>(0)) {
@@ -251,8 +265,9 @@ impl Catalogue<'_> {
             "SELECT c.oid::regclass::text, t.tgname::text, pg_get_triggerdef(t.oid) ||
                 CASE t.tgenabled WHEN 'O' THEN '' WHEN 'D' THEN ' (disabled)' ELSE ' (' || t.tgenabled::text || ')' END
              FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid JOIN pg_namespace n ON n.oid = c.relnamespace
-             WHERE {OURS} AND NOT t.tgisinternal{}",
-self.part.condition()
+             WHERE {} AND NOT t.tgisinternal{}",
+            self.visible.relations(),
+            self.part.condition()
         );
         for row in self.rows(&sql).await? {
             let (relation, name, definition): (String, String, String) =
@@ -277,7 +292,7 @@ self.part.condition()
                  FROM unnest(p.polroles) o(id) LEFT JOIN pg_roles r ON r.oid = o.id),
                 'using ' || pg_get_expr(p.polqual, p.polrelid), 'check ' || pg_get_expr(p.polwithcheck, p.polrelid))
              FROM {}",
-            self.part.classes("JOIN pg_policy p ON p.polrelid = c.oid")
+            self.part.classes(&self.visible, "JOIN pg_policy p ON p.polrelid = c.oid")
         );
         for row in self.rows(&sql).await? {
             if let Some(table) = schema.tables.get_mut(row.get::<_, &str>(0)) {
@@ -300,10 +315,11 @@ self.part.condition()
 }
 
 /// Tables, partitioned tables, materialised views and foreign tables, as `c`, with what is joined to them.
-pub(super) fn classes(joined: &str) -> String {
+pub(super) fn classes(visible: &Visible, joined: &str) -> String {
+    let relations = visible.relations();
     format!(
         "pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace {joined}
-         WHERE {OURS} AND c.relkind IN ('r', 'p', 'm', 'f') AND {}",
+         WHERE {relations} AND c.relkind IN ('r', 'p', 'm', 'f') AND {}",
         not_of_extension("pg_class", "c.oid")
     )
 }
@@ -340,9 +356,11 @@ fn column(row: &Row) -> Column {
 }
 
 /// Kinds of objects that belong to no table, each with a query of names and definitions.
-fn objects() -> Vec<(&'static str, String)> {
+fn objects(visible: &Visible) -> Vec<(&'static str, String)> {
+    let (schemas, relations) = (visible.schemas(), visible.relations());
+    let [functions, types, statistics] = ["p.oid", "t.oid", "s.oid"].map(|id| visible.objects(id));
     vec![
-        ("schema", format!("SELECT quote_ident(n.nspname), NULL FROM pg_namespace n WHERE {OURS}")),
+        ("schema", format!("SELECT quote_ident(n.nspname), NULL FROM pg_namespace n WHERE {schemas}")),
         (
             "extension",
             "SELECT extname::text, extnamespace::regnamespace::text FROM pg_extension WHERE extname <> 'plpgsql'".to_owned(),
@@ -352,7 +370,7 @@ fn objects() -> Vec<(&'static str, String)> {
             format!(
                 "SELECT c.oid::regclass::text, concat_ws(' ', array_to_string(c.reloptions, ' '), pg_get_viewdef(c.oid))
                  FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-                 WHERE {OURS} AND c.relkind = 'v' AND {}",
+                 WHERE {relations} AND c.relkind = 'v' AND {}",
                 not_of_extension("pg_class", "c.oid")
             ),
         ),
@@ -363,7 +381,7 @@ fn objects() -> Vec<(&'static str, String)> {
                     s.seqincrement, 'from', s.seqmin, 'to', s.seqmax, 'cache', s.seqcache,
                     CASE WHEN s.seqcycle THEN 'cycle' END)
                  FROM pg_sequence s JOIN pg_class c ON c.oid = s.seqrelid JOIN pg_namespace n ON n.oid = c.relnamespace
-                 WHERE {OURS} AND {}",
+                 WHERE {relations} AND {}",
                 not_of_extension("pg_class", "c.oid")
             ),
         ),
@@ -375,7 +393,7 @@ fn objects() -> Vec<(&'static str, String)> {
                     WHEN starts_with(p.proname, 'lockstep_')
                     THEN regexp_replace(pg_get_functiondef(p.oid), '^ SET search_path TO .*', ' SET search_path', 'n')
                     ELSE pg_get_functiondef(p.oid) END
-                 FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace WHERE {OURS} AND {}",
+                 FROM pg_proc p JOIN pg_namespace n ON n.oid = p.pronamespace WHERE {functions} AND {}",
                 not_of_extension("pg_proc", "p.oid")
             ),
         ),
@@ -394,7 +412,7 @@ fn objects() -> Vec<(&'static str, String)> {
                         FROM pg_attribute a WHERE a.attrelid = t.typrelid AND a.attnum > 0 AND NOT a.attisdropped)
                     ELSE 'range' END
                  FROM pg_type t JOIN pg_namespace n ON n.oid = t.typnamespace LEFT JOIN pg_class c ON c.oid = t.typrelid
-                 WHERE {OURS} AND (t.typtype IN ('e', 'd', 'r') OR (t.typtype = 'c' AND c.relkind = 'c')) AND {}",
+                 WHERE {types} AND (t.typtype IN ('e', 'd', 'r') OR (t.typtype = 'c' AND c.relkind = 'c')) AND {}",
                 not_of_extension("pg_type", "t.oid")
             ),
         ),
@@ -403,14 +421,14 @@ fn objects() -> Vec<(&'static str, String)> {
             format!(
                 "SELECT r.rulename || ' of ' || c.oid::regclass::text, pg_get_ruledef(r.oid)
                  FROM pg_rewrite r JOIN pg_class c ON c.oid = r.ev_class JOIN pg_namespace n ON n.oid = c.relnamespace
-                 WHERE {OURS} AND r.rulename <> '_RETURN'"
+                 WHERE {relations} AND r.rulename <> '_RETURN'"
             ),
         ),
         (
             "statistics",
             format!(
                 "SELECT format('%I.%I', n.nspname, s.stxname), pg_get_statisticsobjdef(s.oid)
-                 FROM pg_statistic_ext s JOIN pg_namespace n ON n.oid = s.stxnamespace WHERE {OURS}"
+                 FROM pg_statistic_ext s JOIN pg_namespace n ON n.oid = s.stxnamespace WHERE {statistics}"
             ),
         ),
     ]

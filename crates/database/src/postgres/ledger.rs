@@ -7,6 +7,7 @@ use crate::error::Error;
 use crate::job::{Job, Kind};
 use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State, require_readable};
 use crate::ledger_update::OpenLedger;
+use crate::statement::{literal, quote};
 use lockstep_core::{Fence, NodeId, Version};
 use tokio::sync::OnceCell;
 use tokio_postgres::types::{ToSql, Type};
@@ -14,9 +15,18 @@ use tokio_postgres::{GenericClient, Statement};
 
 /// What an operator runs to remove a ledger.
 pub(super) const REMEDY: &str = "DROP SCHEMA lockstep CASCADE";
+const TENANT_REMEDY: &str = "DROP TABLE lockstep_meta, lockstep_ledger";
+
+const MAKE_FUNCTION: &str = "
+CREATE FUNCTION lockstep.refuse_lower_fence() RETURNS trigger LANGUAGE plpgsql AS $body$
+BEGIN
+    RAISE EXCEPTION 'lockstep: a fence never goes down (from % to %)', OLD.fence, NEW.fence;
+END
+$body$;
+";
 
 const MAKE: &str = "
-CREATE TABLE lockstep.meta (
+CREATE TABLE {prefix}meta (
     one_row boolean PRIMARY KEY CHECK (one_row),
     format integer NOT NULL,
     database_id text NOT NULL,
@@ -25,12 +35,7 @@ CREATE TABLE lockstep.meta (
     owner_name text NOT NULL,
     incarnation bigint NOT NULL DEFAULT 0
 );
-CREATE FUNCTION lockstep.refuse_lower_fence() RETURNS trigger LANGUAGE plpgsql AS $body$
-BEGIN
-    RAISE EXCEPTION 'lockstep: a fence never goes down (from % to %)', OLD.fence, NEW.fence;
-END
-$body$;
-CREATE TABLE lockstep.ledger (
+CREATE TABLE {prefix}ledger (
     version bigint PRIMARY KEY,
     hash text NOT NULL,
     step_name text NOT NULL,
@@ -43,15 +48,26 @@ CREATE TABLE lockstep.ledger (
     batches bigint NOT NULL,
     updated_at timestamptz NOT NULL DEFAULT now()
 );
-CREATE TRIGGER fence_never_goes_down BEFORE UPDATE ON lockstep.ledger FOR EACH ROW
+CREATE TRIGGER fence_never_goes_down BEFORE UPDATE ON {prefix}ledger FOR EACH ROW
     WHEN (NEW.fence < OLD.fence) EXECUTE FUNCTION lockstep.refuse_lower_fence();
-CREATE INDEX ledger_fence ON lockstep.ledger (fence);
-CREATE INDEX ledger_executed ON lockstep.ledger (version) WHERE state = 'executed';
-CREATE INDEX ledger_claimed ON lockstep.ledger (version) WHERE state = 'claimed';
+CREATE INDEX {index}ledger_fence ON {prefix}ledger (fence);
+CREATE INDEX {index}ledger_executed ON {prefix}ledger (version) WHERE state = 'executed';
+CREATE INDEX {index}ledger_claimed ON {prefix}ledger (version) WHERE state = 'claimed';
 ";
 
 const ROW_COLUMNS: &str = "version, hash, step_name, state, kind, fence, cursor, rows_done, rows_written, batches,
     (extract(epoch FROM updated_at) * 1000)::bigint";
+
+/// Default privileges give the application rights on a tenant's ledger. It may go on reading it, as its backups do.
+const REVOKE_WRITES: &str = "
+    SELECT coalesce(string_agg(DISTINCT format('REVOKE INSERT, UPDATE, DELETE, TRUNCATE, TRIGGER ON %s FROM %s;', oid::regclass,
+        coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC')), ''), '')
+    FROM pg_class, aclexplode(relacl) WHERE oid IN (to_regclass($1 || 'meta'), to_regclass($1 || 'ledger')) AND grantee <> relowner";
+
+/// What stands before `meta` and `ledger`. A tenant's ledger is in its schema, so that the two are dumped, restored and dropped together.
+pub(super) fn prefix(server: &Server) -> String {
+    server.tenant.as_ref().map_or_else(|| "lockstep.".to_owned(), |schema| format!("{}.lockstep_", quote(schema)))
+}
 
 /// Makes the tables when there are none, and writes the owner. Only whoever holds the claim may call it.
 pub(super) async fn take(
@@ -61,28 +77,36 @@ pub(super) async fn take(
 ) -> Result<Ledger, Error> {
     let place = &server.place;
     let transaction = client.transaction().await.map_err(|error| meaning(place, "BEGIN", &error))?;
-    if exists(place, &transaction).await? {
-        read_of(place, &transaction, owner).await?;
+    if exists(server, &transaction).await? {
+        read_of(server, &transaction, owner).await?;
     } else {
         make(server, &transaction, owner).await?;
     }
-    let sql = "UPDATE lockstep.meta SET owner_node_id = $1, owner_name = $2";
+    let sql = &format!("UPDATE {prefix}meta SET owner_node_id = $1, owner_name = $2", prefix = prefix(server));
     let node_id = owner.node_id.map(|id| signed(id.0));
     transaction.execute(sql, &[&node_id, &owner.node_name]).await.map_err(|error| meaning(place, sql, &error))?;
-    let ledger = read(place, &transaction).await?;
+    let ledger = read(server, &transaction).await?;
     transaction.commit().await.map_err(|error| meaning(place, "COMMIT", &error))?;
     Ok(ledger)
 }
 
-async fn make(server: &Server, client: &impl GenericClient, owner: &Owner) -> Result<(), Error> {
+pub(super) async fn make(server: &Server, client: &impl GenericClient, owner: &Owner) -> Result<(), Error> {
     let place = &server.place;
     // An administrator may have made the schema, so that the agent's role needs no right on the whole database.
     let sql = "SELECT to_regnamespace('lockstep') IS NOT NULL";
     let has_schema: bool =
         client.query_typed_one(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?.get(0);
     let schema = if has_schema { "" } else { "CREATE SCHEMA lockstep;" };
-    client.batch_execute(&format!("{schema}{MAKE}")).await.map_err(|error| making_refused(server, &error))?;
-    let sql = "INSERT INTO lockstep.meta VALUES (true, $1, $2, $3, NULL, $4, 0)";
+    let tables = |index: &str| MAKE.replace("{index}", index).replace("{prefix}", &prefix(server));
+    let refused = |error| making_refused(server, &error);
+    if server.tenant.is_some() {
+        client.batch_execute(&tables("lockstep_")).await.map_err(refused)?;
+        let revoke = client.query_one(REVOKE_WRITES, &[&prefix(server)]).await.map_err(refused)?;
+        client.batch_execute(revoke.get(0)).await.map_err(refused)?;
+    } else {
+        client.batch_execute(&format!("{schema}{MAKE_FUNCTION}{}", tables(""))).await.map_err(refused)?;
+    }
+    let sql = &format!("INSERT INTO {prefix}meta VALUES (true, $1, $2, $3, NULL, $4, 0)", prefix = prefix(server));
     let (format, id) = (FORMAT.cast_signed(), uuid::Uuid::new_v4().to_string());
     let values: [&(dyn ToSql + Sync); 4] = [&format, &id, &owner.cluster_id, &owner.node_name];
     client.execute(sql, &values).await.map_err(|error| meaning(place, sql, &error))?;
@@ -91,14 +115,14 @@ async fn make(server: &Server, client: &impl GenericClient, owner: &Owner) -> Re
 
 fn making_refused(server: &Server, error: &tokio_postgres::Error) -> Error {
     match meaning(&server.place, "making the ledger", error) {
-        Error::NoPermission { database, reason, .. } => Error::NoPermission {
+        Error::NoPermission { database, reason, .. } if server.tenant.is_none() => Error::NoPermission {
             database,
             reason,
             remedy: format!(
                 "let an administrator run CREATE SCHEMA lockstep AUTHORIZATION {user} (enough for the ledger), or \
                  GRANT CREATE ON DATABASE {name} TO {user}",
-                user = crate::statement::quote(server.user()),
-                name = crate::statement::quote(server.database()),
+                user = quote(server.user()),
+                name = quote(server.database()),
             ),
         },
         other => other,
@@ -106,14 +130,15 @@ fn making_refused(server: &Server, error: &tokio_postgres::Error) -> Error {
 }
 
 /// As [`read`]; refuses the ledger of another cluster.
-pub(super) async fn read_of(place: &str, client: &impl GenericClient, owner: &Owner) -> Result<Ledger, Error> {
-    let ledger = read(place, client).await?;
+pub(super) async fn read_of(server: &Server, client: &impl GenericClient, owner: &Owner) -> Result<Ledger, Error> {
+    let place = &server.place;
+    let ledger = read(server, client).await?;
     if ledger.owner.cluster_id != owner.cluster_id {
         return Err(Error::ForeignLedger {
             database: place.to_owned(),
             stored: ledger.owner.cluster_id,
             offered: owner.cluster_id.clone(),
-            remedy: REMEDY,
+            remedy: if server.tenant.is_some() { TENANT_REMEDY } else { REMEDY },
         });
     }
     Ok(ledger)
@@ -121,35 +146,53 @@ pub(super) async fn read_of(place: &str, client: &impl GenericClient, owner: &Ow
 
 /// Raises the incarnation; returns the ledger as it was before.
 pub(super) async fn raise_incarnation(
-    place: &str,
+    server: &Server,
     client: &tokio_postgres::Client,
     owner: &Owner,
     to: u64,
 ) -> Result<Ledger, Error> {
-    let before = read_of(place, client, owner).await?;
-    let sql = "UPDATE lockstep.meta SET incarnation = $1 WHERE incarnation < $1";
+    let place = &server.place;
+    let before = read_of(server, client, owner).await?;
+    let sql = &format!("UPDATE {prefix}meta SET incarnation = $1 WHERE incarnation < $1", prefix = prefix(server));
     client.execute(sql, &[&signed(to)]).await.map_err(|error| meaning(place, sql, &error))?;
     Ok(before)
 }
 
-pub(super) async fn forget(place: &str, client: &tokio_postgres::Client, version: Version) -> Result<(), Error> {
-    let sql = "DELETE FROM lockstep.ledger WHERE version = $1";
+pub(super) async fn forget(
+    server: &Server,
+    client: &tokio_postgres::Client,
+    version: Version,
+) -> Result<(), Error> {
+    let place = &server.place;
+    let sql = &format!("DELETE FROM {prefix}ledger WHERE version = $1", prefix = prefix(server));
     client.execute(sql, &[&signed(version.0)]).await.map_err(|error| meaning(place, sql, &error))?;
     Ok(())
 }
 
-async fn exists(place: &str, client: &impl GenericClient) -> Result<bool, Error> {
+async fn exists(server: &Server, client: &impl GenericClient) -> Result<bool, Error> {
+    let place = &server.place;
     // The catalogue, and not to_regclass: a role without rights on the schema is told so by the first real statement.
-    let sql = "SELECT EXISTS (SELECT FROM pg_class WHERE relname = 'meta' AND relnamespace = to_regnamespace('lockstep'))";
-    Ok(client.query_typed_one(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?.get(0))
+    let sql = "SELECT EXISTS (SELECT FROM pg_class WHERE relname = $2 AND relnamespace = to_regnamespace($1)), to_regnamespace($1) IS NULL";
+    let (schema, table) =
+        server.tenant.as_deref().map_or(("lockstep", "meta"), |schema| (schema, "lockstep_meta"));
+    let row = client.query_typed_one(sql, &[(&quote(schema), Type::TEXT), (&table, Type::NAME)]).await;
+    let row = row.map_err(|error| meaning(place, sql, &error))?;
+    if server.tenant.is_some() && row.get(1) {
+        return Err(Error::Unreachable {
+            database: place.to_owned(),
+            reason: "the schema does not exist".to_owned(),
+        });
+    }
+    Ok(row.get(0))
 }
 
 /// Names no column but `format`: a ledger of another format may lack any other.
-async fn check_format(place: &str, client: &impl GenericClient) -> Result<(), Error> {
-    if !exists(place, client).await? {
+async fn check_format(server: &Server, client: &impl GenericClient) -> Result<(), Error> {
+    let place = &server.place;
+    if !exists(server, client).await? {
         return Err(Error::NoLedger { database: place.to_owned() });
     }
-    let sql = "SELECT format, * FROM lockstep.meta";
+    let sql = &format!("SELECT format, * FROM {prefix}meta", prefix = prefix(server));
     let row = client.query_typed_opt(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?;
     let row = row.ok_or_else(|| damaged(place, "lockstep.meta is empty"))?;
     let has_incarnation = row.columns().iter().any(|column| column.name() == "incarnation");
@@ -157,19 +200,23 @@ async fn check_format(place: &str, client: &impl GenericClient) -> Result<(), Er
 }
 
 /// Head, fence and unfinished row, in one snapshot.
-pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Ledger, Error> {
-    check_format(place, client).await?;
-    let sql = "SELECT m.format, m.database_id, m.cluster_id, m.owner_node_id, m.owner_name,
-                   (SELECT coalesce(max(fence), 0) FROM lockstep.ledger), h.version, h.hash,
-                   (SELECT min(version) FROM lockstep.ledger WHERE state = 'claimed'), m.incarnation
-               FROM lockstep.meta m LEFT JOIN LATERAL (
-                   SELECT version, hash FROM lockstep.ledger WHERE state = 'executed' ORDER BY version DESC LIMIT 1
-               ) h ON true";
+pub(super) async fn read(server: &Server, client: &impl GenericClient) -> Result<Ledger, Error> {
+    let place = &server.place;
+    check_format(server, client).await?;
+    let sql = &format!(
+        "SELECT m.format, m.database_id, m.cluster_id, m.owner_node_id, m.owner_name,
+                   (SELECT coalesce(max(fence), 0) FROM {prefix}ledger), h.version, h.hash,
+                   (SELECT min(version) FROM {prefix}ledger WHERE state = 'claimed'), m.incarnation
+               FROM {prefix}meta m LEFT JOIN LATERAL (
+                   SELECT version, hash FROM {prefix}ledger WHERE state = 'executed' ORDER BY version DESC LIMIT 1
+               ) h ON true",
+        prefix = prefix(server)
+    );
     let row = client.query_typed_opt(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?;
     let row = row.ok_or_else(|| damaged(place, "lockstep.meta is empty"))?;
     let claimed = match row.get::<_, Option<i64>>(8) {
         None => None,
-        Some(version) => one_row(place, client, Version(unsigned(version))).await?,
+        Some(version) => one_row(server, client, Version(unsigned(version))).await?,
     };
     Ok(Ledger {
         database_id: row.get(1),
@@ -189,7 +236,7 @@ pub(super) async fn read(place: &str, client: &impl GenericClient) -> Result<Led
 #[async_trait::async_trait]
 impl OpenLedger for &Here<'_> {
     fn job(&self) -> (&str, &Job) {
-        (self.place, self.job)
+        (&self.server.place, self.job)
     }
 
     async fn found(&mut self) -> Result<Found, Error> {
@@ -203,31 +250,35 @@ impl OpenLedger for &Here<'_> {
 
 /// What [`crate::decision::decide`] needs to know. Locks the job's version until the transaction ends.
 pub(super) async fn found(here: &Here<'_>) -> Result<Found, Error> {
-    let (sql, Here { place, transaction, job, .. }) = (format!("SELECT {LOCK}"), here);
+    let (sql, Here { server, transaction, job, .. }) = (format!("SELECT {}", lock(here.server)), here);
     transaction.execute(&sql, &[&signed(job.version.0)]).await.map_err(|error| here.meaning(&sql, &error))?;
     Ok(Found {
-        base: one_row(place, *transaction, job.base).await?,
-        row: one_row(place, *transaction, job.version).await?,
+        base: one_row(server, *transaction, job.base).await?,
+        row: one_row(server, *transaction, job.version).await?,
     })
 }
 
-/// Locks version `$1`, which may have no row yet. The first key is `lock` in ASCII.
-const LOCK: &str = "pg_catalog.pg_advisory_xact_lock(1819239275, $1::bigint::integer)";
+/// Locks version `$1`, which may have no row yet. The first key is `lock` in ASCII, or the id of a tenant's schema.
+fn lock(server: &Server) -> String {
+    let id = |schema: &String| format!("{}::pg_catalog.regnamespace::integer", literal(&quote(schema)));
+    let key = server.tenant.as_ref().map_or_else(|| "1819239275".to_owned(), id);
+    format!("pg_catalog.pg_advisory_xact_lock({key}, $1::bigint::integer)")
+}
 
 /// The statement of almost every transaction, prepared once a connection.
 #[derive(Default)]
 pub(super) struct Prepared(OnceCell<Statement>);
 
 /// Writes nothing under a lower fence than the row has.
-fn write_statement() -> String {
+fn write_statement(server: &Server) -> String {
     format!(
-        "INSERT INTO lockstep.ledger
+        "INSERT INTO {prefix}ledger AS ledger
             SELECT $1::bigint, $2::text, $3::text, $4::text, $5::text, $6::bigint, $7::text, $8::bigint, $9::bigint, $10::bigint, now()
-            FROM {LOCK}
+            FROM {lock}
         ON CONFLICT (version) DO UPDATE SET state = excluded.state, kind = excluded.kind, fence = excluded.fence,
             cursor = excluded.cursor, rows_done = excluded.rows_done, rows_written = excluded.rows_written,
             batches = excluded.batches, updated_at = excluded.updated_at
-        WHERE ledger.fence <= excluded.fence"
+        WHERE ledger.fence <= excluded.fence", prefix = prefix(server), lock = lock(server)
     )
 }
 
@@ -249,34 +300,39 @@ pub(super) async fn write(here: &Here<'_>, state: State, reached: &Reached) -> R
         &numbers[3],
     ];
     let failed = |error| here.meaning("writing the ledger", &error);
-    let prepare = async || here.transaction.prepare(&write_statement()).await;
+    let prepare = async || here.transaction.prepare(&write_statement(here.server)).await;
     let write = here.prepared.0.get_or_try_init(prepare).await.map_err(failed)?;
     if here.transaction.execute(write, &values).await.map_err(failed)? > 0 {
         return Ok(());
     }
     let stored =
-        one_row(here.place, here.transaction, job.version).await?.map(|row| row.fence).unwrap_or_default();
-    Err(Error::Fenced { database: here.place.to_owned(), stored, offered: job.fence })
+        one_row(here.server, here.transaction, job.version).await?.map(|row| row.fence).unwrap_or_default();
+    Err(Error::Fenced { database: here.server.place.clone(), stored, offered: job.fence })
 }
 
 /// Rows above a version.
 pub(super) async fn rows_after(
-    place: &str,
+    server: &Server,
     client: &impl GenericClient,
     after: Version,
     rows_max: u32,
 ) -> Result<Vec<Row>, Error> {
-    if !exists(place, client).await? {
+    let place = &server.place;
+    if !exists(server, client).await? {
         return Err(Error::NoLedger { database: place.to_owned() });
     }
-    let sql = format!("SELECT {ROW_COLUMNS} FROM lockstep.ledger WHERE version > $1 ORDER BY version LIMIT $2");
+    let sql = format!(
+        "SELECT {ROW_COLUMNS} FROM {prefix}ledger WHERE version > $1 ORDER BY version LIMIT $2",
+        prefix = prefix(server)
+    );
     let rows =
         client.query_typed(&sql, &[(&signed(after.0), Type::INT8), (&i64::from(rows_max), Type::INT8)]).await;
     rows.map_err(|error| meaning(place, &sql, &error))?.iter().map(|row| parse(place, row)).collect()
 }
 
-async fn one_row(place: &str, client: &impl GenericClient, version: Version) -> Result<Option<Row>, Error> {
-    let sql = format!("SELECT {ROW_COLUMNS} FROM lockstep.ledger WHERE version = $1");
+async fn one_row(server: &Server, client: &impl GenericClient, version: Version) -> Result<Option<Row>, Error> {
+    let place = &server.place;
+    let sql = format!("SELECT {ROW_COLUMNS} FROM {prefix}ledger WHERE version = $1", prefix = prefix(server));
     let row = client.query_typed_opt(&sql, &[(&signed(version.0), Type::INT8)]).await;
     let row = row.map_err(|error| meaning(place, &sql, &error))?;
     row.map(|row| parse(place, &row)).transpose()

@@ -31,6 +31,7 @@ mod probe;
 mod reader;
 mod rights;
 mod sample;
+mod schemas;
 mod sizes;
 mod standbys;
 mod template;
@@ -89,18 +90,33 @@ impl std::fmt::Debug for Postgres {
 
 impl Postgres {
     pub(crate) fn new(source: &crate::DataSource, options: &crate::Options) -> Result<Self, Error> {
-        let server = Server::of(source, APPLICATION_NAME, options)?;
-        Ok(Self {
+        Server::of(source, APPLICATION_NAME, options).map(Self::on)
+    }
+
+    fn on(server: Server) -> Self {
+        Self {
             server,
             claim: Mutex::new(None),
             reader: Reader::default(),
             prober: Mutex::new(None),
             introspection: Spare::default(),
-        })
+        }
     }
 
     async fn reader(&self) -> Result<Arc<Client>, Error> {
-        self.reader.client(&self.server).await
+        let pooled = self.server.tenant.as_ref().and_then(|_| self.server.watcher.take());
+        match pooled.filter(|client| !client.is_closed()) {
+            Some(client) => Ok(client),
+            None => self.reader.client(&self.server).await,
+        }
+    }
+
+    /// Passes a reader that has answered on to the next tenant of the database.
+    fn release_reader(&self, reader: Arc<Client>) {
+        if self.server.tenant.is_some() {
+            self.reader.discard();
+            self.server.watcher.keep(reader);
+        }
     }
 }
 
@@ -123,23 +139,32 @@ impl Database for Postgres {
     }
 
     async fn raise_incarnation(&self, owner: &Owner, to: u64) -> Result<Ledger, Error> {
-        ledger::raise_incarnation(&self.server.place, &self.server.connect_for_own().await?, owner, to).await
+        ledger::raise_incarnation(&self.server, &self.server.connect_for_own().await?, owner, to).await
     }
 
     async fn ledger(&self) -> Result<Ledger, Error> {
-        ledger::read(&self.server.place, &*self.reader().await?).await
+        let reader = self.reader().await?;
+        let ledger = ledger::read(&self.server, &*reader).await;
+        self.release_reader(reader);
+        ledger
     }
 
     async fn ledger_rows(&self, after: Version, rows_max: u32) -> Result<Vec<Row>, Error> {
-        ledger::rows_after(&self.server.place, &*self.reader().await?, after, rows_max).await
+        let reader = self.reader().await?;
+        let rows = ledger::rows_after(&self.server, &*reader, after, rows_max).await;
+        self.release_reader(reader);
+        rows
     }
 
     async fn forget_version(&self, version: Version) -> Result<(), Error> {
         claim::check(self).await?;
-        ledger::forget(&self.server.place, &self.server.connect_for_own().await?, version).await
+        ledger::forget(&self.server, &self.server.connect_for_own().await?, version).await
     }
 
     async fn schema(&self) -> Result<Schema, Error> {
+        if self.server.tenant.is_some() {
+            return self.schema_within(&Scope::default()).await;
+        }
         introspect::schema(&self.server, &self.introspection).await
     }
 
@@ -160,6 +185,10 @@ impl Database for Postgres {
     }
 
     async fn volume(&self) -> Result<Volume, Error> {
+        // It would look at the files of all tenants.
+        if self.server.options.host_schemas.is_some() {
+            return Ok(Volume::default());
+        }
         sizes::volume(&self.server.place, &*self.reader().await?).await
     }
 
@@ -188,7 +217,7 @@ impl Database for Postgres {
     }
 
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle> {
-        preflight::preflight(&self.server, step, limits).await
+        schemas::preflight(&self.server, step, limits).await
     }
 
     async fn execute(
@@ -198,7 +227,7 @@ impl Database for Postgres {
         control: &Control,
     ) -> Result<Measurement, Error> {
         claim::check(self).await?;
-        execute::execute(&self.server, job, progress, control).await
+        schemas::execute(&self.server, job, progress, control).await
     }
 
     async fn probe(&self, probe: &Probe) -> Result<Duration, Error> {

@@ -2,6 +2,7 @@
 
 use super::connect::{Server, meaning};
 use super::introspect;
+use super::schemas::Visible;
 use crate::error::Error;
 use crate::sizes::Sizes;
 use crate::volume::Volume;
@@ -11,7 +12,7 @@ use tokio_postgres::{Client, Row};
 /// Rows as the server's own planner estimates them: those a page had when it was last analysed, times the pages of today. Where
 /// it never was, what the statistics collector has seen. A table with pages has at least one row, because 0 means empty. What is
 /// partitioned or inherited from counts with its parts; with a foreign part, nobody knows.
-fn sql() -> String {
+fn sql(server: &Server) -> String {
     format!(
         "WITH RECURSIVE tree AS (
             SELECT c.oid AS root, c.oid AS part FROM {}
@@ -28,13 +29,13 @@ fn sql() -> String {
                 ELSE greatest(live, 1) END)::bigint,
             sum(bytes)::bigint, current_setting('server_version_num')::integer / 10000
         FROM parts GROUP BY root HAVING bool_and(relkind <> 'f' AND bytes IS NOT NULL)",
-        introspect::classes("")
+        introspect::classes(&Visible::to(server), "")
     )
 }
 
 pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
     let client = server.connect_for_own().await?;
-    let sql = sql();
+    let sql = sql(server);
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "sizes", &error);
     let text = "SELECT current_setting('server_version_num')::integer / 10000";
     let version: i32 = client.query_one(text, &[]).await.map_err(failed)?.get(0);

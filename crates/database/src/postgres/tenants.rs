@@ -2,12 +2,13 @@
 
 use super::clients::{self, rows};
 use super::template::UNFINISHED;
-use super::{Postgres, claim, execute};
+use super::{Postgres, claim, execute, schemas};
 use crate::statistics::Statement;
 use crate::tenants::{Adapter, ByDatabase, Reach, ServerCensus};
-use crate::{Control, Error, Health, Job, Owner};
+use crate::{Control, Database as _, Error, Health, Job, Owner};
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
+use std::sync::Arc;
 use tokio::sync::watch;
 
 const DATABASES: &str =
@@ -38,8 +39,9 @@ impl Adapter for Postgres {
     }
 
     async fn databases(&self) -> Result<ByDatabase<u32>, Error> {
+        let sql = schemas::tenants_query(&self.server).unwrap_or_else(|| DATABASES.to_owned());
         let mut databases =
-            ByDatabase::from_iter(rows(self, DATABASES).await?.iter().map(|row| (row.get(0), row.get(1))));
+            ByDatabase::from_iter(rows(self, &sql).await?.iter().map(|row| (row.get(0), row.get(1))));
         databases.retain(|name, _| !name.starts_with(UNFINISHED));
         Ok(databases)
     }
@@ -53,6 +55,10 @@ impl Adapter for Postgres {
             )
         };
         Ok(rows(self, SESSIONS).await?.iter().map(health).collect())
+    }
+
+    fn tenant_schema(&self, name: &str) -> Option<Arc<dyn Adapter>> {
+        Some(Arc::new(Self::on(self.server.for_tenant(name))))
     }
 
     fn close_idle(&self) {
@@ -69,6 +75,16 @@ impl Adapter for Postgres {
         progress: &watch::Sender<Progress>,
         control: &Control,
     ) -> Result<Measurement, Error> {
+        if self.server.tenant.is_some() {
+            let outcome = schemas::execute(&self.server, job, progress, control).await;
+            // A schema that was dropped meanwhile must not have the step reverted everywhere.
+            if outcome.is_err()
+                && let Err(gone @ Error::Unreachable { .. }) = self.ledger().await
+            {
+                return Err(gone);
+            }
+            return outcome;
+        }
         let reader = self.reader().await?;
         if !claim::take_again(&reader, owner).await {
             claim::claim(self, owner).await?;

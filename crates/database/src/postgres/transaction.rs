@@ -61,7 +61,7 @@ impl<'a> Again<'a> {
 
 /// A transaction in which work is done.
 pub(super) struct Here<'a> {
-    pub(super) place: &'a str,
+    pub(super) server: &'a Server,
     pub(super) transaction: &'a Transaction<'a>,
     pub(super) prepared: &'a ledger::Prepared,
     pub(super) job: &'a Job,
@@ -69,7 +69,7 @@ pub(super) struct Here<'a> {
 
 impl Here<'_> {
     pub(super) fn meaning(&self, statement: &str, error: &tokio_postgres::Error) -> Error {
-        meaning(self.place, statement, error)
+        meaning(&self.server.place, statement, error)
     }
 }
 
@@ -165,7 +165,7 @@ impl<'a> Run<'a> {
     pub(super) async fn try_write<W: Work>(&mut self, work: &W) -> Result<W::Output, Error> {
         self.attempts.begin();
         let stop = self.stop();
-        cancellable(stop, attempt(&mut self.client, &self.server.place, self.job, &self.prepared, work)).await
+        cancellable(stop, attempt(&mut self.client, self.server, self.job, &self.prepared, work)).await
     }
 
     /// Work outside of a transaction; cancelled on request.
@@ -228,13 +228,14 @@ pub(super) async fn set_lock_timeout(client: &Client, place: &str, timeout: Dura
 
 async fn attempt<W: Work>(
     client: &mut Client,
-    place: &str,
+    server: &Server,
     job: &Job,
     prepared: &ledger::Prepared,
     work: &W,
 ) -> Result<W::Output, Error> {
+    let place = &server.place;
     let transaction = client.transaction().await.map_err(|error| meaning(place, "BEGIN", &error))?;
-    let output = work.run(&Here { place, transaction: &transaction, prepared, job }).await?;
+    let output = work.run(&Here { server, transaction: &transaction, prepared, job }).await?;
     transaction.commit().await.map_err(|error| commit_meaning(place, &job.step_name, &error))?;
     Ok(output)
 }

@@ -46,6 +46,11 @@ pub(crate) trait Adapter: Database {
 
     async fn statements_of_server(&self, words: &[String]) -> Result<ByDatabase<Vec<Statement>>, Error>;
 
+    /// The adapter of a tenant's schema in this database, on PostgreSQL.
+    fn tenant_schema(&self, _name: &str) -> Option<Arc<dyn Adapter>> {
+        None
+    }
+
     /// Closes the connections that no call is using, if they can block anything.
     fn close_idle(&self) {}
 
@@ -141,10 +146,23 @@ impl Host {
     ///
     /// [`Error::InvalidDsn`].
     pub fn tenant(self: &Arc<Self>, source: &DataSource) -> Result<Arc<dyn Database>, Error> {
-        Ok(Arc::new(tenant::Tenant::new(Arc::clone(self), source)?))
+        Ok(Arc::new(tenant::Tenant::new(Arc::clone(self), source, None)?))
     }
 
-    /// The names of the databases that could be tenants. On PostgreSQL, the number changes when one is dropped and created again.
+    /// The adapter of one of its [tenants](Host::databases), with the host's login.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::InvalidDsn`].
+    pub fn tenant_named(self: &Arc<Self>, name: &str) -> Result<Arc<dyn Database>, Error> {
+        match self.options.host_schemas {
+            Some(_) => Ok(Arc::new(tenant::Tenant::new(Arc::clone(self), &self.source, Some(name))?)),
+            None => self.tenant(&self.source.for_database(name)),
+        }
+    }
+
+    /// The names of the databases that could be tenants, or with [`Options::host_schemas`] of the schemas.
+    /// On PostgreSQL, the number changes when one is dropped and created again.
     ///
     /// # Errors
     ///
@@ -168,7 +186,7 @@ impl Host {
         names.ok_or_else(|| self.failure("the first column of the query must be a text"))
     }
 
-    /// Creates a database as a copy of a template, with the template's owner, rights and settings. It appears whole or not at all.
+    /// Creates a tenant as a copy of a template, with the template's owner, rights and settings. It appears whole or not at all.
     ///
     /// # Errors
     ///
@@ -177,7 +195,11 @@ impl Host {
         if self.adapter.engine() != Engine::Postgres {
             return Err(self.failure("only PostgreSQL copies a template: create the database from a dump of it"));
         }
-        postgres::Postgres::new(&self.source, &self.options)?.copy_database(name, template).await
+        let host = postgres::Postgres::new(&self.source, &self.options)?;
+        match self.options.host_schemas {
+            Some(_) => host.copy_schema(name, template).await,
+            None => host.copy_database(name, template).await,
+        }
     }
 
     /// Gives the copy of a database an id of its own.
@@ -188,6 +210,11 @@ impl Host {
     pub async fn renew_id(copy: &dyn Database) -> Result<(), Error> {
         let meta = if copy.engine() == Engine::Postgres { "lockstep.meta" } else { "lockstep_meta" };
         copy.text_rows(&format!("UPDATE {meta} SET database_id = '{}'", uuid::Uuid::new_v4())).await.map(drop)
+    }
+
+    fn adapter_of(&self, source: &DataSource, schema: Option<&str>) -> Result<Arc<dyn Adapter>, Error> {
+        let of_schema = schema.and_then(|schema| self.adapter.tenant_schema(schema));
+        of_schema.map_or_else(|| adapter(self.adapter.engine(), source, &self.options), Ok)
     }
 
     fn failure(&self, reason: &str) -> Error {

@@ -1,6 +1,6 @@
 //! A database whose adapter, and so its connections, exist only during a visit or a call.
 
-use super::{Adapter, ByDatabase, Host, adapter};
+use super::{Adapter, ByDatabase, Host};
 use crate::census::Census;
 use crate::ledger::Row;
 use crate::statistics::Statement;
@@ -37,6 +37,8 @@ pub struct Visit {
 pub(super) struct Tenant {
     host: Arc<Host>,
     source: DataSource,
+    /// Set when it is a schema of the host.
+    schema: Option<String>,
     place: String,
     name: String,
     user: String,
@@ -56,11 +58,12 @@ impl std::fmt::Debug for Tenant {
 }
 
 impl Tenant {
-    pub(super) fn new(host: Arc<Host>, source: &DataSource) -> Result<Self, Error> {
-        let first = adapter(host.adapter.engine(), source, &host.options)?;
+    pub(super) fn new(host: Arc<Host>, source: &DataSource, schema: Option<&str>) -> Result<Self, Error> {
+        let first = host.adapter_of(source, schema)?;
         Ok(Self {
             host,
             source: source.clone(),
+            schema: schema.map(str::to_owned),
             place: first.place().to_owned(),
             name: first.name().to_owned(),
             user: first.user().to_owned(),
@@ -77,7 +80,7 @@ impl Tenant {
         let open = state
             .adapter
             .upgrade()
-            .map_or_else(|| adapter(self.engine(), &self.source, &self.host.options), Ok)?;
+            .map_or_else(|| self.host.adapter_of(&self.source, self.schema.as_deref()), Ok)?;
         state.adapter = Arc::downgrade(&open);
         Ok(open)
     }

@@ -133,6 +133,7 @@ pub(crate) fn forward(version: u64, action: Action) -> Job {
         fence: Fence(version * 10),
         kind: Kind::Forward,
         targets: vec!["users".to_owned()],
+        part: None,
         scope: Default::default(),
         patience: patience(),
     }

@@ -68,7 +68,13 @@ impl Place<'_> {
             return Duty::ReportExecuted { version };
         }
         let awaits_canary = self.state.trial(version).is_some_and(|trial| !trial.includes(self.node.id));
-        if awaits_canary || self.has_drift(entry) || self.state.awaited_job(self.node, version).is_some() {
+        let awaits_host = self.node.skips(&self.state.record_of(entry).step)
+            && !self.state.host_of(self.node).is_some_and(|host| host.position.holds(version));
+        if awaits_canary
+            || awaits_host
+            || self.has_drift(entry)
+            || self.state.awaited_job(self.node, version).is_some()
+        {
             return Duty::Idle;
         }
         Duty::Execute(job::forward(self.state, entry, confirm))

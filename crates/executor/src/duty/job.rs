@@ -44,6 +44,7 @@ fn job(state: &State, entry: &Entry, kind: Kind, action: Action, fence: Fence) -
         kind,
         action,
         targets: step.targets.clone(),
+        part: step.part.clone(),
         scope: state.scope_of(entry.change),
         fence,
         patience: Patience::default(),

@@ -132,6 +132,7 @@ mod tests {
             kind: Kind::Forward,
             action: Action::Nothing,
             targets: Vec::new(),
+            part: None,
             scope: Default::default(),
             patience: Default::default(),
             fence: Fence(1),

@@ -49,9 +49,8 @@ impl Running {
             return false;
         };
         let (_, objects) = self.common_part(schema);
-        self.look(|state| {
-            !state.unexplained(&objects, &ledger.position(state), &[]).keys().any(|name| scope.uses(name))
-        })
+        let delta = self.look(|state| state.unexplained(&objects, &ledger.position(state), &[]));
+        !self.own_part(delta).keys().any(|name| scope.uses(name))
     }
 
     /// The schema, and what the ledger does not explain of it. Other lanes go on meanwhile, so the ledger is read before and after.
@@ -73,6 +72,7 @@ impl Running {
             // A replica's ledger can be ahead of its agent's log.
             mismatch::between(state, &after).is_none().then_some((delta, expected))
         })?;
+        let delta = self.own_part(delta);
         if self.report_own_indexes(duty, &whole, &delta, &expected).await {
             return None;
         }

@@ -19,6 +19,7 @@ impl Running {
         }
         self.show(Activity::Preflight, Some(version));
         let Some(mut obstacles) = self.obstacles(duty, step).await else { return Next::AtOnce };
+        obstacles.extend(self.host_obstacle(step));
         match self.schema_obstacle(duty, version).await {
             Ok(found) => obstacles.extend(found),
             Err(next) => return next,
@@ -65,7 +66,8 @@ impl Running {
         self.look(|state| {
             let change = state.changes().get(&state.flight(version)?.change)?;
             let footprint = change.footprint.as_ref().filter(|_| !change.is_in_effect())?;
-            let outdated = footprint.outdated(schema).into_iter();
+            let node = state.nodes().get(&self.parts.node)?;
+            let outdated = footprint.outdated(schema).into_iter().filter(|object| node.covers(object.owner()));
             let outdated = outdated.filter(|object| !self.parts.settings.ignored.has(object.owner()));
             let outdated: Vec<String> = outdated.map(ToString::to_string).collect();
             (!outdated.is_empty()).then(|| Obstacle {

@@ -189,7 +189,7 @@ impl Running {
         let found = self.schema(duty, &scope).await;
         let schema = self.or_next(found)?;
         let (_, objects) = self.common_part(schema);
-        Ok(objects.within(&scope).delta_from(&before))
+        Ok(self.own_part(objects.within(&scope).delta_from(&before)))
     }
 
     pub(super) async fn report_caught_up(&mut self, duty: &Duty, position: &Position) -> Next {

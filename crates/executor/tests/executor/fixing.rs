@@ -54,6 +54,7 @@ async fn execute_behind_the_clusters_back(cluster: &Cluster, index: usize) {
         fence: Fence(1),
         kind: Kind::Forward,
         targets: vec![],
+        part: None,
         scope: Default::default(),
         patience: Patience::default(),
     };

@@ -6,6 +6,7 @@ use super::fields::Field;
 use crate::name;
 use crate::source::layout::{self, Position};
 use crate::source::{Change, annotations};
+use lockstep_core::tenant_schema::is_in;
 use lockstep_core::{Engine, Schema};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -158,14 +159,14 @@ static READERS: [Reader; 11] = [
     Reader { tool: "knex", table: "knex_migrations", columns: &["name"], id: "name", ..PLAIN },
 ];
 
-/// A query for each tool's table in the schema. Of several with one name on PostgreSQL, only the one in `public` counts.
+/// A query for each tool's table in the schema. Of several with one name on PostgreSQL, only the one in the template or else in `public` counts.
 #[must_use]
 pub fn queries(engine: Engine, schema: &Schema) -> Vec<Query> {
     let mut queries: Vec<Query> = Vec::new();
     for reader in &READERS {
         let mut tables = Vec::from_iter(schema.tables.iter().filter(|(name, _)| name::bare(name) == reader.table));
         if engine == Engine::Postgres && tables.len() > 1 {
-            tables.retain(|(name, _)| name.starts_with("public."));
+            tables.retain(|(name, _)| is_in(name, schema.template().unwrap_or("public")));
         }
         let Some((name, table)) = tables.pop() else { continue };
         let fits = reader.columns.iter().all(|column| table.columns.iter().any(|own| own.name == *column));

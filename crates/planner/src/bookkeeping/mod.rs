@@ -25,6 +25,7 @@ use crate::wording::hazard;
 use heads::Heads;
 use lockstep_core::Engine;
 use lockstep_core::step::{Assertion, Phase, Step};
+use lockstep_core::tenant_schema::Part;
 use lockstep_core::upgrade::steps_before_deployment;
 use tools::TOOLS;
 use written::WRITTEN_TABLES;
@@ -48,8 +49,8 @@ struct Entry {
 #[derive(Default)]
 pub(crate) struct Bookkeeping {
     entries: Vec<Entry>,
-    /// What the tables must say before the change begins.
-    preconditions: Vec<Assertion>,
+    /// What the tables must say before the change begins, each with its table.
+    preconditions: Vec<(String, Assertion)>,
     /// The statements that were taken out of the files.
     explained: Vec<Explained>,
 }
@@ -113,15 +114,25 @@ impl Bookkeeping {
             format!("SELECT * FROM (SELECT count(*) AS found FROM {table} WHERE {row}) AS lockstep_count WHERE found = 0"),
         ));
         if catalog.schema.tables.contains_key(table) {
-            self.preconditions.extend(is_absent.into_iter().chain(is_present));
+            self.preconditions
+                .extend(is_absent.into_iter().chain(is_present).map(|assertion| (table.clone(), assertion)));
         }
         self.entries.push(entry);
     }
 
     /// Gives the plan its step. `after` is the catalog after the plan, which may have dropped a tool's table.
     pub(crate) fn complete(mut self, plan: &mut Plan, after: &Catalog) {
-        plan.statements.extend(self.explained);
+        plan.statements.append(&mut self.explained);
         self.entries.retain(|entry| entry.is_written || after.schema.tables.contains_key(&entry.table));
+        let Some(template) = after.schema.template() else { return self.add_steps(plan, None) };
+        let is_shared = |table: &str| Part::of(table, template) == Part::Shared;
+        let entries = self.entries.extract_if(.., |entry| is_shared(&entry.table)).collect();
+        let preconditions = self.preconditions.extract_if(.., |(table, _)| is_shared(table)).collect();
+        Self { entries, preconditions, ..Self::default() }.add_steps(plan, Some(Part::Shared));
+        self.add_steps(plan, Some(Part::Tenants { template: template.to_owned() }));
+    }
+
+    fn add_steps(self, plan: &mut Plan, part: Option<Part>) {
         let (mut tables, mut lines) = (Vec::new(), Vec::new());
         for entry in &self.entries {
             add_missing(&mut tables, [entry.table.clone()]);
@@ -141,8 +152,9 @@ impl Bookkeeping {
             .filter(|entry| heads.as_ref().is_none_or(|heads| heads.table != entry.table));
         let revert = Vec::from_iter(others.map(|entry| entry.revert).chain(heads.iter().flat_map(Heads::revert)));
         let step = Step::new(format!("record in {table}"), phase, together(forward), Some(together(revert)));
-        steps.insert(at, Step { targets: tables, ..step });
-        steps[0].preconditions.extend(self.preconditions);
+        steps.insert(at, Step { targets: tables, part: part.clone(), ..step });
+        let first = steps.iter().position(|step| step.part == part).unwrap_or(at);
+        steps[first].preconditions.extend(self.preconditions.into_iter().map(|(_, assertion)| assertion));
 
         let files = lines.iter().filter_map(|line| line.file.as_deref().map(str::to_owned)).collect();
         let why = "The migration tool counts the files as applied from here on.".to_owned();
@@ -151,7 +163,7 @@ impl Bookkeeping {
         if let Some(heads) = heads {
             let name = format!("keep the version in {}", heads.table);
             let step = Step::new(name, phase, together(heads.forward()), Some(together(heads.revert())));
-            steps.insert(at + 1, Step { targets: vec![heads.table], can_follow_release: true, ..step });
+            steps.insert(at + 1, Step { targets: vec![heads.table], can_follow_release: true, part, ..step });
             let why = "Nothing changes; a rollback restores the old version here, before the old release returns."
                 .to_owned();
             plan.notes.insert(at + 1, Note { why, ..plan.notes[at].clone() });

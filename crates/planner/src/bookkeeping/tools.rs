@@ -8,6 +8,7 @@ use super::fields::Field::{
 use crate::name::{self, joined};
 use crate::script::Line;
 use crate::source::{Change, annotations, layout};
+use lockstep_core::tenant_schema::is_in;
 use lockstep_core::{Engine, Schema};
 
 /// Columns and their values.
@@ -125,11 +126,11 @@ fn is_of_flyway(change: &Change, prefix: char) -> bool {
 }
 
 impl Tool {
-    /// Its table, if that has the tool's columns. Of several on PostgreSQL, only the one in `public` counts.
+    /// Its table, if that has the tool's columns. Of several on PostgreSQL, only the one in the template or else in `public` counts.
     pub(super) fn table_in<'a>(&self, engine: Engine, schema: &'a Schema) -> Option<&'a String> {
         let mut tables = Vec::from_iter(schema.tables.iter().filter(|(name, _)| name::bare(name) == self.table));
         if engine == Engine::Postgres && tables.len() > 1 {
-            tables.retain(|(name, _)| name.starts_with("public."));
+            tables.retain(|(name, _)| is_in(name, schema.template().unwrap_or("public")));
         }
         let (name, table) = tables.pop()?;
         self.row().iter().all(|(column, _)| table.columns.iter().any(|own| own.name == *column)).then_some(name)

@@ -119,6 +119,7 @@ pub(super) fn by_phase(mut segment: Vec<Placed>) -> impl Iterator<Item = Draft> 
 fn fit_together(before: &Draft, after: &Draft) -> bool {
     let (one, other) = (&before.step, &after.step);
     let is_alike = one.phase == other.phase
+        && one.part == other.part
         && one.requires == other.requires
         && one.needs_approval == other.needs_approval
         && one.is_scaffolding == other.is_scaffolding

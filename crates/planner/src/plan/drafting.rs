@@ -7,6 +7,7 @@ use crate::draft::{Draft, Drafts};
 use crate::name;
 use crate::rules;
 use crate::script::{Directive, Line, Statement};
+use crate::tenant_schemas::{self, Boundary};
 use crate::tokens::plain_words;
 use crate::wording::{Refused, hazard};
 use lockstep_core::Engine;
@@ -43,7 +44,11 @@ pub(super) fn draft<'a>(
     let mut copies = Copies::new(target.engine, catalog);
     let mut rest = statements;
     while let Some(statement) = rest.first() {
-        let (taken, drafts) = rules::plan(target, rest, catalog);
+        let boundary = Boundary::of(statement, catalog);
+        let (taken, mut drafts) = rules::plan(target, rest, catalog);
+        if let Some(boundary) = boundary {
+            drafts = drafts.and_then(|drafts| boundary.check(&rest[..taken], catalog).map(|()| drafts));
+        }
         let is_compatible = rest[..taken].iter().any(|statement| statement.says(&Directive::Compatible));
         let drafts = if is_compatible { drafts.map(compatible::apply) } else { drafts };
         let mut drafts = drafts.map_err(|refused| Refusals {
@@ -77,6 +82,10 @@ pub(super) fn draft<'a>(
     copies.guard(&mut drafted);
     replace_object::join(target.engine, &mut drafted)?;
     replace_index::build_first(&mut drafted);
+    for (statement, drafts) in &mut drafted {
+        tenant_schemas::assign_part(statement, drafts, catalog)
+            .map_err(|refused| (statement.line.clone(), refused))?;
+    }
     catalog.end_change();
     Ok(drafted)
 }

@@ -66,6 +66,7 @@ impl Explained {
             notices,
             renames,
             code: statement.code.clone(),
+            part: statement.part.clone(),
         }
     }
 }

@@ -24,7 +24,9 @@ pub(super) fn merged(steps: Vec<Draft>) -> Vec<Draft> {
             {
                 merge(insert, next)
             }
-            [.., check] if is_check(check) && is_check(&next) => merge_checks(check, next),
+            [.., check] if is_check(check) && is_check(&next) && check.step.part == next.step.part => {
+                merge_checks(check, next)
+            }
             _ => merged.push(next),
         }
     }
@@ -36,6 +38,7 @@ fn can_share(insert: &Draft, next: &Draft) -> bool {
         |Draft { step, .. }: &Draft| (step.phase, step.requires, step.needs_approval, step.revert.is_some());
     insert.inserts_values
         && next.inserts_values
+        && insert.step.part == next.step.part
         && gate(insert) == gate(next)
         && insert.statements.len() < STATEMENTS_MAX
 }

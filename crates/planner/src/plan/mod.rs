@@ -22,11 +22,13 @@ use crate::catalog::Catalog;
 use crate::draft::Impact;
 use crate::rules;
 use crate::script::{self, LeftOut, Line, Script, Statement};
+use crate::tenant_schemas::{Resolver, Session};
 use crate::wording::{GapCause, Hazard, Notice};
 use candidate::Candidate;
 use drafting::Refusals;
 use lockstep_core::Engine;
 use lockstep_core::change::Spec;
+use lockstep_core::tenant_schema::Part;
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -66,10 +68,12 @@ impl Plan {
             one.code.as_ref().zip(next.code.as_ref()).is_some_and(|(one, next)| Arc::ptr_eq(one, next))
         };
         let written = self.statements.chunk_by(are_of_one_block).map(|statements| &statements[0]);
-        let texts = written.filter(|one| !one.is_job).flat_map(|one| {
-            [one.code.as_deref().unwrap_or(&one.sql)].into_iter().chain(one.renames.iter().map(String::as_str))
-        });
-        texts.map(str::to_owned).collect()
+        let mut session = Session::default();
+        for one in written.filter(|one| !one.is_job) {
+            session.push(one.code.as_deref().unwrap_or(&one.sql), one.part.as_ref());
+            session.statements.extend_from_slice(&one.renames);
+        }
+        session.statements
     }
 }
 
@@ -143,6 +147,9 @@ pub struct Explained {
     /// True: it is the comment that declares a job, and no SQL.
     #[serde(skip)]
     pub is_job: bool,
+    /// Set where each tenant has a schema.
+    #[serde(skip)]
+    pub part: Option<Part>,
 }
 
 /// A hazard or a notice, for programs.
@@ -242,7 +249,9 @@ pub enum Finding {
 ///
 /// See [`Error`]; never retryable.
 pub fn plan(target: Target, file: &str, name: &str, text: &str, catalog: &mut Catalog) -> Result<Plan, Error> {
-    plan_script(target, file, name, &read(target, file, text)?, catalog)
+    let mut script = read(target, file, text)?;
+    Resolver::new(catalog).resolve(&mut script.statements);
+    plan_script(target, file, name, &script, catalog)
 }
 
 /// Plans a file that was read, or the files of an upgrade as one script.

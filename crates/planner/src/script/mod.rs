@@ -69,7 +69,13 @@ pub fn parse(engine: Engine, text: &str) -> Result<Script, Error> {
     limits::check_tables(engine, &pieces)?;
     let time_zone = session::named_zone(engine, &pieces).map(Arc::from);
     let (pieces, left_out) = session::leave_out(engine, pieces)?;
-    let statement = |piece| Ok(Statement { time_zone: time_zone.clone(), ..Statement::of(engine, piece)? });
+    let statement = |kept: &session::Kept<'_>| {
+        Ok(Statement {
+            time_zone: time_zone.clone(),
+            has_public_path: kept.has_public_path,
+            ..Statement::of(engine, &kept.piece)?
+        })
+    };
     let statements = pieces.iter().map(statement).collect::<Result<_, Error>>()?;
     Ok(Script { statements, left_out, is_blank: text.trim().is_empty() })
 }

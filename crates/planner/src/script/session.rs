@@ -4,7 +4,7 @@
 
 use super::cut::{Piece, directive_line};
 use super::{Error, Line, session_mysql, time_zone};
-use crate::name::{is_listed, words_in};
+use crate::name::{has_word, is_listed, words_in};
 use crate::tokens::{Reader, tokens};
 use lockstep_core::Engine;
 use lockstep_sql::is_mysql;
@@ -58,13 +58,40 @@ const RESETS: &[&str] = &[
     "set session authorization default",
 ];
 
+/// A statement that is run.
+pub(super) struct Kept<'a> {
+    pub(super) piece: Piece<'a>,
+    /// True: the file has set the search path. It can only set it to `public`, or empty it.
+    pub(super) has_public_path: bool,
+}
+
+/// Whether a file has set the search path, for the session and for the present transaction.
+#[derive(Default)]
+struct SearchPath {
+    is_set: bool,
+    is_set_locally: Option<bool>,
+}
+
+impl SearchPath {
+    fn follow(&mut self, piece: &Piece<'_>) {
+        let (name, value) = setting(&piece.sql);
+        if commits(piece) {
+            self.is_set_locally = None;
+        } else if name == "search_path" && (starts(piece, &["set local"]) || has_word(&piece.sql, "true")) {
+            self.is_set_locally = Some(value.is_some());
+        } else if name == "search_path" || starts(piece, &["reset all"]) {
+            *self = Self { is_set: value.is_some(), is_set_locally: None };
+        }
+    }
+}
+
 /// Takes out what is not run.
 ///
 /// # Errors
 ///
 /// A transaction that is not ended, or given up; a setting on which the statements after it could depend; a directive above
 /// something that is not run.
-pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<Piece<'_>>, Vec<LeftOut>), Error> {
+pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<Kept<'_>>, Vec<LeftOut>), Error> {
     check_transactions(engine, &pieces)?;
     let has_named_zone = named_zone(engine, &pieces).is_some();
     let needs_zone =
@@ -73,6 +100,7 @@ pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<P
         engine != Engine::Sqlite && pieces.iter().any(|piece| !is_setting(piece) && needs_zone(&piece.sql));
     let zero_matters = is_mysql(engine) && pieces.iter().any(session_mysql::may_number_zero);
     let (mut kept, mut left_out) = (Vec::with_capacity(pieces.len()), Vec::new());
+    let mut path = SearchPath::default();
     for piece in pieces {
         let why = match engine {
             _ if controls_transaction(&piece) => Some(OWN_TRANSACTION),
@@ -83,12 +111,15 @@ pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<P
             Engine::Postgres | Engine::Sqlite => None,
         };
         let Some(why) = why else {
-            kept.push(piece);
+            kept.push(Kept { piece, has_public_path: path.is_set_locally.unwrap_or(path.is_set) });
             continue;
         };
         if let Some(line) = directive_line(&piece.comments) {
             let problem = format!("the directive stands above a statement that is not run ({why}): take it out");
             return Err(Error { line, problem });
+        }
+        if engine == Engine::Postgres {
+            path.follow(&piece);
         }
         left_out.push(LeftOut { line: piece.line.into(), sql: piece.sql.into_owned(), why: why.to_owned() });
     }

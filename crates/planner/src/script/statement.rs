@@ -5,6 +5,7 @@ use super::{Directive, Error, Line};
 use crate::tokens::{Reader, tokens};
 use crate::wording::Refused;
 use lockstep_core::Engine;
+use lockstep_core::tenant_schema::Part;
 use lockstep_sql::postgres;
 use std::sync::Arc;
 
@@ -25,6 +26,10 @@ pub struct Statement {
     pub(crate) code: Option<Arc<str>>,
     /// The time zone that its file has set, as a literal.
     pub(crate) time_zone: Option<Arc<str>>,
+    /// True: its file has set a search path without a tenant's schema.
+    pub(crate) has_public_path: bool,
+    /// Set once its names are [resolved](crate::tenant_schemas).
+    pub(crate) part: Option<Part>,
 }
 
 /// What the parser makes of a statement.
@@ -56,6 +61,8 @@ impl Statement {
             directives,
             code: None,
             time_zone: None,
+            has_public_path: false,
+            part: None,
         })
     }
 

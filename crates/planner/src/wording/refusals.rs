@@ -254,6 +254,12 @@ messages! {
     FunctionNeedsName { function, name }:
         "{function} uses {name}, and would fail once that name is gone",
         "add CREATE OR REPLACE FUNCTION to this file, directly after this statement: it runs while the old name still works";
+    TenantChangesShared { object }:
+        "the statement would run once for each tenant, and changes {object}, which is shared",
+        "write `public.` before its names, and use no tenant's table in it; a job can collect the tenants' rows";
+    SharedChangeReachesTenants { object }:
+        "the statement runs once for the whole database, and would also change or use {object}, of which each tenant has its own",
+        "drop the tenants' foreign keys and views on the shared table in an earlier change, and add them again in a later one";
     FunctionReplacedTooLate { function, line }:
         "{function} must be replaced before line {line} takes a name away, but statements between the two run later",
         "move it directly after line {line}, and what it needs before that line";

@@ -4,6 +4,7 @@ use super::{Error, enumeration, list, optional, present, required, same_variants
 use crate::{v1, view};
 use lockstep_core::node::{Addresses, Agent, Fingerprint, Node, Role, Status};
 use lockstep_core::parking::Parking;
+use lockstep_core::tenant_schema::TenantSchema;
 use lockstep_core::{AgentId, Difference, Drift, LogIndex, NodeId, Position, Timestamp, Version};
 
 same_variants!(v1::NodeRole, Role, Primary, Replica);
@@ -51,6 +52,9 @@ impl From<Node> for v1::Node {
             parking: node.parking.map(Into::into),
             labels: node.labels.into_iter().collect(),
             own_indexes: node.own_indexes.into_iter().collect(),
+            tenant_schema: node
+                .tenant_schema
+                .map(|TenantSchema { host, template }| v1::TenantSchema { host, template }),
             versions_beyond: node.position.beyond.iter().map(|version| version.0).collect(),
         }
     }
@@ -81,6 +85,9 @@ impl TryFrom<v1::Node> for Node {
             parking: node.parking.map(Into::into),
             labels: node.labels.into_iter().collect(),
             own_indexes: node.own_indexes.into_iter().collect(),
+            tenant_schema: node
+                .tenant_schema
+                .map(|v1::TenantSchema { host, template }| TenantSchema { host, template }),
         })
     }
 }

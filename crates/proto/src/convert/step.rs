@@ -6,6 +6,7 @@ use crate::v1::action::Kind;
 use crate::v1::backfill_action::Write;
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, Prediction, RowWrite, Step};
+use lockstep_core::tenant_schema::Part;
 
 same_variants!(v1::Engine, Engine, Sqlite, Postgres, Mariadb, Mysql);
 same_variants!(v1::Phase, Phase, Expand, Backfill, Validate, SwitchWrites, SwitchReads, Contract);
@@ -50,6 +51,7 @@ impl From<Step> for v1::Step {
             is_housekeeping: step.is_housekeeping,
             is_heavy: step.is_heavy,
             job: step.job,
+            part: step.part.map(|part| v1::Part { template: part.template().unwrap_or_default().to_owned() }),
             approval_reason: step.approval_reason,
             prediction: step.prediction.map(Into::into),
         }
@@ -87,6 +89,11 @@ impl TryFrom<v1::Step> for Step {
             is_housekeeping: step.is_housekeeping,
             is_heavy: step.is_heavy,
             job: step.job,
+            part: step.part.map(
+                |v1::Part { template }| {
+                    if template.is_empty() { Part::Shared } else { Part::Tenants { template } }
+                },
+            ),
             needs_approval: step.needs_approval,
             approval_reason: step.approval_reason,
             prediction: step.prediction.map(Into::into),

@@ -119,7 +119,12 @@ impl TryFrom<v1::GetSchemaDumpResponse> for SchemaDump {
     type Error = Error;
 
     fn try_from(message: v1::GetSchemaDumpResponse) -> Result<Self, Error> {
-        let v1::GetSchemaDumpResponse { engine, engine_version, scripts } = message;
-        Ok(Self { engine: enumeration::<v1::Engine, _>("engine", engine)?, engine_version, scripts })
+        let v1::GetSchemaDumpResponse { engine, engine_version, scripts, template_schema } = message;
+        Ok(Self {
+            engine: enumeration::<v1::Engine, _>("engine", engine)?,
+            engine_version,
+            scripts,
+            template_schema,
+        })
     }
 }

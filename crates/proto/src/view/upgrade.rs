@@ -136,4 +136,6 @@ pub struct SchemaDump {
     pub engine_version: u32,
     /// In order. Each has one or more statements.
     pub scripts: Vec<String>,
+    /// Set if the database has a schema for each tenant.
+    pub template_schema: Option<String>,
 }

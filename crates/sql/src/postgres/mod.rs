@@ -19,6 +19,7 @@ mod object;
 mod object_change;
 mod privileges;
 mod rows;
+mod search_path;
 mod sequence;
 mod statement;
 mod table;
@@ -38,6 +39,7 @@ pub use object::{CreateObject, Definition, Domain, DropObjects, ObjectKind, Obje
 pub use object_change::{AlterObject, DomainChange, ObjectChange};
 pub use privileges::{Grantees, PrivilegeObjects, PrivilegeScope, Privileges};
 pub use rows::{Assignment, Delete, Insert, Query, TableWrite, TargetTable, Update, WritingQuery};
+pub use search_path::{Lookup, Namespace, Unqualified, set_search_path, unqualified_names};
 pub use sequence::SequenceOption;
 pub use statement::{AlterPublication, AnalyzedTable, CommentTarget, ReindexTarget, Statement};
 pub use table::{BoundValues, CreateTable, CreateTableAs, PartitionBound, Persistence};

@@ -399,7 +399,7 @@ fn table_alias(alias: &Node<'_>) -> Option<String> {
 }
 
 /// The names that the WITH of a query defines.
-fn with_names(query: &Node<'_>) -> Vec<String> {
+pub(super) fn with_names(query: &Node<'_>) -> Vec<String> {
     let queries = query.all(SyntaxKind::WITH_CLAUSE).flat_map(|with| with.all(SyntaxKind::WITH_TABLE));
     queries.filter_map(|query| query.first().ok()?.name().ok()).collect()
 }

@@ -46,6 +46,20 @@ impl Server {
         Self { settings, host: host.into(), slots: slots.into(), found: Mutex::default() }
     }
 
+    /// Where its tenants are: the server, or the host's database if they are schemas.
+    pub(super) fn address(&self) -> String {
+        let (server, database) = self.host.place();
+        [server, if self.settings.has_tenant_schemas() { database } else { "" }].concat()
+    }
+
+    /// The name of the node that keeps the template up to date, if there is one.
+    pub(crate) fn template_node(&self) -> Option<&str> {
+        match self.settings.has_tenant_schemas() {
+            true => self.settings.name.as_deref(),
+            false => self.settings.tenant_template.as_deref().filter(|template| self.has(template)),
+        }
+    }
+
     fn found(&self) -> MutexGuard<'_, Found> {
         self.found.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -115,8 +129,8 @@ impl Server {
 
     pub(super) fn tenants(self: &Arc<Self>) -> Vec<(String, Wanted)> {
         let tenant = |(name, generation): (&String, &u32)| {
-            let dsn = self.settings.dsn.for_database(name);
-            let settings = config::Database { name: Some(name.clone()), dsn, ..self.settings.clone() };
+            let settings =
+                config::Database { name: Some(name.clone()), pooler_dsn: None, ..self.settings.clone() };
             (
                 name.clone(),
                 Wanted { settings, server: Some(Arc::clone(self)), is_found: true, generation: *generation },
@@ -131,7 +145,7 @@ impl Server {
         if !was_tenant || self.found().databases.contains_key(name) {
             return false;
         }
-        let Ok(database) = self.host.tenant(&self.settings.dsn.for_database(name)) else { return false };
+        let Ok(database) = self.host.tenant_named(name) else { return false };
         matches!(timeout(ANSWER_TIMEOUT, database.ledger()).await, Ok(Err(Error::Unreachable { .. })))
     }
 }

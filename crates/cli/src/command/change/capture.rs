@@ -89,7 +89,7 @@ async fn base(arguments: &Arguments, context: &Context) -> Result<Base, Failure>
         let version =
             arguments.engine_version.as_deref().map(|text| engine_version::read(engine, text)).transpose()?;
         let scripts = Vec::from_iter(arguments.schema.as_deref().map(files::text).transpose()?);
-        return Ok(Base { engine, version, scripts, may_be_incomplete: false });
+        return Ok(Base { engine, version, scripts, may_be_incomplete: false, template_schema: None });
     }
     let dump = async { Ok::<_, Failure>(context.client().await?.schema_dump().await?) }.await;
     let dump = dump.map_err(|failure| match failure.exit {
@@ -101,6 +101,7 @@ async fn base(arguments: &Arguments, context: &Context) -> Result<Base, Failure>
         version: Some(dump.engine_version),
         scripts: dump.scripts,
         may_be_incomplete: true,
+        template_schema: dump.template_schema,
     })
 }
 

@@ -86,6 +86,7 @@ fn member(name: &str, id: u64, version: u64) -> Member {
             parking: None,
             labels: [].into(),
             own_indexes: [].into(),
+            tenant_schema: None,
         },
         agent: node::Agent {
             id: AgentId(id),

@@ -169,6 +169,7 @@ fn steps() -> Vec<(Step, Note)> {
 
 fn statements() -> Vec<Explained> {
     let explained = |line: usize, sql: &str, as_written: Option<Impact>, hazards: &[Hazard]| Explained {
+        part: None,
         is_job: false,
         line: line.into(),
         file: None,

@@ -1,7 +1,7 @@
 //! Passes a connection on from a preflight to its execution, and on to the next step. A new server process with its empty caches costs
 //! more than most steps.
 
-use super::{SEARCH_PATH, SETTINGS, Server, meaning};
+use super::{SETTINGS, Server, meaning};
 use crate::error::Error;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -35,18 +35,18 @@ impl Server {
     /// The connection that was released last if it still equals a new one, or else a new one.
     pub(in crate::postgres) async fn acquire(&self) -> Result<Reusable, Error> {
         if let Some(kept) = self.released.take()
-            && let Ok(Ok(login)) = timeout(ANSWER_TIMEOUT, self.login_state(&kept.client)).await
+            && let Ok(Ok(login)) = timeout(ANSWER_TIMEOUT, self.prepare(&kept.client)).await
             && login == kept.login
         {
             return Ok(kept);
         }
         let client = self.connect().await?;
-        Ok(Reusable { login: self.login_state(&client).await?, client })
+        Ok(Reusable { login: self.prepare(&client).await?, client })
     }
 
     /// Only after work that has succeeded: no statement or transaction may be open.
     pub(in crate::postgres) async fn release(&self, connection: Reusable) {
-        let reset = format!("{RESET}; {SETTINGS}; {SEARCH_PATH}");
+        let reset = format!("{RESET}; {SETTINGS}");
         if let Ok(Ok(())) = timeout(ANSWER_TIMEOUT, connection.client.batch_execute(&reset)).await {
             self.released.keep(connection);
         }
@@ -62,13 +62,16 @@ impl Server {
         self.watcher.take();
     }
 
-    async fn login_state(&self, client: &Client) -> Result<LoginState, Error> {
+    /// Sets the search path, which may be that of another tenant, and reads the state of the login.
+    async fn prepare(&self, client: &Client) -> Result<LoginState, Error> {
+        let sql = format!("{}; {LOGIN_STATE}", self.set_search_path());
         let messages =
-            client.simple_query(LOGIN_STATE).await.map_err(|error| meaning(&self.place, LOGIN_STATE, &error))?;
+            client.simple_query(&sql).await.map_err(|error| meaning(&self.place, LOGIN_STATE, &error))?;
         let texts = messages.iter().filter_map(|message| match message {
             SimpleQueryMessage::Row(row) => row.get(0).map(str::to_owned),
             _ => None,
         });
-        Ok(LoginState(texts.collect()))
+        // The first row is the search path.
+        Ok(LoginState(texts.skip(1).collect()))
     }
 }

@@ -1,7 +1,7 @@
 //! The part of the catalogues that has the objects of a scope. Planning a query in a new session costs more than running it, so queries
 //! that would find nothing are left out.
 
-use super::{Catalogue, classes};
+use super::{Catalogue, Visible, classes};
 use crate::error::Error;
 use crate::statement::literal;
 use lockstep_core::footprint::Scope;
@@ -39,11 +39,14 @@ impl Part {
                 c.oid IN (SELECT polrelid FROM pg_policy), EXISTS (SELECT FROM pg_proc WHERE oid >= 16384 AND {})
              FROM {} AND {}",
             is_named("proname"),
-            classes(""),
+            classes(&catalogue.visible, ""),
             is_named("c.relname"),
         );
         let rows = catalogue.rows(&sql).await?;
-        let is_table = |name: &&str| rows.iter().any(|row| row.get::<_, &str>(1) == *name);
+        let is_table = |name: &&str| {
+            let own = catalogue.renaming.map(|renaming| renaming.to_tenant(name).replace('"', "").to_lowercase());
+            rows.iter().any(|row| row.get::<_, &str>(1) == own.as_deref().unwrap_or(name))
+        };
         let any = |column: usize| rows.iter().any(|row| row.get(column));
         Ok(Self {
             tables: Some(rows.iter().map(|row| row.get(0)).collect()),
@@ -58,10 +61,10 @@ impl Part {
     }
 
     /// As [`classes`], for its tables.
-    pub(super) fn classes(&self, joined: &str) -> String {
+    pub(super) fn classes(&self, visible: &Visible, joined: &str) -> String {
         match self.tables {
             Some(_) => format!("pg_class c {joined} WHERE true{}", self.condition()),
-            None => classes(joined),
+            None => classes(visible, joined),
         }
     }
 

@@ -71,7 +71,9 @@ impl Guard {
 
 /// The plan for what is in the block.
 pub(crate) fn plan(rule: &mut RuleContext<'_>, body: &str) -> Planned {
-    let Some(inner) = statements(body) else { return procedural::plan(rule) };
+    // The names in the block would be taken for those of `public`.
+    let is_of_tenants = rule.statement.part.as_ref().is_some_and(|part| part.template().is_some());
+    let Some(inner) = statements(body).filter(|_| !is_of_tenants) else { return procedural::plan(rule) };
     let together = |(group, guard): (Vec<String>, Guard)| {
         let before = rule.catalog.clone();
         let parts: Result<Vec<Drafts>, Refused> = group.iter().map(|sql| guard.plan(rule, sql)).collect();

@@ -80,10 +80,14 @@ fn set_up() -> Vec<String> {
     NOTES.split("\n\n").map(without_heading).collect()
 }
 
+/// Two tenants of a database cannot replace one function at once. The key is `undo` in ASCII.
+const TAKE_TURNS: &str = "SELECT pg_catalog.pg_advisory_xact_lock(1970168943, 0)";
+
 /// Moves the statements of [`NOTES`] into the first step that needs them, which may be that of a later statement.
 pub(crate) fn set_up_first(steps: &mut [Draft]) {
     let is_call =
         |sql: &String| sql.starts_with("SELECT lockstep.") || sql.starts_with("INSERT INTO lockstep.changed ");
+    let has_tenants = steps.iter().any(|draft| draft.step.part.is_some());
     let mut calling = steps.iter_mut().filter_map(|draft| match &mut draft.step.forward {
         Action::Statements { statements, .. } if statements.iter().any(is_call) => Some(statements),
         _ => None,
@@ -95,6 +99,9 @@ pub(crate) fn set_up_first(steps: &mut [Draft]) {
     }
     let at = first.iter().position(is_call).unwrap_or_default();
     first.splice(at..at, set_up);
+    if has_tenants {
+        first.insert(0, TAKE_TURNS.to_owned());
+    }
 }
 
 /// The statement below a comment.

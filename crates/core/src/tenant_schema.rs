@@ -1,0 +1,94 @@
+//! A PostgreSQL database with one schema for each tenant.
+//!
+//! The database is a node, the *host*. It has the shared schemas and a *template*, and executes every step. Each tenant's schema is a node
+//! too. It executes the template's steps under its own name, and reports its objects under the template's.
+
+use crate::node::Node;
+use crate::schema::Schema;
+use crate::state::State;
+use crate::step::Step;
+use serde::{Deserialize, Serialize};
+
+/// The definition of the template among the schemas of a [`Schema`]. It is hashed, so all hosts must name the same one.
+const TEMPLATE: &str = "template of tenants";
+
+/// The part of such a database that a step changes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Part {
+    /// The shared schemas. Tenants only record the step, after their host has executed it.
+    Shared,
+    /// The template and each tenant, with that schema first in the search path.
+    Tenants {
+        /// In the step's SQL, this word stands for the tenant's schema.
+        template: String,
+    },
+}
+
+impl Part {
+    /// The part that has an object, given its name as in [`crate::Objects`].
+    #[must_use]
+    pub fn of(object: &str, template: &str) -> Self {
+        if is_in(object, template) { Self::Tenants { template: template.to_owned() } } else { Self::Shared }
+    }
+
+    /// `None` for the shared part.
+    #[must_use]
+    pub fn template(&self) -> Option<&str> {
+        match self {
+            Self::Shared => None,
+            Self::Tenants { template } => Some(template),
+        }
+    }
+}
+
+/// True for a schema and for its objects. Rules and the triggers of views are called `name of schema.view`.
+#[must_use]
+pub fn is_in(object: &str, schema: &str) -> bool {
+    object.split(" of ").any(|name| name.split('.').next() == Some(schema))
+}
+
+/// Where a node belongs that is a tenant's schema.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TenantSchema {
+    /// Name of the node that is its database.
+    pub host: String,
+    /// Name of the template schema.
+    pub template: String,
+}
+
+impl Schema {
+    /// The template schema, if the database has a schema for each tenant.
+    #[must_use]
+    pub fn template(&self) -> Option<&str> {
+        let (name, _) = self.objects.get("schema")?.iter().find(|(_, definition)| *definition == TEMPLATE)?;
+        Some(name)
+    }
+
+    /// See [`Schema::template`].
+    pub fn set_template(&mut self, name: &str) {
+        self.objects.entry("schema".to_owned()).or_default().insert(name.to_owned(), TEMPLATE.to_owned());
+    }
+}
+
+impl Node {
+    /// False for an object of the expected schema that only this node's host has.
+    #[must_use]
+    pub fn covers(&self, object: &str) -> bool {
+        self.tenant_schema.as_ref().is_none_or(|schema| is_in(object, &schema.template))
+    }
+
+    /// True when only this node's host executes the step.
+    #[must_use]
+    pub fn skips(&self, step: &Step) -> bool {
+        self.tenant_schema.is_some() && !matches!(step.part, Some(Part::Tenants { .. }))
+    }
+}
+
+impl State {
+    /// The host of a tenant's schema, unless it was removed.
+    #[must_use]
+    pub fn host_of(&self, node: &Node) -> Option<&Node> {
+        self.node_named(&node.tenant_schema.as_ref()?.host)
+    }
+}

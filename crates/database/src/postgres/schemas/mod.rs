@@ -1,0 +1,104 @@
+//! A database with [a schema for each tenant](lockstep_core::tenant_schema): which schemas a node sees, and what it executes.
+
+mod copy;
+mod renaming;
+
+pub(super) use renaming::Renaming;
+
+use super::connect::Server;
+use super::{execute, preflight};
+use crate::statement::literal;
+use crate::{Control, Error, Job, Limits};
+use lockstep_core::Step;
+use lockstep_core::in_flight::{Measurement, Obstacle};
+use lockstep_core::progress::Progress;
+use lockstep_core::step::Action;
+use lockstep_core::tenant_schema::Part;
+use tokio::sync::watch;
+
+/// Leaves out the schemas `n` of the system, of Lockstep and of sessions.
+const OF_APPLICATION: &str = "n.nspname NOT IN ('pg_catalog', 'information_schema', 'pg_toast', 'lockstep')
+    AND n.nspname NOT LIKE 'pg\\_temp\\_%' AND n.nspname NOT LIKE 'pg\\_toast\\_temp\\_%'";
+
+/// The schemas of a node, as an SQL array of their ids. `None`: all of the application's.
+#[derive(Clone)]
+pub(super) struct Visible(Option<String>);
+
+impl Visible {
+    pub(super) fn to(server: &Server) -> Self {
+        Self(server.options.host_schemas.as_ref().map(|host| {
+            let condition = match &server.tenant {
+                Some(schema) => format!("nspname = {}", literal(schema)),
+                None => {
+                    let names = Vec::from_iter(host.shared.iter().chain([&host.template]).map(|name| literal(name))).join(", ");
+                    format!("{OF_APPLICATION} AND (nspname IN ({names}) OR oid IN (SELECT extnamespace FROM pg_extension))")
+                }
+            };
+            format!("ARRAY(SELECT oid FROM pg_namespace n WHERE {condition})")
+        }))
+    }
+
+    /// A condition for the schema `n`.
+    pub(super) fn schemas(&self) -> String {
+        self.0.as_ref().map_or_else(|| OF_APPLICATION.to_owned(), |ids| format!("n.oid = ANY ({ids})"))
+    }
+
+    /// A condition for an object in the schema `n`. No catalog but `pg_depend` has an index by schema.
+    pub(super) fn objects(&self, id: &str) -> String {
+        let Some(ids) = &self.0 else { return self.schemas() };
+        format!(
+            "{} AND {id} = ANY (ARRAY(SELECT objid FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = ANY ({ids})))",
+            self.schemas()
+        )
+    }
+
+    /// As [`Visible::objects`] for the relation `c`, without the tables that a whole database has in the schema `lockstep`.
+    pub(super) fn relations(&self) -> String {
+        let hidden = self.0.as_ref().map(|_| " AND c.relname !~ '^lockstep_(meta$|ledger$|copied_)'");
+        self.objects("c.oid") + hidden.unwrap_or_default()
+    }
+}
+
+/// A query for the name and id of each schema that a host does not see. `None` for any other database.
+pub(super) fn tenants_query(server: &Server) -> Option<String> {
+    let ids = Visible::to(server).0?;
+    Some(format!("SELECT nspname::text, oid FROM pg_namespace n WHERE {OF_APPLICATION} AND oid <> ALL ({ids})"))
+}
+
+/// Set for a step of the tenants.
+fn renaming<'a>(server: &'a Server, part: Option<&'a Part>) -> Option<Renaming<'a>> {
+    Some(Renaming::of(server, part?.template()?))
+}
+
+pub(super) async fn preflight(server: &Server, step: &Step, limits: &Limits) -> Vec<Obstacle> {
+    match renaming(server, step.part.as_ref()) {
+        Some(renaming) => {
+            let mut step = step.clone();
+            step.sql_mut().into_iter().for_each(|sql| *sql = renaming.to_tenant(sql));
+            preflight::preflight(&server.searching(renaming.tenant), &step, limits).await
+        }
+        None if server.tenant.is_some() => Vec::new(),
+        None => preflight::preflight(server, step, limits).await,
+    }
+}
+
+pub(super) async fn execute(
+    server: &Server,
+    job: &Job,
+    progress: &watch::Sender<Progress>,
+    control: &Control,
+) -> Result<Measurement, Error> {
+    let (mut own_server, mut own_job) = (server.clone(), job.clone());
+    if let Some(renaming) = renaming(server, job.part.as_ref()) {
+        own_server = server.searching(renaming.tenant);
+        own_job
+            .action
+            .sql_mut()
+            .into_iter()
+            .chain(&mut own_job.targets)
+            .for_each(|sql| *sql = renaming.to_tenant(sql));
+    } else if server.tenant.is_some() {
+        (own_job.action, own_job.targets) = (Action::Nothing, Vec::new());
+    }
+    execute::execute(&own_server, &own_job, progress, control).await
+}

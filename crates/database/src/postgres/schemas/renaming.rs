@@ -1,0 +1,125 @@
+//! Between the template's name and a tenant's.
+//!
+//! Literals and the bodies of functions hold SQL too, so the template's name is replaced wherever it stands as a word. That is safe
+//! within any quotes, because the name of a node has none.
+
+use crate::postgres::Server;
+use lockstep_core::Schema;
+use lockstep_sql::postgres::quote_if_needed;
+use std::collections::BTreeMap;
+
+/// The planner's tables of digests, of which each tenant needs its own.
+const DIGESTS: &str = ".\"lockstep_copied_";
+
+/// The two may be the same.
+#[derive(Clone, Copy)]
+pub(in crate::postgres) struct Renaming<'a> {
+    pub(in crate::postgres) template: &'a str,
+    pub(in crate::postgres) tenant: &'a str,
+}
+
+impl<'a> Renaming<'a> {
+    /// A host, or its rehearsal copy, works in the template itself.
+    pub(in crate::postgres) fn of(server: &'a Server, template: &'a str) -> Self {
+        Self { template, tenant: server.tenant.as_deref().unwrap_or(template) }
+    }
+
+    pub(in crate::postgres) fn to_tenant(self, sql: &str) -> String {
+        let sql = sql.replace(&format!("lockstep{DIGESTS}"), &format!("{}{DIGESTS}", self.template));
+        let printed = quote_if_needed(self.tenant);
+        replace_word(&sql, self.template, |before, after| {
+            let is_enclosed =
+                ['"', '\''].iter().any(|quote| before.ends_with(*quote) && after.starts_with(*quote));
+            Some(if is_enclosed { self.tenant } else { &printed })
+        })
+    }
+
+    /// A tenant may be called like anything, so its name counts only before another name, and in a function's search path.
+    fn to_template(self, text: &str) -> String {
+        let is_qualifier =
+            |before: &str, after: &str| after.starts_with('.') && !before.ends_with(['.', '@', '/']);
+        let qualifier = |before: &str, after: &str| is_qualifier(before, after).then_some(self.template);
+        let mut text = replace_word(text, &format!("\"{}\"", self.tenant), qualifier);
+        if quote_if_needed(self.tenant) == self.tenant {
+            text = replace_word(&text, self.tenant, qualifier);
+        }
+        replace_word(&text, self.tenant, |before, after| {
+            let is_in_path = before.rsplit('\n').next()?.starts_with(" SET search_path TO ");
+            (is_in_path && before.ends_with('\'') && after.starts_with('\'')).then_some(self.template)
+        })
+    }
+
+    /// A schema as the cluster compares it. `None` if it lacks the tenant's schema.
+    pub(in crate::postgres) fn schema_to_template(self, mut schema: Schema) -> Option<Schema> {
+        schema.objects.get_mut("schema")?.remove(&quote_if_needed(self.tenant))?;
+        let rename = |text: &mut String| *text = self.to_template(text);
+        self.rename_keys(&mut schema.tables);
+        for table in schema.tables.values_mut() {
+            for column in &mut table.columns {
+                [&mut column.data_type]
+                    .into_iter()
+                    .chain(&mut column.default)
+                    .chain(&mut column.generated)
+                    .chain(&mut column.options)
+                    .for_each(rename);
+            }
+            table.constraints.values_mut().for_each(|constraint| rename(&mut constraint.definition));
+            table.indexes.values_mut().for_each(|index| rename(&mut index.definition));
+            table.triggers.values_mut().chain(table.options.values_mut()).for_each(rename);
+        }
+        for objects in schema.objects.values_mut() {
+            self.rename_keys(objects);
+            objects.values_mut().for_each(rename);
+        }
+        schema.set_template(self.template);
+        Some(schema)
+    }
+
+    fn rename_keys<T>(self, objects: &mut BTreeMap<String, T>) {
+        *objects =
+            std::mem::take(objects).into_iter().map(|(name, object)| (self.to_template(&name), object)).collect();
+    }
+}
+
+/// `replacement` gets the texts before and after each place where the word stands whole.
+fn replace_word<'a>(text: &str, word: &str, replacement: impl Fn(&str, &str) -> Option<&'a str>) -> String {
+    let is_letter = |character: char| character.is_alphanumeric() || character == '_';
+    let (mut replaced, mut copied) = (String::with_capacity(text.len()), 0);
+    for (start, _) in text.match_indices(word) {
+        let (before, after) = (&text[..start], &text[start + word.len()..]);
+        if !before.ends_with(is_letter)
+            && !after.starts_with(is_letter)
+            && let Some(new) = replacement(before, after)
+        {
+            replaced.extend([&text[copied..start], new]);
+            copied = start + word.len();
+        }
+    }
+    replaced + &text[copied..]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Renaming;
+
+    #[test]
+    fn the_template_stands_for_the_tenant_within_any_quotes() {
+        let renaming = Renaming { template: "tpl", tenant: "A-1" };
+        assert_eq!(
+            renaming
+                .to_tenant(r#"tpl.a "tpl"."b" 'tpl.c' 'tpl' SCHEMA tpl; sync_tpl_a lockstep."lockstep_copied_a""#),
+            r#""A-1".a "A-1"."b" '"A-1".c' 'A-1' SCHEMA "A-1"; sync_tpl_a "A-1"."lockstep_copied_a""#
+        );
+    }
+
+    #[test]
+    fn a_tenant_may_be_called_like_a_table_or_a_value() {
+        let renaming = Renaming { template: "tpl", tenant: "shop" };
+        assert_eq!(
+            renaming.to_template(
+                "shop.shop \"shop\".a public.shop.id 'shop' 'a@shop.org'\n SET search_path TO 'shop', 'public'"
+            ),
+            "tpl.shop tpl.a public.shop.id 'shop' 'a@shop.org'\n SET search_path TO 'tpl', 'public'"
+        );
+    }
+}

@@ -1,0 +1,80 @@
+use super::Resolver;
+use crate::catalog::Catalog;
+use crate::plan::{Error, Target, plan};
+use crate::script;
+use lockstep_core::Engine::Postgres;
+use lockstep_core::tenant_schema::Part;
+
+const TARGET: Target = Target { engine: Postgres, version: 15 };
+
+fn catalog() -> Catalog {
+    let schema = "CREATE SCHEMA tpl; CREATE TABLE plans (id int PRIMARY KEY, name text); CREATE TABLE users (id int PRIMARY KEY);
+        CREATE TYPE tpl.mood AS ENUM ('ok');
+        CREATE TABLE tpl.users (id int PRIMARY KEY, plan int REFERENCES plans (id), mail text)";
+    let mut catalog = Catalog::of(Default::default(), Default::default());
+    crate::replay(TARGET, "schema.sql", schema, &mut catalog).unwrap();
+    catalog.schema.set_template("tpl");
+    catalog
+}
+
+/// `@` stands where the template's name is added.
+#[test]
+fn names_get_the_schema_in_which_a_tenant_finds_them() {
+    for marked in [
+        "CREATE TABLE @a (b @mood, c citext, d int REFERENCES plans, e int REFERENCES @users, f text DEFAULT lower('users'))",
+        "CREATE TABLE @plans (LIKE public.plans); ALTER TABLE @plans RENAME TO old; DROP TABLE IF EXISTS @old, @plans",
+        "CREATE UNIQUE INDEX i ON @users (mail); ALTER TABLE @users ADD UNIQUE USING INDEX i; DROP INDEX @plans_pkey",
+        "CREATE SEQUENCE @s OWNED BY @users.id; COMMENT ON COLUMN @\"users\".mail IS ''; GRANT SELECT ON @users TO r",
+        "CREATE FUNCTION @f() RETURNS trigger AS '' LANGUAGE plpgsql; CREATE TRIGGER t AFTER INSERT ON @users EXECUTE FUNCTION @f()",
+        "WITH users AS (SELECT * FROM @users), b AS (SELECT * FROM users) UPDATE @users SET id = users.id FROM b, pg_class",
+        "WITH RECURSIVE r AS (SELECT 1 UNION SELECT * FROM r) SELECT * FROM r UNION SELECT * FROM r, @users",
+        "CREATE TEMP TABLE t AS SELECT * FROM @users; INSERT INTO @users SELECT * FROM t",
+        "ALTER TYPE @mood RENAME TO m; CREATE VIEW @v AS SELECT 'ok'::@m; DROP VIEW @v; DROP FUNCTION @g(@m)",
+    ] {
+        let mut statements = script::parse(Postgres, &marked.replace('@', "")).unwrap().statements;
+        Resolver::new(&catalog()).resolve(&mut statements);
+        assert_eq!(
+            Vec::from_iter(statements.iter().map(|statement| &*statement.sql)).join("; "),
+            marked.replace('@', "tpl.")
+        );
+    }
+}
+
+#[test]
+fn a_step_stays_within_one_part() {
+    for (text, expected) in [
+        ("CREATE TABLE public.a (id int PRIMARY KEY); CREATE TABLE b (a int REFERENCES a)", "shared tenants"),
+        (
+            "SET search_path TO public; ALTER TABLE users ADD a int; RESET search_path; ALTER TABLE users ADD a int",
+            "shared tenants",
+        ),
+        (
+            "BEGIN; SET LOCAL search_path = public; ALTER TABLE users ADD a int; COMMIT; ALTER TABLE users ADD a int",
+            "shared tenants",
+        ),
+        ("CREATE EXTENSION citext", "shared"),
+        ("ALTER TABLE public.plans RENAME name TO title", "shared"),
+        ("DO $$ BEGIN UPDATE users SET mail = ''; END $$", "tenants"),
+        ("DO $$ BEGIN ALTER TABLE users ADD a int; END $$", "unsafe_in_code"),
+        ("ALTER TABLE plans ADD a int", "tenant_changes_shared"),
+        ("GRANT SELECT ON plans TO r", "tenant_changes_shared"),
+        ("CREATE VIEW public.v AS SELECT id FROM users", "tenant_changes_shared"),
+        ("UPDATE public.plans SET name = (SELECT max(mail) FROM users)", "tenant_changes_shared"),
+        ("ALTER TABLE public.plans RENAME TO tariffs", "shared_change_reaches_tenants"),
+        ("ALTER TABLE public.plans ALTER id TYPE bigint", "shared_change_reaches_tenants"),
+        ("SET search_path = public; DELETE FROM tpl.users", "shared_change_reaches_tenants"),
+    ] {
+        let found = match plan(TARGET, "a.sql", "a", text, &mut catalog()) {
+            Ok(plan) => {
+                let parts = plan.change.steps.into_iter().map(|step| step.part.unwrap());
+                let mut parts =
+                    Vec::from_iter(parts.map(|part| if part == Part::Shared { "shared" } else { "tenants" }));
+                parts.dedup();
+                parts.join(" ")
+            }
+            Err(Error::Refused { refusal, .. }) => refusal.code,
+            Err(error) => panic!("{error}"),
+        };
+        assert_eq!(found, expected, "{text}");
+    }
+}

@@ -1,0 +1,123 @@
+//! A database with a schema for each tenant. The shared schema has a table `users` too.
+
+use super::fleet::{run, wait_blocker, wait_warning};
+use lockstep_core::Engine;
+use lockstep_core::change::{Spec, Status};
+use lockstep_core::step::{Action, Phase, Step};
+use lockstep_database::plain::connect;
+use lockstep_tests::cluster::{Cluster, node};
+use lockstep_tests::fleet::TEMPLATE;
+
+const SCHEMA: &str = "
+    CREATE TYPE mood AS ENUM ('ok');
+    CREATE TABLE users (id int PRIMARY KEY, mail text, mood mood DEFAULT 'ok', visits int, agent bigint REFERENCES public.users);
+    CREATE VIEW happy AS SELECT id FROM users WHERE mood = 'ok';
+    COMMENT ON TABLE users IS 'old';
+    REVOKE DELETE ON users FROM shop_app;
+    INSERT INTO users (id, mail) VALUES (1, current_schema)";
+
+async fn start() -> Cluster {
+    let tables = toml::toml! {
+        clients.interval = "200ms"
+        clients.watch = false
+    };
+    let mut cluster = Cluster::start_configured(Engine::Postgres, 1, 10, tables).await;
+    for schema in [TEMPLATE, "acme", "B-2"] {
+        cluster.create_schema(schema, SCHEMA).await;
+    }
+    cluster.find_schemas().await;
+    cluster.wait_active(3).await;
+    cluster
+}
+
+async fn count(cluster: &Cluster, rows: &str) -> i64 {
+    cluster.count(&node(1), &format!("SELECT count(*) FROM {rows}")).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_upgrade_changes_shared_tables_once_and_each_tenant_also_a_new_one() {
+    let cluster = start().await;
+    let folder = cluster.shards.directory().join("migrations");
+    std::fs::create_dir(&folder).unwrap();
+    let upgrade = "
+        CREATE TABLE public.plans (id int PRIMARY KEY);
+        INSERT INTO public.plans VALUES (1);
+        ALTER TABLE users ADD plan int DEFAULT 1 REFERENCES plans;
+        DO $$ BEGIN IF to_regclass('by_plan') IS NULL THEN CREATE INDEX by_plan ON users (plan); END IF; END $$;
+        COMMENT ON TABLE users IS 'new';
+        ALTER TABLE users RENAME mail TO email;";
+    std::fs::write(folder.join("1_plans.sql"), upgrade).unwrap();
+    run(&cluster, "release add shop 1", 0).await;
+    run(&cluster, "release deployed shop 1", 0).await;
+    let prepare = format!("release prepare shop 2 {} --waves canary,rest --canary-soak 0s", folder.display());
+    let said = run(&cluster, &prepare, 8).await;
+    let (_, flags) = said.lines().find_map(|line| line.split_once("to accept it, add: ")).expect(&said);
+    run(&cluster, &format!("{prepare} {flags}"), 0).await;
+    run(&cluster, "node create c", 0).await;
+
+    let client = connect(Engine::Postgres, &cluster.shards.application_dsn(&node(1))).await.unwrap();
+    for schema in ["acme", "B-2", "c"] {
+        let both_releases =
+            "INSERT INTO users (id, mail) VALUES (2, 'old'); INSERT INTO users (id, email) VALUES (3, 'new')";
+        client.batch(&format!("SET search_path = \"{schema}\", public; {both_releases}")).await.unwrap();
+        let rows =
+            format!("\"{schema}\".users WHERE mail = email AND plan = 1 AND mail IN ('old', 'new', '{schema}')");
+        assert_eq!(count(&cluster, &rows).await, 3);
+        for table in ["users", "lockstep_ledger"] {
+            let refusal = client.batch(&format!("DELETE FROM {table}")).await.unwrap_err().to_string();
+            assert!(refusal.contains("permission denied"), "{refusal}");
+        }
+    }
+    assert_eq!(count(&cluster, "pg_indexes WHERE indexname = 'by_plan' AND schemaname <> 'public'").await, 4);
+    assert_eq!(count(&cluster, "pg_tables WHERE tablename = 'plans'").await, 1);
+
+    run(&cluster, "release rollback shop 2 --yes --reason test", 0).await;
+    assert_eq!(count(&cluster, "pg_attribute WHERE attname IN ('email', 'plan')").await, 0);
+    assert_eq!(count(&cluster, "pg_description WHERE description = 'old'").await, 4);
+    assert_eq!(count(&cluster, "c.users WHERE mail = 'new'").await, 1);
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn tenants_differ_catch_up_and_leave() {
+    let cluster = start().await;
+    cluster.sql(&node(1), "ALTER TABLE public.users ADD by_hand int").await;
+    cluster.accept_schema().await;
+
+    cluster.sql(&node(1), "ALTER TABLE acme.users ADD stray int").await;
+    cluster
+        .apply("1_shared", "SET search_path = public; CREATE TABLE a (b int); INSERT INTO a VALUES (1)", &[])
+        .await;
+    cluster.apply("2_phone", "ALTER TABLE users ADD phone text", &["--detach"]).await;
+    wait_blocker(&cluster, "acme: ").await;
+    wait_blocker(&cluster, "drift in").await;
+    cluster.sql(&node(1), "DROP SCHEMA acme CASCADE").await;
+    cluster.wait_for("2_phone", Status::Settled).await;
+
+    for (schema, more) in [("old", ""), ("today", "ALTER TABLE users ADD phone text"), ("odd", "DROP VIEW happy")]
+    {
+        cluster.create_schema(schema, &format!("{SCHEMA}; {more}")).await;
+    }
+    cluster.wait_active(4).await;
+    wait_warning(&cluster, "happy is missing").await;
+    assert_eq!((count(&cluster, "old.users WHERE phone IS NULL").await, count(&cluster, "a").await), (1, 1));
+
+    run(&cluster, "node park shard-1 --reason test", 0).await;
+    cluster.apply("3_shared", "CREATE TABLE public.b (c int)", &["--detach"]).await;
+    wait_blocker(&cluster, "its database shard-1 is not an active node").await;
+    run(&cluster, "node unpark shard-1", 0).await;
+    cluster.wait_for("3_shared", Status::Settled).await;
+
+    let update =
+        Action::Statements { statements: vec!["UPDATE users SET mail = NULL".to_owned()], transactional: true };
+    cluster
+        .submit(Spec::new(
+            "4_unplanned",
+            Engine::Postgres,
+            vec![Step::new("update", Phase::Expand, update, Some(Action::Nothing))],
+        ))
+        .await;
+    cluster.wait_for("4_unplanned", Status::Reverted).await;
+    assert_eq!(count(&cluster, "users WHERE mail IS NULL").await, 0);
+    cluster.finish().await;
+}
