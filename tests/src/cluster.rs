@@ -42,6 +42,8 @@ pub struct Cluster {
     tenants: BTreeMap<String, Vec<String>>,
     /// Users on each shard that is added.
     pub(crate) rows: u32,
+    /// Run on each shard that is added.
+    scripts: Vec<String>,
     next_row: i64,
     expected_errors: Vec<String>,
     directory: TempDir,
@@ -109,8 +111,31 @@ impl Cluster {
         rows: u32,
         tables: toml::Table,
     ) -> Self {
+        Self::without_agents(executable, engine, has_statistics, rows, tables).start_agents(nodes).await
+    }
+
+    /// A cluster of one node. Each node's database gets these scripts before its agent starts.
+    ///
+    /// # Panics
+    ///
+    /// When it does not come up.
+    pub async fn start_on_schema(engine: Engine, scripts: Vec<String>) -> Self {
+        let executable = crate::agent::program().unwrap_or_else(|error| panic!("{error:#}"));
+        let mut cluster = Self::without_agents(executable, engine, false, 1, toml::Table::new());
+        cluster.scripts = scripts;
+        cluster.start_agents(1).await
+    }
+
+    fn without_agents(
+        executable: PathBuf,
+        engine: Engine,
+        has_statistics: bool,
+        rows: u32,
+        tables: toml::Table,
+    ) -> Self {
         let directory = tempfile::tempdir().expect("there is room for temporary files");
-        let mut cluster = Self {
+        Self {
+            scripts: Vec::new(),
             shards: Shards::start_with(engine, directory.path(), has_statistics),
             network: Network::default(),
             agents: BTreeMap::new(),
@@ -121,19 +146,21 @@ impl Cluster {
             next_row: 1_000_000_000,
             expected_errors: Vec::new(),
             directory,
-        };
-        cluster.add(&node(1), [("bootstrap".to_owned(), true.into())].into_iter().collect(), &[]).await;
-        cluster.wait_status("the first node is active", |status| active(status) == 1).await;
+        }
+    }
+
+    async fn start_agents(mut self, nodes: usize) -> Self {
+        self.add(&node(1), [("bootstrap".to_owned(), true.into())].into_iter().collect(), &[]).await;
+        self.wait_status("the first node is active", |status| active(status) == 1).await;
         for number in 2..=nodes {
-            cluster.join(&node(number)).await;
+            self.join(&node(number)).await;
         }
         // Until all voters are in, the loss of the first one can be the loss of the quorum.
-        cluster
-            .wait_status("all nodes are active, and voters as far as there is need", |status| {
-                is_whole(status, nodes)
-            })
-            .await;
-        cluster
+        self.wait_status("all nodes are active, and voters as far as there is need", |status| {
+            is_whole(status, nodes)
+        })
+        .await;
+        self
     }
 
     /// A new node with a new database, which joins through the first agent that runs. Does not wait for it.
@@ -184,6 +211,9 @@ impl Cluster {
 
     async fn add(&mut self, name: &str, cluster: toml::Table, environment: &[(&str, &str)]) {
         self.shards.create(name, self.rows).await;
+        for script in &self.scripts {
+            self.sql(name, script).await;
+        }
         self.add_agent(name, cluster, environment).await;
     }
 

@@ -38,7 +38,7 @@ impl Cluster {
         let grant =
             "DO $$ BEGIN EXECUTE format('GRANT CREATE ON DATABASE %I TO lockstep', current_database()); END $$";
         self.sql(&node(1), grant).await;
-        self.reload_with(toml::toml! {
+        self.configure_with(toml::toml! {
             tenants = "*"
             template_schema = TEMPLATE
         });
@@ -72,10 +72,14 @@ impl Cluster {
     ///
     /// When it does not run.
     pub fn reload_with(&mut self, keys: toml::Table) {
+        self.configure_with(keys);
+        self.agent(&node(1)).signal("HUP").expect("it runs");
+    }
+
+    fn configure_with(&mut self, keys: toml::Table) {
         let mut database = self.shards.settings(&node(1));
         database.as_table_mut().expect("it is a table").extend(keys);
         self.configure_databases(&node(1), database);
-        self.agent(&node(1)).signal("HUP").expect("it runs");
     }
 
     /// Waits until the cluster has so many nodes, all active.

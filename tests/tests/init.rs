@@ -192,6 +192,40 @@ async fn from_urls_to_a_release_on_postgresql() {
 }
 
 #[tokio::test]
+async fn from_urls_to_a_release_with_a_schema_for_each_tenant() {
+    let shop = goose_project(Engine::Postgres).await;
+    let flags = ["--template-schema", "tenant_template", "--release", "1"];
+    shop.refuses(&flags, 1, "schema tenant_template does not exist");
+    for node in NODES {
+        for schema in ["tenant_template".to_owned(), format!("customer_in_{node}")] {
+            let create = format!(
+                "CREATE SCHEMA {schema} AUTHORIZATION shop_owner; SET ROLE shop_owner; SET search_path = {schema}"
+            );
+            shop.sql(
+                &[node],
+                &format!("{create}; CREATE TABLE users (LIKE public.users INCLUDING ALL); {GOOSE_TABLE}"),
+            )
+            .await;
+        }
+    }
+    shop.init(&["--template-schema", "public"], 2, "such as tenant_template");
+    shop.init(&flags, 0, "marked as applied");
+    shop.init(&["--template-schema", "other_template"], 7, "another value for `database.template_schema`");
+    let are_active = async || {
+        Some(shop.run("node list", 0, ""))
+            .filter(|nodes| nodes.matches(" active ").count() != 6)
+            .map_or(Ok(()), Err)
+    };
+    wait::until("all tenants are active", are_active).await;
+    shop.run("release prepare 2 --no-rehearsal", 0, "shop 2 may start");
+    let applied = "SELECT max(version_id) FROM customer_in_us.goose_db_version UNION ALL SELECT max(version_id) FROM goose_db_version";
+    assert_eq!(
+        shop.shards.connect("us").await.query(applied, &[]).await.unwrap().concat(),
+        [Value::Integer(2), Value::Integer(1)]
+    );
+}
+
+#[tokio::test]
 async fn from_urls_to_a_release_on_mariadb() {
     let shop = goose_project(Engine::Mariadb).await;
     shop.sql(&["eu"], "REVOKE PROCESS ON *.* FROM lockstep@'127.0.0.1'").await;

@@ -25,6 +25,7 @@ pub mod gate;
 pub mod ids;
 pub mod in_flight;
 pub mod job;
+mod large_schema;
 pub mod limits;
 pub mod message;
 pub mod node;

@@ -5,14 +5,19 @@
 
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
-use crate::name::{bare, has_word};
+use crate::name::{bare, has_word, is_listed};
 use crate::script::{Directive, Statement};
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine::Postgres;
 use lockstep_core::Schema;
 use lockstep_core::tenant_schema::{Part, is_in};
 use lockstep_sql::postgres::{self as sql, DEFAULT_SCHEMA, Lookup, Namespace, Query, Unqualified};
+use lockstep_sql::{Kind, pieces};
 use std::collections::{BTreeMap, BTreeSet};
+
+/// Those whose names a table might have.
+const BUILT_IN_TYPES: &str =
+    "box circle date inet json line money name path point polygon record text trigger uuid void xml";
 
 /// Gives names their schemas, one statement after the other. Does nothing in a database without a template.
 #[derive(Default)]
@@ -61,13 +66,18 @@ impl Resolver {
                             .filter(|name| !name.contains('.'))
                             .for_each(|name| *name = format!("{schema}.{name}"));
                     }
-                    _ => {}
+                    Directive::Backfill { expression, .. } => self.qualify_expression(expression, schema),
+                    Directive::As { using, back, .. } => {
+                        self.qualify_expression(using, schema);
+                        self.qualify_expression(back, schema);
+                    }
+                    Directive::Irreversible | Directive::Compatible | Directive::Opaque => {}
                 }
             }
             let is_shared = statement.has_public_path
                 || !(is_code(statement)
                     || has_word(&statement.sql, &template)
-                    || unqualified_relation(statement).is_some());
+                    || unqualified_object(statement).is_some());
             if is_shared && let Some(sql::Statement::CreateTable(create)) = statement.parsed() {
                 self.shared.insert((Namespace::Relation, create.name.name.clone()));
             }
@@ -89,6 +99,11 @@ impl Resolver {
         qualified + &text[copied..]
     }
 
+    fn qualify_expression(&mut self, expression: &mut String, schema: &str) {
+        const SELECT: &str = "SELECT ";
+        *expression = self.qualified(&format!("{SELECT}{expression}"), schema).split_off(SELECT.len());
+    }
+
     /// True when a name is to be written with this schema. Notes the names that are new.
     fn belongs_to(&mut self, Unqualified { name, namespace, lookup, .. }: Unqualified, schema: &str) -> bool {
         let (is_system, key) = (name.starts_with("pg_"), (namespace, name));
@@ -105,7 +120,11 @@ impl Resolver {
                 lookup == Lookup::Created
             }
             _ if self.temporary.contains(&key) => false,
-            Lookup::Changed => true,
+            Lookup::Changed => own.contains(&key) || !is_elsewhere,
+            // A table is also a type. The server's own types come first, and tables are called `date` or `line`.
+            Lookup::Used if namespace == Namespace::Type && !own.contains(&key) => {
+                !is_listed(BUILT_IN_TYPES, &key.1) && own.contains(&(Namespace::Relation, key.1))
+            }
             Lookup::Used => own.contains(&key) || (namespace == Namespace::Relation && !is_elsewhere),
         }
     }
@@ -121,10 +140,25 @@ fn is_code(statement: &Statement) -> bool {
     ) || statement.says(&Directive::Opaque)
 }
 
-/// The first relation that a statement names without a schema.
-fn unqualified_relation(statement: &Statement) -> Option<String> {
+/// The first relation that a statement names without a schema, or other object that it changes.
+fn unqualified_object(statement: &Statement) -> Option<String> {
     let mut names = sql::unqualified_names(&statement.sql).ok()?.into_iter();
-    Some(names.find(|name| name.namespace == Namespace::Relation && name.lookup != Lookup::NewName)?.name)
+    Some(
+        names
+            .find(|name| {
+                name.lookup == Lookup::Changed
+                    || (name.namespace == Namespace::Relation && name.lookup != Lookup::NewName)
+            })?
+            .name,
+    )
+}
+
+/// A text in dollar quotes counts as code.
+fn has_in_string(sql: &str, word: &str) -> bool {
+    pieces(Postgres, sql).filter(|piece| piece.kind == Kind::Text && has_word(piece.text, word)).any(|piece| {
+        let body = piece.text.strip_prefix('$').and_then(|text| text.split_once('$'));
+        body.is_none_or(|(_, body)| has_in_string(body, word))
+    })
 }
 
 /// What a statement must leave as it is: the objects of the other part.
@@ -132,13 +166,15 @@ pub(crate) struct Boundary {
     template: String,
     part: Part,
     others: Schema,
+    schemas: usize,
 }
 
 impl Boundary {
     /// `catalog` is the one before the statement.
     pub(crate) fn of(statement: &Statement, catalog: &Catalog) -> Option<Self> {
         let (part, template) = (statement.part.clone()?, catalog.schema.template()?.to_owned());
-        let boundary = Self { template, part, others: Schema::default() };
+        let boundary =
+            Self { template, part, others: Schema::default(), schemas: catalog.objects("schema").count() };
         Some(Self { others: boundary.others_in(&catalog.schema), ..boundary })
     }
 
@@ -154,6 +190,12 @@ impl Boundary {
 
     /// Refuses statements that a rule took together if they cross it. `catalog` is the one after them.
     pub(crate) fn check(&self, statements: &[Statement], catalog: &Catalog) -> Result<(), Refused> {
+        if catalog.objects("schema").count() > self.schemas {
+            return Err(Refused::SchemaBesideTenants);
+        }
+        if statements.iter().any(|statement| has_in_string(&statement.sql, &self.template)) {
+            return Err(refusal!(TemplateInString { template: self.template }));
+        }
         let changed =
             self.others_in(&catalog.schema).differences(&self.others).pop().map(|difference| difference.owner);
         let is_mixed = statements.iter().any(|statement| statement.part.as_ref() != Some(&self.part));
@@ -167,7 +209,7 @@ impl Boundary {
             writes.map(|write| write.table.printed()).find(|table| self.others.tables.contains_key(table));
         let is_of_tenant =
             statements.iter().any(|statement| is_code(statement) || has_word(&statement.sql, &self.template));
-        let named = statements.iter().filter(|_| !is_of_tenant).find_map(unqualified_relation);
+        let named = statements.iter().filter(|_| !is_of_tenant).find_map(unqualified_object);
         changed.or(written).or(named).map_or(Ok(()), |object| Err(refusal!(TenantChangesShared { object })))
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! [`postgres`] also knows that grammar. What the pieces of the other engines mean together, the planner and the adapters say.
 
+pub mod generator;
 pub mod guard;
 pub mod postgres;
 mod write;

@@ -7,6 +7,7 @@ mod simulated;
 mod story;
 #[path = "../shared/summary.rs"]
 mod summary;
+mod tables;
 
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
@@ -28,9 +29,18 @@ const CREATE_PLAIN: &str = "CREATE TABLE plain (id bigint PRIMARY KEY, name text
 async fn main() -> Result<()> {
     let mut fleets = Vec::from_iter(std::env::args().skip(1).filter(|argument| argument != "--bench"));
     if fleets.is_empty() {
-        fleets = ["postgres:200", "postgres:1000", "mariadb:200", "schemas:2000", "story:200", "simulated:100000"]
-            .map(str::to_owned)
-            .into();
+        fleets = [
+            "postgres:200",
+            "postgres:1000",
+            "mariadb:200",
+            "schemas:2000",
+            "tables:100",
+            "tables:10000",
+            "story:200",
+            "simulated:100000",
+        ]
+        .map(str::to_owned)
+        .into();
     }
     println!("{ROUNDS} rounds, min/median/max; {}", machine::load_average());
     for fleet in fleets {
@@ -38,6 +48,7 @@ async fn main() -> Result<()> {
         match fleet.split_once(':').context("write ENGINE:TENANTS")? {
             ("simulated", nodes) => simulated::run(nodes.parse()?)?,
             ("schemas", tenants) => schemas::run(tenants.parse()?).await?,
+            ("tables", tables) => tables::run(tables.parse()?).await,
             ("story", tenants) => story::run(tenants.parse()?).await?,
             (engine, tenants) => measure(engine.parse().ok().context("no such engine")?, tenants.parse()?).await?,
         }

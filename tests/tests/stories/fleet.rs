@@ -212,3 +212,41 @@ async fn many_listed_databases_share_their_server_and_a_bad_one_stops_none() {
     run(&cluster, "node remove listed_9 --reason typo", 0).await;
     cluster.finish().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_index_is_built_on_the_partitions_that_a_node_has() {
+    let cluster = start(toml::toml! { drift.ignore = "public.events_*" }).await;
+    cluster.apply("1_events", "CREATE TABLE events (day int, kind text) PARTITION BY LIST (day)", &[]).await;
+    for (database, day) in [("shard-1", 1), ("shard-1", 2), (TEMPLATE, 2), (TEMPLATE, 3)] {
+        cluster
+            .sql(
+                database,
+                &format!(
+                    "SET ROLE lockstep; CREATE TABLE public.events_{day} PARTITION OF events FOR VALUES IN ({day})"
+                ),
+            )
+            .await;
+    }
+    let indexes = "SELECT count(*) FROM pg_index WHERE indisvalid AND indrelid::regclass::text LIKE 'events%'";
+    cluster.apply("2_index", "CREATE INDEX by_kind ON events (lower(kind)) WHERE kind <> '%s'", &[]).await;
+    assert_eq!((cluster.count(&node(1), indexes).await, cluster.count(TEMPLATE, indexes).await), (3, 3));
+
+    cluster.shards.create("tenant_late", 1).await;
+    cluster.wait_active(3).await;
+    assert_eq!(cluster.count("tenant_late", indexes).await, 1);
+    run(&cluster, "change rollback 2_index --reason test", 0).await;
+    cluster.wait_for("2_index", Status::RolledBack).await;
+    assert_eq!(cluster.count(TEMPLATE, indexes).await, 0);
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_schema_that_fits_into_no_command_is_adopted_and_joined() {
+    let padding = "x".repeat(150);
+    let tables = String::from_iter((0..1_500).map(|number| format!("CREATE TABLE {padding}{number} (a);")));
+    let mut cluster = Cluster::start_on_schema(Engine::Sqlite, vec![format!("BEGIN; {tables} COMMIT")]).await;
+    cluster.join(&node(2)).await;
+    cluster.apply("1_phone", ADD_PHONE, &[]).await;
+    assert!(cluster.wait_active(2).await.members.iter().all(|member| member.node.drift.is_none()));
+    cluster.finish().await;
+}

@@ -25,6 +25,7 @@ async fn start() -> Cluster {
     for schema in [TEMPLATE, "acme", "B-2"] {
         cluster.create_schema(schema, SCHEMA).await;
     }
+    cluster.sql(&node(1), "SET ROLE shop_owner; CREATE VIEW mails AS SELECT mail FROM users").await;
     cluster.find_schemas().await;
     cluster.wait_active(3).await;
     cluster
@@ -54,6 +55,8 @@ async fn an_upgrade_changes_shared_tables_once_and_each_tenant_also_a_new_one() 
     let (_, flags) = said.lines().find_map(|line| line.split_once("to accept it, add: ")).expect(&said);
     run(&cluster, &format!("{prepare} {flags}"), 0).await;
     run(&cluster, "node create c", 0).await;
+    assert!(run(&cluster, "node create shard-1", 1).await.contains("the database's own node"));
+    assert!(run(&cluster, "node create public", 1).await.contains("is no tenant's"));
 
     let client = connect(Engine::Postgres, &cluster.shards.application_dsn(&node(1))).await.unwrap();
     for schema in ["acme", "B-2", "c"] {
@@ -81,6 +84,8 @@ async fn an_upgrade_changes_shared_tables_once_and_each_tenant_also_a_new_one() 
 #[tokio::test(flavor = "multi_thread")]
 async fn tenants_differ_catch_up_and_leave() {
     let cluster = start().await;
+    cluster.sql(&node(1), "INSERT INTO acme.users SELECT generate_series(2, 500); ANALYZE acme.users").await;
+    assert!(cluster.client().await.catalog().await.unwrap().sizes["tenant_template.users"].rows >= 500);
     cluster.sql(&node(1), "ALTER TABLE public.users ADD by_hand int").await;
     cluster.accept_schema().await;
 
@@ -101,6 +106,11 @@ async fn tenants_differ_catch_up_and_leave() {
     cluster.wait_active(4).await;
     wait_warning(&cluster, "happy is missing").await;
     assert_eq!((count(&cluster, "old.users WHERE phone IS NULL").await, count(&cluster, "a").await), (1, 1));
+
+    let applied = cluster.shards.directory().join("applied");
+    std::fs::create_dir(&applied).unwrap();
+    std::fs::write(applied.join("0_visits.sql"), "ALTER TABLE users ADD visits int").unwrap();
+    run(&cluster, &format!("change baseline {}", applied.display()), 0).await;
 
     run(&cluster, "node park shard-1 --reason test", 0).await;
     cluster.apply("3_shared", "CREATE TABLE public.b (c int)", &["--detach"]).await;

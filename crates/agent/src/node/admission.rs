@@ -3,10 +3,10 @@
 use super::incarnation::Incarnation;
 use super::{admin_token, comparison, identity};
 use crate::{Config, Error, config, unmigrated};
-use lockstep_consensus::Consensus;
+use lockstep_consensus::{Consensus, Proposal};
 use lockstep_core::command::FORMAT;
 use lockstep_core::node::{Addresses, Candidate, Role};
-use lockstep_core::{AgentId, Schema, Version};
+use lockstep_core::{AgentId, Command, Schema, Version};
 use lockstep_database::{Database, Owner, ledger};
 use lockstep_storage::{Identity, Store};
 use std::collections::BTreeSet;
@@ -16,6 +16,9 @@ use uuid::Uuid;
 /// The store's name for the id of a cluster that is being made: the database is claimed for it before the store has an identity,
 /// so a second attempt must use the same.
 const BOOTSTRAP_ID: &str = "bootstrap_cluster_id";
+
+/// The store's name for a mark that is not empty while parts of the first schema are missing.
+const BASELINE_OPEN: &str = "baseline_open";
 
 /// Makes this agent a member if it is none yet, and finishes what an interrupted start left undone.
 pub(super) async fn admit(
@@ -38,11 +41,13 @@ pub(super) async fn admit(
             admin_token::adopt_operator_token(config)?;
             let cluster_id = new_cluster_id(store).await?;
             let (candidate, _) = first(cluster_id.clone()).await?;
-            consensus.bootstrap(&cluster_id, candidate, &admin_token::hash(&config.data_dir)?).await?;
+            put_meta(store, BASELINE_OPEN, "yes").await?;
+            bootstrap(config, store, consensus, &cluster_id, candidate).await?;
         }
         None => {
             let token = identity::join_token(config)?;
-            let (candidate, schema) = first(token.cluster_id.clone()).await?;
+            let (mut candidate, schema) = first(token.cluster_id.clone()).await?;
+            candidate.objects.summarise_if_large();
             let cluster = &config.cluster;
             let joined = consensus.join(&cluster.join, candidate, &token, cluster.replace).await;
             if let Err(error) = joined {
@@ -51,10 +56,9 @@ pub(super) async fn admit(
             see_oneself(config, consensus).await;
         }
         Some(identity) => {
-            if is_half_made(consensus).await? {
+            if is_half_made(consensus).await? || (identity.node_id == 1 && is_baseline_open(store)) {
                 let (candidate, _) = first(identity.cluster_id.clone()).await?;
-                let admin_token = admin_token::hash(&config.data_dir)?;
-                consensus.bootstrap(&identity.cluster_id, candidate, &admin_token).await?;
+                bootstrap(config, store, consensus, &identity.cluster_id, candidate).await?;
             }
         }
     }
@@ -62,6 +66,42 @@ pub(super) async fn admit(
         admin_token::name_authority(&config.data_dir, own.authority());
     }
     consensus.identity().ok_or_else(|| lockstep_consensus::Error::NotMember.into())
+}
+
+async fn bootstrap(
+    config: &Config,
+    store: &Store,
+    consensus: &Consensus,
+    cluster_id: &str,
+    candidate: Candidate,
+) -> Result<(), Error> {
+    let admin_token = admin_token::hash(&config.data_dir)?;
+    // The cluster may be whole, and only its state not read back yet. Today's schema may have drift.
+    if !is_baseline_open(store) {
+        consensus.bootstrap(cluster_id, candidate, &admin_token).await?;
+        return Ok(());
+    }
+    let mut parts = candidate.objects.parts();
+    if consensus.with_state(|state| state.cluster().is_none()) {
+        consensus.bootstrap(cluster_id, Candidate { objects: parts.remove(0), ..candidate }, &admin_token).await?;
+    }
+    for objects in parts {
+        let committed =
+            consensus.propose(Proposal::of_agent(&config.name, Command::ExtendBaseline { objects })).await?;
+        committed.result.map_err(lockstep_consensus::Error::from)?;
+    }
+    put_meta(store, BASELINE_OPEN, "").await
+}
+
+fn is_baseline_open(store: &Store) -> bool {
+    store.meta(BASELINE_OPEN).is_some_and(|mark| !mark.is_empty())
+}
+
+async fn put_meta(store: &Store, name: &str, value: &str) -> Result<(), Error> {
+    store
+        .put_meta(name, value.into())
+        .await
+        .map_err(|source| Error::Store { directory: store.directory().to_owned(), source })
 }
 
 /// A new member serves once its own state shows it: before, it would tell callers that there is no cluster.
@@ -90,14 +130,12 @@ async fn is_half_made(consensus: &Consensus) -> Result<bool, Error> {
 }
 
 async fn new_cluster_id(store: &Store) -> Result<String, Error> {
-    let failed =
-        |error: lockstep_storage::Error| Error::Store { directory: store.directory().to_owned(), source: error };
     let known = store.meta(BOOTSTRAP_ID).and_then(|bytes| String::from_utf8(bytes).ok());
     if let Some(known) = known.filter(|known| !known.is_empty()) {
         return Ok(known);
     }
     let id = Uuid::new_v4().to_string();
-    store.put_meta(BOOTSTRAP_ID, id.clone().into_bytes()).await.map_err(failed)?;
+    put_meta(store, BOOTSTRAP_ID, &id).await?;
     Ok(id)
 }
 

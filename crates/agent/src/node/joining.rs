@@ -66,7 +66,8 @@ impl Databases {
         if let Some(node) = known {
             return Ok(node);
         }
-        let candidate = self.candidate(wanted, database).await?;
+        let mut candidate = self.candidate(wanted, database).await?;
+        candidate.objects.summarise_if_large();
         let command = match wanted.tenant_schema() {
             Some(schema) => Command::AddSchema { agent, candidate, schema },
             None => Command::AddNode { agent, candidate },

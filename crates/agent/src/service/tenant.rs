@@ -32,6 +32,9 @@ pub(super) async fn create(
     if servers.iter().any(|server| server.settings.template() == Some(name)) {
         return Err(status::not_created(&format!("{name} is a template, whose rows every new tenant gets")));
     }
+    if servers.iter().any(|server| server.settings.has_tenant_schemas() && server.template_node() == Some(name)) {
+        return Err(status::not_created(&format!("{name} is the name of the database's own node")));
+    }
     let is_node = context.consensus.with_state(|state| state.node_named(name).is_some());
     let is_new = !is_node && !servers.iter().any(|server| server.has(name));
     if is_new {

@@ -6,6 +6,7 @@ use crate::event::Event;
 use crate::ids::{AgentId, NodeId, Timestamp, Version};
 use crate::message::{Action, Flaw, JoinProblem, Refusal};
 use crate::node::{Agent, Candidate, NODES_PER_AGENT_MAX, Node, Role, Status, is_name};
+use crate::objects::Objects;
 use crate::position::Position;
 use crate::state::{Cluster, Context, State};
 use crate::tenant_schema::TenantSchema;
@@ -48,6 +49,23 @@ pub(super) fn bootstrap(
     context.record(state, action, "", Vec::new());
     context.events.push(Event::Bootstrapped);
     Ok(Reply::Joined { node, cluster_id: cluster_id.to_owned() })
+}
+
+/// Does nothing once the cluster has a change or a second node: it may be a late repeat.
+pub(super) fn extend_baseline(
+    state: &mut State,
+    context: &Context<'_>,
+    objects: &Objects,
+) -> Result<Reply, Refusal> {
+    context.require_agent(&Action::Report)?;
+    if let [first] = Vec::from_iter(state.nodes.keys().copied())[..]
+        && state.changes.is_empty()
+        && state.adoptions.is_empty()
+    {
+        state.objects.0.extend(objects.0.clone());
+        state.node_mut(first)?.fingerprint = state.objects.fingerprint();
+    }
+    Ok(Reply::Done)
 }
 
 pub(super) fn issue_join_token(
@@ -280,7 +298,10 @@ fn require_known_ledger(state: &State, candidate: &Candidate, replaces: bool) ->
         // A database may hold versions that a recovered cluster does not know: its agent takes them out of the ledger once it has joined.
         return if state.recovered_at.is_none() { Err(foreign_ledger(candidate)) } else { Ok(()) };
     };
-    let differing = state.unexplained(&candidate.objects, &position, &candidate.claimed);
+    let differing = match candidate.objects.is_summary() && state.follows(RuleChange::LargeSchemas) {
+        true => candidate.objects.delta_from(&state.objects_at(&position).summary()),
+        false => state.unexplained(&candidate.objects, &position, &candidate.claimed),
+    };
     // A database that was a member before may have drift, as it could then.
     if differing.is_empty() || replaces {
         return Ok(());

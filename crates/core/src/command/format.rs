@@ -34,13 +34,15 @@ pub(crate) enum RuleChange {
     NewerAgentsMayJoin,
     /// An agent may have more than 1,000 nodes.
     LargerAgents,
+    /// A candidate may send a summary of its objects.
+    LargeSchemas,
 }
 
 impl RuleChange {
     fn format(self) -> u32 {
         match self {
             Self::NewerAgentsMayJoin => 11,
-            Self::LargerAgents => FLEETS_FORMAT,
+            Self::LargerAgents | Self::LargeSchemas => FLEETS_FORMAT,
         }
     }
 }
@@ -58,7 +60,8 @@ impl Command {
                 FLEETS_FORMAT
             }
             Self::Subscribe { occasions, .. } if occasions.contains(&Occasion::Parked) => FLEETS_FORMAT,
-            Self::AddSchema { .. }
+            Self::ExtendBaseline { .. }
+            | Self::AddSchema { .. }
             | Self::ParkNode { .. }
             | Self::UnparkNode { .. }
             | Self::LabelNode { .. }

@@ -149,6 +149,11 @@ pub enum Command {
         /// The database.
         candidate: Candidate,
     },
+    /// More of the first schema than fitted into [`Command::Bootstrap`].
+    ExtendBaseline {
+        /// One of its [parts](crate::Objects::parts).
+        objects: crate::Objects,
+    },
     /// As [`Command::AddNode`], for a tenant's schema.
     AddSchema {
         /// Which agent.
@@ -667,6 +672,7 @@ impl Command {
             Self::AddSchema { agent, candidate, schema } => {
                 cluster::add_schema(state, context, *agent, candidate, schema)
             }
+            Self::ExtendBaseline { objects } => cluster::extend_baseline(state, context, objects),
             Self::AddNode { agent, candidate } => cluster::add_node(state, context, *agent, candidate),
             Self::MoveAgent { agent, addresses } => node::move_agent(state, context, *agent, addresses),
             Self::RemoveAgent { agent, reason, force } => {

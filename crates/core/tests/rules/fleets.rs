@@ -1,12 +1,14 @@
 //! Parking, labels, waves, and what an agent reports for many nodes.
 
+use crate::make;
 use crate::table::{Words, World, check};
 use lockstep_core::command::Role;
+use lockstep_core::node::Candidate;
 use lockstep_core::release::ReleaseName;
 use lockstep_core::wave::Wave;
-use lockstep_core::{Command, LogIndex, NodeId, Stamped, State};
+use lockstep_core::{Command, LogIndex, NodeId, Objects, Stamped, State};
 
-/// `park NODE [policy PERCENT]`, `unpark NODE`, `label NODE LABEL`, `own NODE INDEX`, `dropped NODE`.
+/// `park NODE [policy PERCENT]`, `unpark NODE`, `label NODE LABEL`, `own NODE INDEX`, `dropped NODE`, `extend OBJECT`.
 pub(crate) fn command(words: &Words<'_>, id: NodeId) -> (Role, Command) {
     let (node, names) = (words.at(1).to_owned(), || [words.at(2).to_owned()].into());
     match words.at(0) {
@@ -14,6 +16,9 @@ pub(crate) fn command(words: &Words<'_>, id: NodeId) -> (Role, Command) {
             let percent_max = words.after("policy").map(|percent| percent.parse().unwrap());
             let role = if percent_max.is_some() { Role::Agent } else { Role::Operator };
             (role, Command::ParkNode { node, reason: words.reason(), percent_max })
+        }
+        "extend" => {
+            (Role::Agent, Command::ExtendBaseline { objects: Objects([(node, make::fingerprint("a"))].into()) })
         }
         "unpark" => (Role::Operator, Command::UnparkNode { node }),
         "label" => (Role::Operator, Command::LabelNode { node, add: names(), remove: [].into() }),
@@ -214,6 +219,24 @@ fn schemas_replay_to_the_same_state_and_need_their_format() {
     assert!(world.commands[known..].iter().all(|(_, stamped)| stamped.command.format() == 14));
     assert!(world.state.host_of(world.state.node_named("acme").unwrap()).is_some());
     check_replay("schemas-14.json", &world);
+}
+
+#[test]
+fn a_large_schema_comes_in_parts_and_joins_by_its_summary() {
+    let mut world = World::default();
+    world.run("cluster 1");
+    let (mut objects, known) = (world.state.objects().clone(), world.commands.len());
+    world.run("extend early\nsubmit users expand\nextend late");
+    objects.0.insert("early".to_owned(), make::fingerprint("a"));
+    assert_eq!((world.state.objects(), world.commands[known].1.command.format()), (&objects, 14));
+    check_replay("baseline-14.json", &world);
+
+    objects.0.extend((0..20_000).map(|number| (format!("table_{number}"), make::fingerprint("a"))));
+    objects.summarise_if_large();
+    let agent = world.state.node_named("shard-1").unwrap().agent_id;
+    let refusal =
+        world.state.check_new_node(agent, &Candidate { objects, ..make::candidate("other") }).unwrap_err();
+    assert!(refusal.to_string().contains("(all objects)"), "{refusal}");
 }
 
 fn check_replay(file: &str, world: &World) {

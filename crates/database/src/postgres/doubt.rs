@@ -132,7 +132,7 @@ fn skip(rest: &mut &[Token], words: &[&str]) -> bool {
 }
 
 /// `a`, `a.b`: words and quoted names with dots between them.
-fn qualified_name(tokens: &[Token]) -> String {
+pub(super) fn qualified_name(tokens: &[Token]) -> String {
     let mut text = String::new();
     for (position, token) in tokens.iter().enumerate() {
         match token {

@@ -17,12 +17,15 @@ use tokio_postgres::{GenericClient, Statement};
 pub(super) const REMEDY: &str = "DROP SCHEMA lockstep CASCADE";
 const TENANT_REMEDY: &str = "DROP TABLE lockstep_meta, lockstep_ledger";
 
-const MAKE_FUNCTION: &str = "
+/// A second line of defence behind [`write_statement`]. A tenant's schema does without it, so that its dump needs nothing else of Lockstep.
+const MAKE_TRIGGER: &str = "
 CREATE FUNCTION lockstep.refuse_lower_fence() RETURNS trigger LANGUAGE plpgsql AS $body$
 BEGIN
     RAISE EXCEPTION 'lockstep: a fence never goes down (from % to %)', OLD.fence, NEW.fence;
 END
 $body$;
+CREATE TRIGGER fence_never_goes_down BEFORE UPDATE ON lockstep.ledger FOR EACH ROW
+    WHEN (NEW.fence < OLD.fence) EXECUTE FUNCTION lockstep.refuse_lower_fence();
 ";
 
 const MAKE: &str = "
@@ -48,8 +51,6 @@ CREATE TABLE {prefix}ledger (
     batches bigint NOT NULL,
     updated_at timestamptz NOT NULL DEFAULT now()
 );
-CREATE TRIGGER fence_never_goes_down BEFORE UPDATE ON {prefix}ledger FOR EACH ROW
-    WHEN (NEW.fence < OLD.fence) EXECUTE FUNCTION lockstep.refuse_lower_fence();
 CREATE INDEX {index}ledger_fence ON {prefix}ledger (fence);
 CREATE INDEX {index}ledger_executed ON {prefix}ledger (version) WHERE state = 'executed';
 CREATE INDEX {index}ledger_claimed ON {prefix}ledger (version) WHERE state = 'claimed';
@@ -104,7 +105,7 @@ pub(super) async fn make(server: &Server, client: &impl GenericClient, owner: &O
         let revoke = client.query_one(REVOKE_WRITES, &[&prefix(server)]).await.map_err(refused)?;
         client.batch_execute(revoke.get(0)).await.map_err(refused)?;
     } else {
-        client.batch_execute(&format!("{schema}{MAKE_FUNCTION}{}", tables(""))).await.map_err(refused)?;
+        client.batch_execute(&format!("{schema}{}{MAKE_TRIGGER}", tables(""))).await.map_err(refused)?;
     }
     let sql = &format!("INSERT INTO {prefix}meta VALUES (true, $1, $2, $3, NULL, $4, 0)", prefix = prefix(server));
     let (format, id) = (FORMAT.cast_signed(), uuid::Uuid::new_v4().to_string());

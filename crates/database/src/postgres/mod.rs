@@ -24,6 +24,7 @@ mod lock_mode;
 mod lookout;
 mod one_by_one;
 mod pages;
+mod partitions;
 mod pooler;
 mod preflight;
 pub(crate) mod printed;

@@ -9,6 +9,7 @@ use super::connect::meaning;
 use super::doubt::{self, ConcurrentIndex};
 use super::ledger;
 use super::lock_mode::LockMode;
+use super::partitions;
 use super::transaction::{Here, Run, Work, set_lock_timeout};
 use crate::decision::Begin;
 use crate::error::Error;
@@ -17,6 +18,7 @@ use crate::ledger_update::{ClaimRow, Confirm};
 use crate::statement;
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
+use lockstep_sql::generator::is_generator;
 use tokio_postgres::error::SqlState;
 
 pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Measurement, Error> {
@@ -31,11 +33,20 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
         run.write(&Confirm { state: State::Claimed, reached }).await?;
     }
     let done = reached.cursor.and_then(|cursor| cursor.parse().ok()).unwrap_or(0);
+    let has_generator = statements.iter().any(|statement| is_generator(statement));
     for (position, statement) in statements.iter().enumerate().skip(done) {
         let in_doubt = undoes_unfinished_work || (resumed && position == done);
         run.attempts.next_transaction();
         let reached = Reached { cursor: Some((position + 1).to_string()), ..Reached::default() };
-        if refuses_transactions(statement) {
+        if is_generator(statement) {
+            for generated in partitions::generated(run, statement).await? {
+                run.attempts.next_transaction();
+                run_one(run, &generated, true).await?;
+            }
+            run.write(&Confirm { state: State::Claimed, reached }).await?;
+        } else if has_generator && partitions::is_for_absent_one(run, statement).await? {
+            run.write(&Confirm { state: State::Claimed, reached }).await?;
+        } else if refuses_transactions(statement) {
             run_one(run, statement, in_doubt).await?;
             run.write(&Confirm { state: State::Claimed, reached }).await?;
             if let Some(index) = doubt::concurrent_index(statement) {

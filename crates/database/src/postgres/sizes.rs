@@ -33,6 +33,13 @@ fn sql(server: &Server) -> String {
     )
 }
 
+/// Each table of the template `$1` is as large as its largest namesake. No file is looked at, so none is known to be empty.
+const OF_LARGEST_TENANT: &str = "
+    SELECT template.oid::regclass::text, max(greatest(c.reltuples::bigint, pg_stat_get_live_tuples(c.oid), 1)),
+        max(greatest(c.relpages, 1)) * current_setting('block_size')::bigint
+    FROM pg_class template JOIN pg_class c USING (relname, relkind)
+    WHERE template.relnamespace = $1::text::regnamespace AND relkind IN ('r', 'p', 'm') GROUP BY template.oid";
+
 pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
     let client = server.connect_for_own().await?;
     let sql = sql(server);
@@ -40,7 +47,10 @@ pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
     let text = "SELECT current_setting('server_version_num')::integer / 10000";
     let version: i32 = client.query_one(text, &[]).await.map_err(failed)?.get(0);
     client.batch_execute(introspect::SESSION_SETTINGS).await.map_err(failed)?;
-    let rows = client.query(&sql, &[]).await.map_err(failed)?;
+    let mut rows = client.query(&sql, &[]).await.map_err(failed)?;
+    if let Some(host) = &server.options.host_schemas {
+        rows.extend(client.query(OF_LARGEST_TENANT, &[&host.template]).await.map_err(failed)?);
+    }
     let engine_version = u32::try_from(version).unwrap_or_default();
     // Before 15 there is no right to it.
     let by_right =

@@ -16,18 +16,23 @@ use tokio::time::Instant;
 /// Drift that blocks no change may stay for days: it is looked at so many times less often.
 const DRIFTED_PACE: u32 = 5;
 
+const SMALL_SCHEMA_OBJECTS_MAX: usize = 1_000;
+
 impl Running {
-    /// The schema as it is; of a tenant at least the objects of `scope`. `None` when the duty is another one by now.
+    /// True where reading the whole schema costs more than most steps.
+    fn reads_scope_only(&self) -> bool {
+        self.parts.settings.is_tenant || self.look(|state| state.objects().0.len() > SMALL_SCHEMA_OBJECTS_MAX)
+    }
+
+    /// The schema as it is: at least the objects of `scope`. `None` when the duty is another one by now.
     pub(super) async fn schema(&mut self, duty: &Duty, scope: &Scope) -> Option<Result<Schema, Error>> {
         let (parts, shared) = (Arc::clone(&self.parts), Arc::clone(&self.shared));
         let liveness = self.liveness.clone();
+        let reads_scope_only = self.reads_scope_only();
         let read = async {
             let _permit = shared.introspections.acquire().await;
-            let read = if parts.settings.is_tenant {
-                parts.database.schema_within(scope)
-            } else {
-                parts.database.schema()
-            };
+            let read =
+                if reads_scope_only { parts.database.schema_within(scope) } else { parts.database.schema() };
             liveness.introspection(read).await
         };
         Some(self.while_owed(duty, read).await?.map(|schema| parts.settings.ignored.strip(schema)))
@@ -40,9 +45,9 @@ impl Running {
         (schema, objects)
     }
 
-    /// True for a tenant whose objects of this scope are as expected. Otherwise it takes [`Running::inspect`] to say what differs.
-    pub(super) async fn is_tenant_in_order(&mut self, duty: &Duty, version: Version, scope: &Scope) -> bool {
-        if !self.parts.settings.is_tenant || self.own_index_in_the_way(version).is_some() {
+    /// True when a look at this scope alone finds it as expected. Otherwise it takes [`Running::inspect`] to say what differs.
+    pub(super) async fn is_scope_in_order(&mut self, duty: &Duty, version: Version, scope: &Scope) -> bool {
+        if !self.reads_scope_only() || self.own_index_in_the_way(version).is_some() {
             return false;
         }
         let (Some(Ok(schema)), Some(ledger)) = (self.schema(duty, scope).await, &self.ledger) else {

@@ -42,7 +42,7 @@ impl Running {
             .look(|state| Some((state.scope_of(state.flight(version)?.change), state.objects().fingerprint())));
         let (scope, expected) = known.ok_or(Next::AtOnce)?;
         if self.parts.slots.is_plan_current(version, &expected)
-            && self.is_tenant_in_order(duty, version, &scope).await
+            && self.is_scope_in_order(duty, version, &scope).await
         {
             return Ok(None);
         }
@@ -66,8 +66,9 @@ impl Running {
         self.look(|state| {
             let change = state.changes().get(&state.flight(version)?.change)?;
             let footprint = change.footprint.as_ref().filter(|_| !change.is_in_effect())?;
-            let node = state.nodes().get(&self.parts.node)?;
-            let outdated = footprint.outdated(schema).into_iter().filter(|object| node.covers(object.owner()));
+            // The plan has seen the shared objects too, so only a host can compare.
+            state.nodes().get(&self.parts.node).filter(|node| node.tenant_schema.is_none())?;
+            let outdated = footprint.outdated(schema).into_iter();
             let outdated = outdated.filter(|object| !self.parts.settings.ignored.has(object.owner()));
             let outdated: Vec<String> = outdated.map(ToString::to_string).collect();
             (!outdated.is_empty()).then(|| Obstacle {

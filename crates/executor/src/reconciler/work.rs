@@ -79,7 +79,7 @@ impl Running {
             };
             return clients.pop().map_or(Ok(None), |client| Err(client.into()));
         }
-        let drift = if self.is_tenant_in_order(duty, job.version, &job.scope).await {
+        let drift = if self.is_scope_in_order(duty, job.version, &job.scope).await {
             Drift::default()
         } else {
             let Some(found) = self.inspect(duty).await else { return Ok(Some(Next::AtOnce)) };

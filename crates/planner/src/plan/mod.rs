@@ -20,6 +20,7 @@ mod schedule;
 
 use crate::catalog::Catalog;
 use crate::draft::Impact;
+use crate::name::has_word;
 use crate::rules;
 use crate::script::{self, LeftOut, Line, Script, Statement};
 use crate::tenant_schemas::{Resolver, Session};
@@ -271,9 +272,12 @@ pub(crate) fn plan_script(
     let Candidate { steps, notes, statements, footprint, gaps, catalog: after } = chosen;
     *catalog = after;
     let change = Spec { footprint, ..Spec::new(name, target.engine, steps) };
+    let mut left_out = left_out.clone();
+    // Beside a template, it has had its effect.
+    left_out.retain(|setting| catalog.schema.template().is_none() || !has_word(&setting.sql, "search_path"));
     match change.problem() {
         Some(problem) => Err(Error::invalid(file, problem)),
-        None => Ok(Plan { change, notes, statements, gaps, left_out: left_out.clone(), remarks: Vec::new() }),
+        None => Ok(Plan { change, notes, statements, gaps, left_out, remarks: Vec::new() }),
     }
 }
 

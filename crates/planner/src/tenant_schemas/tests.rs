@@ -9,7 +9,7 @@ const TARGET: Target = Target { engine: Postgres, version: 15 };
 
 fn catalog() -> Catalog {
     let schema = "CREATE SCHEMA tpl; CREATE TABLE plans (id int PRIMARY KEY, name text); CREATE TABLE users (id int PRIMARY KEY);
-        CREATE TYPE tpl.mood AS ENUM ('ok');
+        CREATE TYPE tpl.mood AS ENUM ('ok'); CREATE TYPE tier AS ENUM ('a');
         CREATE TABLE tpl.users (id int PRIMARY KEY, plan int REFERENCES plans (id), mail text)";
     let mut catalog = Catalog::of(Default::default(), Default::default());
     crate::replay(TARGET, "schema.sql", schema, &mut catalog).unwrap();
@@ -28,6 +28,7 @@ fn names_get_the_schema_in_which_a_tenant_finds_them() {
         "CREATE FUNCTION @f() RETURNS trigger AS '' LANGUAGE plpgsql; CREATE TRIGGER t AFTER INSERT ON @users EXECUTE FUNCTION @f()",
         "WITH users AS (SELECT * FROM @users), b AS (SELECT * FROM users) UPDATE @users SET id = users.id FROM b, pg_class",
         "WITH RECURSIVE r AS (SELECT 1 UNION SELECT * FROM r) SELECT * FROM r UNION SELECT * FROM r, @users",
+        "CREATE TABLE @date (a date); DROP FUNCTION @f(@users, date)",
         "CREATE TEMP TABLE t AS SELECT * FROM @users; INSERT INTO @users SELECT * FROM t",
         "ALTER TYPE @mood RENAME TO m; CREATE VIEW @v AS SELECT 'ok'::@m; DROP VIEW @v; DROP FUNCTION @g(@m)",
     ] {
@@ -52,10 +53,24 @@ fn a_step_stays_within_one_part() {
             "BEGIN; SET LOCAL search_path = public; ALTER TABLE users ADD a int; COMMIT; ALTER TABLE users ADD a int",
             "shared tenants",
         ),
+        (
+            "-- lockstep: as mail using mail::mood back mail::text\nALTER TABLE users ALTER mail TYPE mood USING mail::mood",
+            "tenants",
+        ),
         ("CREATE EXTENSION citext", "shared"),
         ("ALTER TABLE public.plans RENAME name TO title", "shared"),
         ("DO $$ BEGIN UPDATE users SET mail = ''; END $$", "tenants"),
         ("DO $$ BEGIN ALTER TABLE users ADD a int; END $$", "unsafe_in_code"),
+        ("DO $$ BEGIN UPDATE public.users SET id = id + 1; END $$", "tenant_changes_shared"),
+        (
+            "CREATE FUNCTION f() RETURNS void AS $$ DELETE FROM plans $$ LANGUAGE sql; SELECT f()",
+            "tenant_changes_shared",
+        ),
+        ("DROP TYPE IF EXISTS tier", "tenant_changes_shared"),
+        ("CREATE SCHEMA reports", "schema_beside_tenants"),
+        ("ALTER TABLE users ADD a text DEFAULT 'https://tpl.example.org'", "template_in_string"),
+        ("DO $$ BEGIN UPDATE users SET mail = 'tpl'; END $$", "template_in_string"),
+        ("DO $$ BEGIN UPDATE tpl.users SET mail = ''; END $$", "tenants"),
         ("ALTER TABLE plans ADD a int", "tenant_changes_shared"),
         ("GRANT SELECT ON plans TO r", "tenant_changes_shared"),
         ("CREATE VIEW public.v AS SELECT id FROM users", "tenant_changes_shared"),

@@ -254,9 +254,15 @@ messages! {
     FunctionNeedsName { function, name }:
         "{function} uses {name}, and would fail once that name is gone",
         "add CREATE OR REPLACE FUNCTION to this file, directly after this statement: it runs while the old name still works";
+    SchemaBesideTenants:
+        "the new schema would be taken for a tenant",
+        "add it to `database.shared_schemas`, create it by hand, and accept it with `lockstep node accept`; `lockstep node create` makes a tenant";
+    TemplateInString { template }:
+        "a string has the word {template}, which stands for each tenant's schema",
+        "leave the schema out, or use current_schema";
     TenantChangesShared { object }:
         "the statement would run once for each tenant, and changes {object}, which is shared",
-        "write `public.` before its names, and use no tenant's table in it; a job can collect the tenants' rows";
+        "run it once, after `SET search_path = public`, and use no tenant's table in it; a job can collect the tenants' rows";
     SharedChangeReachesTenants { object }:
         "the statement runs once for the whole database, and would also change or use {object}, of which each tenant has its own",
         "drop the tenants' foreign keys and views on the shared table in an earlier change, and add them again in a later one";

@@ -8,7 +8,7 @@ use crate::failure::Failure;
 use crate::output::Output;
 use lockstep_core::drift::Ignored;
 use lockstep_core::{Drift, Engine, Schema};
-use lockstep_database::{Database, Error, plain};
+use lockstep_database::{DataSource, Database, Error, Options, plain};
 use lockstep_planner::bookkeeping::history::{self, History};
 use std::path::Path;
 use std::sync::Arc;
@@ -48,14 +48,14 @@ fn failure(subject: &str, error: &Error) -> Failure {
 }
 
 /// The databases of the command line, in its order. They have one engine, and none is named twice.
-pub(super) async fn open(urls: &[String]) -> Result<Vec<Node>, Failure> {
+pub(super) async fn open(urls: &[String], options: &Options) -> Result<Vec<Node>, Failure> {
     let mut nodes: Vec<Node> = Vec::new();
     for (url, number) in urls.iter().zip(1..) {
         let subject = format!("URL {number}");
         let source = Source::parse(url).map_err(|problem| Failure::usage(format!("{subject} {problem}")))?;
         let engine = engine(&source).await.map_err(|error| failure(&subject, &error))?;
-        let database =
-            lockstep_database::connect(engine, &source.dsn).map_err(|error| failure(&subject, &error))?;
+        let database = lockstep_database::connect_with(engine, &DataSource::fixed(&source.dsn), options)
+            .map_err(|error| failure(&subject, &error))?;
         if let Some(first) = nodes.first().map(|first| first.database.engine()).filter(|first| *first != engine) {
             let (first, engine) = (first.name(), engine.name());
             return Err(Failure::usage(format!(

@@ -7,6 +7,7 @@ mod agent;
 mod databases;
 mod framework;
 mod grants;
+mod schemas;
 mod settings;
 mod url;
 
@@ -48,6 +49,8 @@ pub(crate) struct Arguments {
     /// Objects that the databases need not have in common, e.g. 'public.events_p*'; the setting drift.ignore
     #[arg(long, value_name = "PATTERN")]
     ignore: Vec<String>,
+    #[command(flatten)]
+    schemas: schemas::Schemas,
     #[command(flatten)]
     listen: Listen,
     /// Run the grants without asking
@@ -115,14 +118,14 @@ async fn set_up(local: &LocalAgent, arguments: &Arguments, context: &Context) ->
         ));
     }
     let listen = arguments.listen.available()?;
-    let nodes = databases::open(&arguments.urls).await?;
+    let nodes = databases::open(&arguments.urls, &arguments.schemas.options()).await?;
     databases::refuse_members(&nodes, false).await?;
     grants::ensure(&nodes, &arguments.admin_url, arguments.yes, context.output).await?;
     databases::refuse_members(&nodes, true).await?;
     databases::compare(&nodes, &Ignored { patterns: arguments.ignore.clone() }, context.output).await?;
-    settings::write(local, &nodes, listen, &arguments.ignore)?;
+    let config = settings::write(local, &nodes, listen, arguments)?;
     context.output.say(&format!("wrote {}, which is private and ignored by git", local.settings().display()));
-    settings::load(local)
+    Ok(config)
 }
 
 fn new_project(arguments: &Arguments, context: &Context) -> Result<Project, Failure> {

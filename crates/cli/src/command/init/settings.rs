@@ -65,8 +65,8 @@ pub(super) fn write(
     local: &LocalAgent,
     nodes: &[Node],
     listen: toml::Table,
-    ignored: &[String],
-) -> Result<(), Failure> {
+    arguments: &Arguments,
+) -> Result<Config, Failure> {
     let directory = &local.directory;
     let created =
         fs::create_dir_all(directory).and_then(|()| fs::set_permissions(directory, Permissions::from_mode(0o700)));
@@ -78,16 +78,20 @@ pub(super) fn write(
         let (name, engine, file) =
             (node.name.clone(), node.database.engine().name(), format!("{}.dsn", node.name));
         write_private(&directory.join(&file), &format!("{}\n", node.source.dsn))?;
-        databases.push(toml::toml! { name = name engine = engine dsn_file = file });
+        let mut database = toml::toml! { name = name engine = engine dsn_file = file };
+        database.extend(arguments.schemas.settings());
+        databases.push(database);
     }
     let mut settings = toml::toml! { name = AGENT_NAME data_dir = DATA [cluster] bootstrap = true };
     settings.insert("listen".to_owned(), listen.into());
     settings.insert("database".to_owned(), databases.into());
-    if !ignored.is_empty() {
-        let ignored = ignored.to_vec();
+    if !arguments.ignore.is_empty() {
+        let ignored = arguments.ignore.clone();
         settings.insert("drift".to_owned(), toml::toml! { ignore = ignored }.into());
     }
-    write_private(&local.settings(), &settings.to_string())
+    write_private(&local.settings(), &settings.to_string())?;
+    // Settings that the agent refuses would make every later run fail.
+    load(local).inspect_err(|_| drop(fs::remove_file(local.settings())))
 }
 
 /// Writes the project file, and creates the folder of migrations if it is missing.
@@ -102,7 +106,7 @@ pub(super) fn write_project(project: &Project) -> Result<(), Failure> {
 }
 
 /// The settings as the agent reads them. It is started without Lockstep's variables.
-pub(super) fn load(local: &LocalAgent) -> Result<Config, Failure> {
+fn load(local: &LocalAgent) -> Result<Config, Failure> {
     let loaded =
         Config::load(Some(&local.settings()), [], []).map_err(|error| Failure::usage(error.to_string()))?;
     Ok(loaded.config)
@@ -120,8 +124,11 @@ pub(super) async fn reuse(local: &LocalAgent, arguments: &Arguments) -> Result<C
     if !arguments.ignore.is_empty() && arguments.ignore != config.drift.ignore {
         return Err(contradiction(&path, "drift.ignore"));
     }
+    if let Some(key) = arguments.schemas.contradicted_key(&config) {
+        return Err(contradiction(&path, key));
+    }
 
-    let nodes = databases::open(&arguments.urls).await?;
+    let nodes = databases::open(&arguments.urls, &arguments.schemas.options()).await?;
     let given = BTreeSet::from_iter(nodes.iter().map(|node| node.source.dsn.as_str()));
     if !given.is_empty() && given != config.database.iter().map(|database| database.dsn.reveal()).collect() {
         return Err(Failure::new(Exit::Conflict, format!("{} has other databases or logins", path.display()))

@@ -5,6 +5,7 @@ use crate::error::Error;
 use crate::postgres::connect::meaning;
 use crate::postgres::{Postgres, blueprint, ledger};
 use crate::statement::quote;
+use crate::tenants::Adapter as _;
 use tokio_postgres::Client;
 
 /// Two attempts for one name take turns; the first key is `copy` in ASCII.
@@ -45,13 +46,17 @@ struct Snapshot {
 }
 
 impl Postgres {
-    /// Does nothing if the schema exists.
+    /// Does nothing if the tenant exists.
     pub(crate) async fn copy_schema(&self, name: &str, template: &str) -> Result<(), Error> {
         let mut client = self.server.connect_for_own().await?;
         let failed = |error| self.failure_of_copy(&error);
         client.execute(TAKE_TURNS, &[&name]).await.map_err(failed)?;
         if client.execute("SELECT FROM pg_namespace WHERE nspname = $1", &[&name]).await.map_err(failed)? > 0 {
-            return Ok(());
+            let reason = format!("schema {name} exists, and is no tenant's");
+            return match self.databases().await?.contains_key(name) {
+                true => Ok(()),
+                false => Err(Error::Engine { database: self.server.place.clone(), reason }),
+            };
         }
         let snapshot = self.snapshot(&client, template).await?;
         let owner = ledger::read(&self.server, &client).await?.owner;
@@ -59,7 +64,7 @@ impl Postgres {
 
         let load = client.transaction().await.map_err(failed)?;
         load.batch_execute(LOAD_SETTINGS).await.map_err(failed)?;
-        load.batch_execute(&renaming.to_tenant(statements(&snapshot.dump))).await.map_err(failed)?;
+        load.batch_execute(&renaming.dump_to_tenant(statements(&snapshot.dump))).await.map_err(failed)?;
         let revoke = load.query_one(REVOKE_DEFAULTS, &[&name, &template]).await.map_err(failed)?;
         load.batch_execute(revoke.get(0)).await.map_err(failed)?;
 

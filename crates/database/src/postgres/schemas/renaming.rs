@@ -4,8 +4,9 @@
 //! within any quotes, because the name of a node has none.
 
 use crate::postgres::Server;
-use lockstep_core::Schema;
+use lockstep_core::{Engine, Schema};
 use lockstep_sql::postgres::quote_if_needed;
+use lockstep_sql::{Kind, Piece, pieces};
 use std::collections::BTreeMap;
 
 /// The planner's tables of digests, of which each tenant needs its own.
@@ -32,6 +33,19 @@ impl<'a> Renaming<'a> {
                 ['"', '\''].iter().any(|quote| before.ends_with(*quote) && after.starts_with(*quote));
             Some(if is_enclosed { self.tenant } else { &printed })
         })
+    }
+
+    /// As [`Renaming::to_tenant`]. Values of rows are no SQL, and get the name without quotes.
+    pub(super) fn dump_to_tenant(self, dump: &str) -> String {
+        let (mut renamed, mut first_word) = (String::with_capacity(dump.len()), None);
+        for Piece { kind, text, .. } in pieces(Engine::Postgres, dump) {
+            first_word = first_word.or((kind == Kind::Word).then_some(text)).filter(|_| text != ";");
+            match kind == Kind::Text && first_word == Some("INSERT") {
+                true => renamed.push_str(&replace_word(text, self.template, |_, _| Some(self.tenant))),
+                false => renamed.push_str(&self.to_tenant(text)),
+            }
+        }
+        renamed
     }
 
     /// A tenant may be called like anything, so its name counts only before another name, and in a function's search path.
@@ -109,6 +123,15 @@ mod tests {
             renaming
                 .to_tenant(r#"tpl.a "tpl"."b" 'tpl.c' 'tpl' SCHEMA tpl; sync_tpl_a lockstep."lockstep_copied_a""#),
             r#""A-1".a "A-1"."b" '"A-1".c' 'A-1' SCHEMA "A-1"; sync_tpl_a "A-1"."lockstep_copied_a""#
+        );
+    }
+
+    #[test]
+    fn rows_of_a_dump_get_the_bare_name() {
+        assert_eq!(
+            Renaming { template: "tpl", tenant: "A-1" }
+                .dump_to_tenant("-- a\nINSERT INTO tpl.a VALUES ('tpl.example.org'); SELECT setval('tpl.s', 1);"),
+            "-- a\nINSERT INTO \"A-1\".a VALUES ('A-1.example.org'); SELECT setval('\"A-1\".s', 1);"
         );
     }
 

@@ -6,6 +6,7 @@ use crate::draft::add_missing;
 use crate::name;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::syntax::lex;
+use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
 use crate::script::Statement;
@@ -133,6 +134,9 @@ fn check(rule: &RuleContext<'_>, statement: &[Token]) -> Result<(), Refused> {
     if let Some(table) = written.filter(|table| table.may_be_system() && rule.lacks_table(table)) {
         return Err(refusal!(WritesCatalog { name: table.name }));
     }
+    if let Some(object) = shared_table_written(rule, statement) {
+        return Err(refusal!(TenantChangesShared { object }));
+    }
     let is_unsafe = |head: &&str| match *head {
         "ALTER TABLE" => has("add attach detach drop logged method null rename schema tablespace type unlogged"),
         "ALTER" => has("constraint drop null rename schema tablespace") || words.is_word("ALTER USER"),
@@ -143,4 +147,22 @@ fn check(rule: &RuleContext<'_>, statement: &[Token]) -> Result<(), Refused> {
     let of_server =
         statement.iter().find(|token| name::is_listed(OF_THE_SERVER, &token.value)).map(|token| &*token.text);
     head.filter(is_unsafe).or(of_server).map_or(Ok(()), |what| Err(refusal!(UnsafeInCode { what })))
+}
+
+/// A shared table that code would write once for each tenant.
+fn shared_table_written(rule: &RuleContext<'_>, statement: &[Token]) -> Option<String> {
+    let (template, tables) = (rule.statement.part.as_ref()?.template()?, &rule.catalog.schema.tables);
+    (0..statement.len()).find_map(|at| {
+        let mut words = Reader::new(&statement[at..]);
+        words.one_of(&["update", "insert into", "delete from", "merge into", "alter table"])?;
+        words.word("only");
+        let has_schema = words.rest.get(1).is_some_and(|token| token.is_symbol("."));
+        let table = words.full_name().ok()?;
+        let is_own = if has_schema {
+            table.schema == template
+        } else {
+            tables.contains_key(&Name::new(template, &table.name).key())
+        };
+        Some(table.key()).filter(|key| !is_own && tables.contains_key(key))
+    })
 }

@@ -107,12 +107,19 @@ fn up_to(mut changes: Vec<Change>, last: Option<&str>) -> Result<Vec<Change>, Fa
     Ok(changes)
 }
 
+/// A catalog without objects, in which names mean what they mean in `schema`.
+fn empty_like(schema: &Schema) -> Catalog {
+    let mut empty = Schema::default();
+    schema.template().into_iter().for_each(|template| empty.set_template(template));
+    Catalog::of(empty, Default::default())
+}
+
 /// Whoever marks a change that is not applied gets a schema that lacks it for good, so the databases must have what the files create.
 /// Returns the places of the statements that cannot be checked.
 pub(crate) fn check(changes: &[Change], found: &view::Catalog) -> Result<Vec<String>, Failure> {
     let target = lockstep_planner::Target { engine: found.engine, version: found.engine_version };
     let files = changes.iter().filter(|change| change.language == Language::Sql).map(|change| &change.file);
-    let mut made = Catalog::of(Schema::default(), Default::default());
+    let mut made = empty_like(&found.schema);
     let unchecked = replay_all(target, files.clone(), &mut made).map_err(|error| {
         Failure::usage(format!("whether the changes are applied cannot be checked: {error}"))
             .hint("--no-check marks them anyway")
@@ -143,7 +150,7 @@ fn dropped<'a>(
     files: impl Iterator<Item = &'a File>,
     made: &Catalog,
 ) -> BTreeSet<Object> {
-    let mut catalog = Catalog::of(Schema::default(), Default::default());
+    let mut catalog = empty_like(&made.schema);
     let mut seen = BTreeSet::new();
     for file in files {
         // By itself, a file may be refused for the sake of clients. What it would have created is then not looked for.

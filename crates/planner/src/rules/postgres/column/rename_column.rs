@@ -177,16 +177,21 @@ pub(crate) fn rename_in_catalog(catalog: &mut Catalog, table: &Name, from: &str,
 }
 
 fn rename_in_schema(catalog: &mut Catalog, table: &Name, from: &str, to: &str) {
+    let users = catalog.users(
+        &[ObjectKind::Relation, ObjectKind::Statistics],
+        &ObjectRef::whole(ObjectKind::Relation, &table.key()),
+    );
     if let Some(known) = catalog.schema.tables.get_mut(&table.key()) {
         rename_in_table(known, from, to);
     }
     for constraint in catalog.schema.tables.values_mut().flat_map(|known| known.constraints.values_mut()) {
         constraint.definition = foreign_key::with_target(constraint, table, from, to);
     }
-    let is_of_table = |text: &&mut String| references::mentions(text, &table.name);
-    for kind in ["view", "statistics"] {
-        let texts = catalog.schema.objects.get_mut(kind).into_iter().flat_map(|all| all.values_mut());
-        texts.filter(is_of_table).for_each(|text| *text = references::with_column(text, from, to));
+    for user in users {
+        let kind = if user.kind == ObjectKind::Statistics { "statistics" } else { "view" };
+        if let Some(text) = catalog.schema.objects.get_mut(kind).and_then(|all| all.get_mut(&user.name)) {
+            *text = references::with_column(text, from, to);
+        }
     }
 }
 

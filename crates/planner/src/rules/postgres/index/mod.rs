@@ -2,6 +2,7 @@
 
 pub(crate) mod alter_index;
 pub(crate) mod build;
+mod own_partitions;
 pub(crate) mod partition_index;
 
 use crate::catalog::postgres::IndexDefinition;

@@ -10,12 +10,13 @@ use crate::rules::postgres::dialect::{
     ACCESS_EXCLUSIVE, RuleContext, SHARE, SHARE_UPDATE_EXCLUSIVE, TableInfo, children, literal,
 };
 use crate::rules::postgres::index::build::{self, Manner};
+use crate::rules::postgres::index::own_partitions::OwnPartitions;
 use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{constraint, sync};
 use crate::rules::rule::{Planned, anywhere, on};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{ConstraintKind, Index};
-use lockstep_core::step::Phase;
+use lockstep_core::step::{Action, Phase};
 use lockstep_sql::postgres::{CreateIndex, quote_if_needed};
 
 /// The partitions, all of which must be known; none of a plain table.
@@ -136,13 +137,16 @@ pub(crate) fn create(
             kept: None,
         }
     };
-    built(
-        whole,
-        index,
-        false,
-        build::statement(written, index, &whole.name, Manner::Only),
-        &Vec::from_iter(partitions.iter().map(part)),
-    )
+    let head = build::statement(written, index, &whole.name, Manner::Only);
+    let mut draft = built(whole, index, false, head, &Vec::from_iter(partitions.iter().map(part)));
+    let own = OwnPartitions { whole: &whole.name, index, is_unique: made.unique, body: &written.definition };
+    if let (Action::Statements { statements: forward, .. }, Some(Action::Statements { statements: revert, .. })) =
+        (&mut draft.step.forward, &mut draft.step.revert)
+    {
+        forward.push(own.build());
+        revert.push(own.drop_unattached());
+    }
+    draft
 }
 
 /// The name of a partition's part of an index. It is a name of our own unless the partition has that part.
@@ -239,6 +243,12 @@ pub(crate) fn drop(
             part_of(partition, known).ok_or_else(|| refusal!(UnknownPartitionIndex { partition, index }))?;
         revert.push(build::concurrently(&part.definition));
         revert.push(attaching(index, &partition.name.beside(own)));
+    }
+    if let Some(IndexDefinition { body, .. }) = IndexDefinition::of(known) {
+        revert.push(
+            OwnPartitions { whole: &whole.name, index, is_unique: known.unique, body: &format!("USING {body}") }
+                .build(),
+        );
     }
     let why =
         "The server drops it from all partitions at once, and reads no row. A rollback builds it again, online.";

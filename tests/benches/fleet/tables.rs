@@ -1,0 +1,29 @@
+//! One PostgreSQL database with many tables.
+
+use crate::ROUNDS;
+use crate::summary::Rounds;
+use lockstep_core::Engine;
+use lockstep_tests::cluster::Cluster;
+use std::time::Instant;
+
+/// A transaction has room for few locks.
+const TABLES_PER_SCRIPT: usize = 100;
+
+pub(crate) async fn run(tables: usize) {
+    let tables = Vec::from_iter(
+        (0..tables).map(|number| format!("CREATE TABLE table_{number} (id bigint PRIMARY KEY, amount int);")),
+    );
+    let scripts =
+        tables.chunks(TABLES_PER_SCRIPT).map(|tables| format!("SET ROLE shop_owner; {}", tables.concat()));
+    let cluster =
+        Cluster::start_on_schema(Engine::Postgres, scripts.chain(["ANALYZE".to_owned()]).collect()).await;
+    let mut times = Rounds::default();
+    for round in 1..=ROUNDS {
+        let begun = Instant::now();
+        cluster
+            .apply(&format!("{round}_column"), &format!("ALTER TABLE users ADD COLUMN extra_{round} int"), &[])
+            .await;
+        times.push(begun.elapsed().as_secs_f64());
+    }
+    println!("  ADD COLUMN, s: {times}");
+}
