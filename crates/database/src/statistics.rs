@@ -24,6 +24,8 @@ pub struct Statement {
     pub calls: u64,
     /// True when the server knows its tables by number: after a rename, it counts statements with the new name under this text.
     pub follows_renames: bool,
+    /// Its tables are used under the name of any tenant's schema.
+    pub(crate) template_schema: Option<String>,
     /// Without values and comments.
     words: Vec<Word>,
     /// The server has kept only the beginning of the text.
@@ -70,7 +72,7 @@ impl Statement {
     /// As the server has it.
     #[must_use]
     pub fn new(engine: Engine, id: String, user: Option<String>, calls: u64, text: &str, is_cut: bool) -> Self {
-        Self { id, user, calls, follows_renames: false, words: words(engine, text), is_cut }
+        Self { id, user, calls, follows_renames: false, template_schema: None, words: words(engine, text), is_cut }
     }
 
     fn is(&self, at: Option<usize>, text: &str) -> bool {
@@ -85,6 +87,7 @@ impl Statement {
     /// Where it has the name of the object's table, unless another schema stands before it.
     fn places_of_table(&self, object: &Object) -> impl Iterator<Item = usize> {
         let schema = object.owner().rsplit_once('.').map(|(schema, _)| schema);
+        let schema = schema.filter(|schema| self.template_schema.as_deref() != Some(schema));
         self.places(table_of(object)).filter(move |at| {
             !self.is(at.checked_sub(1), ".") || schema.is_none_or(|schema| self.is(at.checked_sub(2), schema))
         })
@@ -182,6 +185,15 @@ mod tests {
 
     fn statement(text: &str) -> Statement {
         Statement::new(Engine::Postgres, String::new(), None, 1, text, text.ends_with("..."))
+    }
+
+    #[test]
+    fn a_tenant_uses_the_tables_of_its_template() {
+        let mut statement =
+            Statement::new(Engine::Postgres, String::new(), None, 1, "SELECT mail FROM acme.users", false);
+        statement.template_schema = Some("tpl".to_owned());
+        let names = |table| statement.names(&Object::part("column", table, "mail"));
+        assert_eq!((names("tpl.users"), names("public.users")), (Naming::Yes, Naming::No));
     }
 
     #[test]

@@ -28,7 +28,7 @@ pub(super) async fn run(cluster: &Cluster, line: &str, expected: i32) -> String 
     said
 }
 
-fn has(status: &ClusterStatus, name: &str, holds: impl Fn(&Node) -> bool) -> bool {
+pub(super) fn has(status: &ClusterStatus, name: &str, holds: impl Fn(&Node) -> bool) -> bool {
     status.members.iter().any(|member| member.node.name == name && holds(&member.node))
 }
 

@@ -1,6 +1,6 @@
 //! A database with a schema for each tenant. The shared schema has a table `users` too.
 
-use super::fleet::{run, wait_blocker, wait_warning};
+use super::fleet::{has, run, wait_blocker, wait_warning};
 use lockstep_core::Engine;
 use lockstep_core::change::{Spec, Status};
 use lockstep_core::step::{Action, Phase, Step};
@@ -96,7 +96,16 @@ async fn tenants_differ_catch_up_and_leave() {
     cluster.apply("2_phone", "ALTER TABLE users ADD phone text", &["--detach"]).await;
     wait_blocker(&cluster, "acme: ").await;
     wait_blocker(&cluster, "drift in").await;
-    cluster.sql(&node(1), "DROP SCHEMA acme CASCADE").await;
+    cluster
+        .wait_status("the others are ready", |status| {
+            status.gates.iter().all(|gate| gate.gate.blockers.len() == 1)
+        })
+        .await;
+    cluster.sql(&node(1), r#"ALTER TABLE "B-2".users ADD stray int; DROP SCHEMA acme CASCADE"#).await;
+    cluster
+        .wait_status("the last look finds drift", |status| has(status, "B-2", |node| node.drift.is_some()))
+        .await;
+    cluster.sql(&node(1), r#"ALTER TABLE "B-2".users DROP stray"#).await;
     cluster.wait_for("2_phone", Status::Settled).await;
 
     for (schema, more) in [("old", ""), ("today", "ALTER TABLE users ADD phone text"), ("odd", "DROP VIEW happy")]
@@ -107,6 +116,8 @@ async fn tenants_differ_catch_up_and_leave() {
     wait_warning(&cluster, "happy is missing").await;
     assert_eq!((count(&cluster, "old.users WHERE phone IS NULL").await, count(&cluster, "a").await), (1, 1));
 
+    // All tenants set up the undo log at once.
+    cluster.apply("2_remark", "COMMENT ON TABLE users IS 'new'", &[]).await;
     let applied = cluster.shards.directory().join("applied");
     std::fs::create_dir(&applied).unwrap();
     std::fs::write(applied.join("0_visits.sql"), "ALTER TABLE users ADD visits int").unwrap();

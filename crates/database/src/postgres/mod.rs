@@ -240,7 +240,11 @@ impl Database for Postgres {
     }
 
     async fn statements(&self, words: &[String]) -> Result<Vec<Statement>, Error> {
-        Ok(clients::statements(self, words, Reach::Database).await?.into_values().flatten().collect())
+        let mut statements =
+            Vec::from_iter(clients::statements(self, words, Reach::Database).await?.into_values().flatten());
+        let template = self.server.options.host_schemas.as_ref().map(|host| &host.template);
+        statements.iter_mut().for_each(|statement| statement.template_schema = template.cloned());
+        Ok(statements)
     }
 
     async fn health(&self) -> Health {

@@ -10,7 +10,7 @@ const TARGET: Target = Target { engine: Postgres, version: 15 };
 fn catalog() -> Catalog {
     let schema = "CREATE SCHEMA tpl; CREATE TABLE plans (id int PRIMARY KEY, name text); CREATE TABLE users (id int PRIMARY KEY);
         CREATE TYPE tpl.mood AS ENUM ('ok'); CREATE TYPE tier AS ENUM ('a');
-        CREATE TABLE tpl.users (id int PRIMARY KEY, plan int REFERENCES plans (id), mail text)";
+        CREATE TABLE tpl.users (id int PRIMARY KEY, plan int REFERENCES plans (id) ON DELETE CASCADE, mail text)";
     let mut catalog = Catalog::of(Default::default(), Default::default());
     crate::replay(TARGET, "schema.sql", schema, &mut catalog).unwrap();
     catalog.schema.set_template("tpl");
@@ -57,6 +57,9 @@ fn a_step_stays_within_one_part() {
             "-- lockstep: as mail using mail::mood back mail::text\nALTER TABLE users ALTER mail TYPE mood USING mail::mood",
             "tenants",
         ),
+        ("ALTER TABLE users DROP plan; DROP TABLE public.plans", "tenants shared"),
+        ("INSERT INTO public.plans VALUES (2, 'a')", "shared_change_reaches_tenants"),
+        ("-- lockstep: revert SELECT 1\nINSERT INTO public.plans VALUES (2, 'a')", "shared"),
         ("CREATE EXTENSION citext", "shared"),
         ("ALTER TABLE public.plans RENAME name TO title", "shared"),
         ("DO $$ BEGIN UPDATE users SET mail = ''; END $$", "tenants"),

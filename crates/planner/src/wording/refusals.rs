@@ -264,8 +264,8 @@ messages! {
         "the statement would run once for each tenant, and changes {object}, which is shared",
         "run it once, after `SET search_path = public`, and use no tenant's table in it; a job can collect the tenants' rows";
     SharedChangeReachesTenants { object }:
-        "the statement runs once for the whole database, and would also change or use {object}, of which each tenant has its own",
-        "drop the tenants' foreign keys and views on the shared table in an earlier change, and add them again in a later one";
+        "the statement runs once for the whole database, and it or its revert would also change or use {object}, of which each tenant has its own",
+        "drop the tenants' foreign keys and views on the shared table in an earlier change, and add them again in a later one; for an INSERT, keep its rows with `-- lockstep: revert SELECT 1`";
     FunctionReplacedTooLate { function, line }:
         "{function} must be replaced before line {line} takes a name away, but statements between the two run later",
         "move it directly after line {line}, and what it needs before that line";
