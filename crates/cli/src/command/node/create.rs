@@ -8,7 +8,7 @@ use serde::Serialize;
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
-    /// Name of the database, and of its node
+    /// Name of the database or schema, and of its node
     #[arg(value_name = "NODE")]
     name: String,
     /// The template to copy [default: the one whose server has the fewest tenants]
