@@ -94,6 +94,11 @@ impl Shards {
         }
     }
 
+    /// Kills the server of the primaries, if the engine has one.
+    pub fn crash(&mut self) {
+        self.server.iter_mut().for_each(LocalServer::crash);
+    }
+
     /// How the agent of a node reaches its database.
     #[must_use]
     pub fn agent_dsn(&self, node: &str) -> String {

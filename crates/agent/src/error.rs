@@ -51,6 +51,8 @@ pub enum Error {
         differences: Vec<Difference>,
         /// How many more differences there are.
         left_out: u32,
+        /// Statements that add what it lacks, as far as there are any.
+        repair: Vec<String>,
     },
     /// The data directory may not be used by this user.
     #[error(

@@ -7,6 +7,7 @@ use lockstep_core::limits::Kind;
 use lockstep_core::notice::Channel;
 use lockstep_core::progress::Progress;
 use lockstep_database::Health;
+use lockstep_database::health::Writes;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
@@ -41,8 +42,12 @@ pub(crate) struct NodeReport {
     pub(crate) work: Vec<Progress>,
     /// Why it is not a node of the cluster.
     pub(crate) join_problem: Option<String>,
+    /// Statements that would help it to join.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) repair: Vec<String>,
     /// Why it does not answer; `None` when it does.
     pub(crate) database_problem: Option<String>,
+    pub(crate) writes: Writes,
     pub(crate) replication_lag_ms: Option<u64>,
     /// Why there is no lag, where it should follow another database.
     pub(crate) replication_problem: Option<String>,
@@ -179,6 +184,7 @@ impl lockstep_executor::ProgressSink for NodeTeller {
         self.tell(|told| {
             let problem = || health.problem.clone().unwrap_or_else(|| "it does not answer".to_owned());
             told.database_problem = (!health.reachable).then(problem);
+            told.writes.clone_from(&health.writes);
             told.replication_lag_ms = health.replication_lag_ms;
             told.replication_problem.clone_from(&health.replication_problem);
         });

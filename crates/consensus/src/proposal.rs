@@ -105,6 +105,7 @@ impl Proposal {
             | Command::ReportReverted { node, .. }
             | Command::ReportRevertFailed { node, .. }
             | Command::ReportDropped { node }
+            | Command::ReportPromoted { node }
             | Command::ReportOwnIndexes { node, .. }
             | Command::ReportConnections { node, .. }
             | Command::ReportBreach { node, .. } => match state.nodes().get(node) {

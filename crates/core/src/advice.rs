@@ -40,6 +40,8 @@ pub enum RemedyKind {
     RunJob,
     ParkNode,
     UnparkNode,
+    /// SQL that adds what a database lacks to become a node.
+    RepairDatabase,
 }
 
 impl RemedyKind {
@@ -73,7 +75,7 @@ impl RemedyKind {
             Self::ShowGates => "lockstep cluster why",
             Self::ShowStatus => "lockstep cluster status",
             Self::RepairClock => "lockstep cluster repair-clock",
-            Self::EndDatabaseSession => "",
+            Self::EndDatabaseSession | Self::RepairDatabase => "",
         }
     }
 

@@ -31,7 +31,7 @@ pub mod message;
 pub mod node;
 pub mod notice;
 pub mod objects;
-mod own_indexes;
+pub mod own_indexes;
 pub mod parking;
 mod position;
 pub mod progress;

@@ -11,11 +11,14 @@ use std::collections::BTreeSet;
 /// Of one table. The search takes as many times longer with each one as the table has indexes.
 const OWN_INDEXES_MAX: usize = 3;
 
+/// How the name of an own index's twin begins. A type change builds it on the other column.
+pub const TWIN_PREFIX: &str = "lockstep_own_";
+
 impl Schema {
-    /// Removes the indexes with these names.
+    /// Removes the indexes with these names, and all [twins](TWIN_PREFIX).
     pub fn remove_indexes(&mut self, names: &BTreeSet<String>) {
         for table in self.tables.values_mut() {
-            table.indexes.retain(|name, _| !names.contains(name));
+            table.indexes.retain(|name, _| !names.contains(name) && !name.starts_with(TWIN_PREFIX));
         }
     }
 

@@ -3,10 +3,13 @@
 //! The database is a node, the *host*. It has the shared schemas and a *template*, and executes every step. Each tenant's schema is a node
 //! too. It executes the template's steps under its own name, and reports its objects under the template's.
 
+use crate::footprint::{Footprint, names};
+use crate::ids::Version;
 use crate::node::Node;
 use crate::schema::Schema;
 use crate::state::State;
-use crate::step::Step;
+use crate::step::{Action, Phase, Step};
+use crate::version::Entry;
 use serde::{Deserialize, Serialize};
 
 /// The definition of the template among the schemas of a [`Schema`]. It is hashed, so all hosts must name the same one.
@@ -90,5 +93,52 @@ impl State {
     #[must_use]
     pub fn host_of(&self, node: &Node) -> Option<&Node> {
         self.node_named(&node.tenant_schema.as_ref()?.host)
+    }
+
+    /// The nodes that are schemas of this one.
+    pub(crate) fn tenants_of<'a>(&'a self, host: &'a Node) -> impl Iterator<Item = &'a Node> {
+        self.nodes
+            .values()
+            .filter(|node| node.tenant_schema.as_ref().is_some_and(|schema| schema.host == host.name))
+    }
+
+    /// A tenant that is behind, and a step that it lacks and that may read what a shared step removes or overwrites.
+    #[must_use]
+    pub fn late_reader<'a>(&'a self, host: &'a Node, shared: Version) -> Option<(&'a Node, &'a Step)> {
+        let entry = self.entry(shared)?;
+        let (record, footprint) = (self.record_of(entry), &self.changes[&entry.change].footprint);
+        let step = &record.step;
+        let loses_values = step.phase == Phase::Contract || footprint.as_ref().is_none_or(Footprint::writes_rows);
+        if step.part != Some(Part::Shared)
+            || step.forward == Action::Nothing
+            || record.is_rollback()
+            || !loses_values
+        {
+            return None;
+        }
+        self.tenants_of(host).filter(|tenant| !tenant.is_active()).find_map(|tenant| {
+            let later = self.entries_after(tenant.position.version).iter();
+            let mut missing = later.filter(|other| other.is_settled() && !tenant.position.holds(other.version));
+            Some((tenant, &self.record_of(missing.find(|other| self.may_read(other, entry))?).step))
+        })
+    }
+
+    /// A footprint belongs to a whole change, so the SQL decides between the steps of one upgrade.
+    fn may_read(&self, reader: &Entry, shared: &Entry) -> bool {
+        let (mut step, tables) = (self.record_of(reader).step.clone(), &self.record_of(shared).step.targets);
+        let Some(Part::Tenants { template }) = step.part.take() else { return false };
+        if step.job.is_some() || self.changes[&reader.change].footprint.is_none() {
+            return true;
+        }
+        if tables.is_empty() {
+            return self.scope_of(reader.change).overlaps(&self.scope_of(shared.change));
+        }
+        let sql = Vec::from_iter(step.forward.sql_mut().into_iter().map(|sql| sql.replace('"', ""))).join(" ");
+        tables.iter().any(|table| {
+            let (_, name) = table.split_once('.').unwrap_or_default();
+            let is_shadowed = self.objects.0.contains_key(&format!("{template}.{name}"));
+            let is_qualified = sql.to_lowercase().contains(&table.replace('"', "").to_lowercase());
+            names(&sql, table) && (is_qualified || !is_shadowed)
+        })
     }
 }

@@ -11,6 +11,8 @@ pub struct Health {
     pub problem: Option<String>,
     /// What the reading took, in microseconds.
     pub latency_us: u64,
+    /// Whether it acts as a primary.
+    pub writes: Writes,
     /// How far it is behind its primary; `None` when it follows none.
     pub replication_lag_ms: Option<u64>,
     /// Why there is no lag although it follows another database, or may do so; what to do.
@@ -30,6 +32,29 @@ pub struct Health {
     pub standbys: Vec<Standby>,
     /// What is left where the database is; `None` where its server is elsewhere, or does not tell.
     pub volume: Option<Volume>,
+}
+
+/// Whether a server takes writes.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Writes {
+    /// It did not say.
+    #[default]
+    Unknown,
+    /// It is a standby, or read-only.
+    Refused,
+    /// It does.
+    Accepted {
+        /// The same for all who connect to this server, by whatever address.
+        server: String,
+    },
+}
+
+impl Writes {
+    /// `server` is `None` if it is read-only.
+    pub(crate) fn of(server: Option<String>) -> Self {
+        server.map_or(Self::Refused, |server| Self::Accepted { server })
+    }
 }
 
 /// Something that replicates from a database.

@@ -25,4 +25,5 @@ pub use change::{plan_change, plan_upgrade};
 pub use code::Code;
 pub use plan::{Plan, Target, plan};
 pub use replay::{replay, replay_all};
+pub use rules::repair::repair_statements;
 pub use wording::{Hazard, Notice, codes};

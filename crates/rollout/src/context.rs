@@ -39,6 +39,8 @@ pub struct Cluster {
     pub changes: Vec<ChangeSummary>,
     /// The names of the changes that only keep a hidden copy, which may be dropped to make room.
     pub giving_way: BTreeSet<String>,
+    /// True when some node has indexes of its own.
+    pub has_own_indexes: bool,
     /// Its releases.
     pub releases: Vec<view::Release>,
     /// The connections that its nodes have seen lately.
@@ -184,6 +186,7 @@ impl PlanContext {
         // A table that is not there may be one that a change before this one makes.
         catalog.is_complete = is_known && !coming.iter().any(|object| object.kind == "table");
         (catalog.observed, catalog.coming) = (Some(Arc::new(common)), coming);
+        catalog.has_own_indexes = cluster.has_own_indexes;
         catalog.silences_triggers = found.silences_triggers;
         let target = Target { engine: found.engine, version: found.engine_version };
         let basis =

@@ -18,6 +18,7 @@ pub(crate) fn cluster(changes: Vec<ChangeSummary>) -> Cluster {
         engine: Engine::Sqlite,
         warnings: Vec::new(),
         changes,
+        has_own_indexes: false,
         giving_way: [].into(),
         releases: Vec::new(),
         connections: Vec::new(),

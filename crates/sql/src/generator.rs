@@ -1,4 +1,4 @@
-//! Generators: queries in a step whose rows are further statements, for the partitions that a node has when the step runs.
+//! Generators: queries in a step whose rows are further statements, for the partitions or indexes that a node has when the step runs.
 //!
 //! As with a [guard](crate::guard), the SQL itself is the mark, and the mark never changes. An older agent runs the query and ignores its rows.
 

@@ -75,16 +75,28 @@ async fn tenants_of_mariadb_or_mysql() {
 
 async fn tenants_join_as_they_are_and_leave_when_dropped(engine: Engine) {
     let mut cluster = Cluster::start_watching(engine, true, 1, "1s").await;
-    cluster.apply("1_phone", ADD_PHONE, &[]).await;
+    let calls = "CREATE TABLE calls (id int PRIMARY KEY, next int)";
+    let keys = "CREATE INDEX by_next ON calls (next); ALTER TABLE calls ADD CONSTRAINT next_call FOREIGN KEY (next) REFERENCES calls (id)";
+    let as_agent = if engine == Engine::Postgres { "SET ROLE lockstep; SET search_path = public;" } else { "" };
+    cluster.apply("1_phone", &format!("{ADD_PHONE}; {calls}; {keys}"), &[]).await;
     for tenant in ["tenant_old", "tenant_today", "tenant_odd", "other"] {
         cluster.shards.create(tenant, 10).await;
     }
-    cluster.sql("tenant_today", &format!("{ADD_PHONE}; CREATE INDEX their_own ON users (id)")).await;
-    cluster.sql("tenant_odd", "ALTER TABLE users DROP COLUMN mail").await;
+    cluster
+        .sql(
+            "tenant_today",
+            &format!("{as_agent} {ADD_PHONE}; {calls}; {keys}; CREATE INDEX their_own ON users (id)"),
+        )
+        .await;
+    cluster.sql("tenant_odd", &format!("{as_agent} ALTER TABLE users DROP COLUMN mail; {calls}")).await;
     cluster.reload_with(toml::toml! { tenants = "tenant_*" });
     let status = cluster.wait_active(3).await;
     assert!(has(&status, "tenant_today", |node| node.own_indexes.contains("their_own") && node.drift.is_none()));
     wait_warning(&cluster, "users.mail is missing").await;
+    for statement in run(&cluster, "node repair tenant_odd", 4).await.lines().filter(|line| line.ends_with(';')) {
+        cluster.sql("tenant_odd", statement).await;
+    }
+    cluster.wait_active(4).await;
     cluster.sql(&node(1), "DROP DATABASE tenant_odd").await;
 
     cluster.apply("2_index", "CREATE INDEX their_own ON users (id)", &["--detach"]).await;
@@ -141,6 +153,9 @@ async fn a_tenant_is_created_in_the_middle_of_a_change_in_waves() {
     run(&cluster, "node create tenant_b", 0).await;
     let has_phone = "SELECT count(*) FROM pg_attribute WHERE attname = 'phone'";
     assert_eq!((cluster.count("tenant_a", has_phone).await, cluster.count("tenant_b", has_phone).await), (1, 0));
+    let soaks_without_it =
+        |status: &ClusterStatus| status.gates[0].gate.blockers.iter().all(|blocker| blocker.name != "tenant_b");
+    cluster.wait_status("a sign-up does not prolong the soak", soaks_without_it).await;
     run(&cluster, "change cancel 2_phone --reason enough", 0).await;
 
     let flags = ["--waves", "canary,25%", "--canary-soak", "0s", "--until-usable"];
@@ -248,5 +263,67 @@ async fn a_schema_that_fits_into_no_command_is_adopted_and_joined() {
     cluster.join(&node(2)).await;
     cluster.apply("1_phone", ADD_PHONE, &[]).await;
     assert!(cluster.wait_active(2).await.members.iter().all(|member| member.node.drift.is_none()));
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn own_indexes_are_carried_through_a_type_change_and_its_rollback() {
+    let tables = toml::toml! { clients.watch = false clients.interval = "200ms" };
+    let mut cluster = Cluster::start_configured(Engine::Postgres, 1, 10, tables).await;
+    let create = "CREATE TABLE orders (id int PRIMARY KEY, abs int, note text)";
+    cluster.apply("1_orders", &format!("{create}; INSERT INTO orders VALUES (1, 2, 'a')"), &[]).await;
+    cluster.shards.create("tenant_a", 1).await;
+    let own = "CREATE INDEX \"Own USING\" ON orders (abs DESC, id); COMMENT ON INDEX \"Own USING\" IS 'theirs';
+        CREATE INDEX computed ON orders (abs(abs)) INCLUDE (abs) WHERE note <> 'abs'";
+    cluster.sql("tenant_a", &format!("SET ROLE lockstep; SET search_path = public; {create}; {own}")).await;
+    cluster.reload_with(toml::toml! { tenants = "tenant_*" });
+    cluster.wait_active(2).await;
+    let indexes = async || {
+        let query = "SELECT concat(pg_get_indexdef(indexrelid), obj_description(indexrelid)) FROM pg_index
+            WHERE indrelid = 'orders'::regclass ORDER BY 1";
+        format!("{:?}", cluster.shards.connect("tenant_a").await.query(query, &[]).await.unwrap())
+    };
+    let before = indexes().await;
+
+    for (name, directive) in [("2_wider", ""), ("3_renamed", "-- lockstep: as total using abs back total\n")] {
+        let sql = format!("{directive}ALTER TABLE orders ALTER abs TYPE bigint");
+        cluster.apply(name, &sql, &["--retention", "0s", "--detach"]).await;
+        let client = cluster.client().await;
+        let approve = async || {
+            let _ = client.approve(name).await;
+            let view = client.change(name).await.unwrap();
+            (view.status == Status::Settled).then_some(()).ok_or(format!("{:?} {:?}", view.status, view.gate))
+        };
+        wait::until("the change settles", approve).await;
+        assert_eq!(indexes().await.replace("total", "abs"), before);
+        run(&cluster, &format!("change rollback {name} --force --reason test"), 0).await;
+        cluster.wait_for(name, Status::RolledBack).await;
+        assert_eq!(indexes().await, before);
+    }
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_tenant_of_mariadb_or_mysql_is_created_in_the_middle_of_a_rename() {
+    let tables = toml::toml! { clients.watch = false clients.interval = "200ms" };
+    let mut cluster = Cluster::start_configured(lockstep_database::local_mysql::chosen(), 1, 10, tables).await;
+    cluster.find_tenants().await;
+    let plans =
+        "CREATE TABLE plans (id int PRIMARY KEY, twice int AS (id * 2)); INSERT INTO plans (id) VALUES (1);
+        CREATE VIEW b AS SELECT twice FROM plans; CREATE VIEW a AS SELECT twice FROM b";
+    cluster.apply("1_plans", plans, &[]).await;
+    cluster.apply("2_email", "ALTER TABLE users RENAME COLUMN mail TO email", &["--until-usable"]).await;
+    assert!(run(&cluster, "node create tenant_a", 1).await.contains("GRANT ALL ON `tenant_a`.*"));
+
+    cluster.sql(&node(1), "GRANT ALL ON tenant_a.* TO lockstep@'127.0.0.1'").await;
+    assert!(run(&cluster, "node create tenant_a", 0).await.contains("was created"));
+    cluster
+        .sql(
+            "tenant_a",
+            "INSERT INTO users (id, name, mail) VALUES (2, 'old', 'a'); INSERT INTO plans (id) VALUES (2)",
+        )
+        .await;
+    assert_eq!(cluster.count("tenant_a", "SELECT count(email) FROM users").await, 2);
+    assert_eq!(cluster.count("tenant_a", "SELECT count(twice) FROM a").await, 2);
     cluster.finish().await;
 }

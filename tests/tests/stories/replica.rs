@@ -1,7 +1,9 @@
 //! Nodes whose databases follow others.
 
+use super::fleet::has;
 use lockstep_client::view::ClusterStatus;
 use lockstep_core::change::Status;
+use lockstep_core::node::Node;
 use lockstep_core::{Engine, Version};
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::plan::add_column;
@@ -47,6 +49,33 @@ pub(crate) async fn a_replica_reports_what_has_reached_it(engine: Engine) {
     cluster.wait_for("0003_pager", Status::RolledBack).await;
     traffic.finish();
     cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_promoted_standby_of_postgres_takes_over() {
+    a_promoted_replica_takes_over(Engine::Postgres, "SELECT pg_promote()").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_promoted_replica_of_mariadb_or_mysql_takes_over() {
+    let promote = "STOP REPLICA; RESET REPLICA ALL; SET GLOBAL read_only = 0";
+    a_promoted_replica_takes_over(lockstep_database::local_mysql::chosen(), promote).await;
+}
+
+async fn a_promoted_replica_takes_over(engine: Engine, promote: &str) {
+    let mut cluster = Cluster::start_configured(engine, 1, 10, toml::Table::new()).await;
+    cluster.join_replica(REPLICA, &node(1)).await;
+    cluster.wait_active(2).await;
+    tokio::task::block_in_place(|| cluster.shards.crash());
+    cluster.submit(add_column("0001_phone", engine, "phone")).await;
+    cluster.sql(REPLICA, promote).await;
+    let status =
+        cluster.wait_status("the replica is the primary", |status| has(status, REPLICA, Node::is_primary)).await;
+    assert!(has(&status, &node(1), |former| former.parking.is_some() && !former.is_primary()));
+    cluster.wait_for("0001_phone", Status::Settled).await;
+
+    cluster.apply("0002_fax", "ALTER TABLE users ADD fax text", &[]).await;
+    assert_eq!(cluster.count(REPLICA, "SELECT count(*) FROM users WHERE phone IS NULL AND fax IS NULL").await, 10);
 }
 
 async fn wait_for_replica_alone(cluster: &Cluster, change: &str, is_wanted: impl Fn(&str) -> bool) {

@@ -4,6 +4,7 @@ use super::fleet::{has, run, wait_blocker, wait_warning};
 use lockstep_core::Engine;
 use lockstep_core::change::{Spec, Status};
 use lockstep_core::step::{Action, Phase, Step};
+use lockstep_core::tenant_schema::Part;
 use lockstep_database::plain::connect;
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::fleet::TEMPLATE;
@@ -141,4 +142,43 @@ async fn tenants_differ_catch_up_and_leave() {
     cluster.wait_for("4_unplanned", Status::Reverted).await;
     assert_eq!(count(&cluster, "users WHERE mail IS NULL").await, 0);
     cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn shared_tables_are_safe_from_tenants_and_keep_what_a_late_one_needs() {
+    let cluster = start().await;
+    cluster.apply("1_rates", "SET search_path = public; CREATE TABLE rates (id int PRIMARY KEY, rate int); INSERT INTO rates VALUES (1, 7)", &[]).await;
+    for (name, sql) in [
+        ("2_update", "UPDATE rates SET rate = rate + 1"),
+        ("2_code", "DO $$ BEGIN EXECUTE 'TRUNCATE rates'; END $$"),
+    ] {
+        let action = Action::Statements { statements: vec![sql.to_owned()], transactional: true };
+        let part = Some(Part::Tenants { template: TEMPLATE.to_owned() });
+        let step = Step { part, ..Step::new("write", Phase::Expand, action, Some(Action::Nothing)) };
+        cluster.submit(Spec::new(name, Engine::Postgres, vec![step])).await;
+        cluster.wait_for(name, Status::Reverted).await;
+    }
+
+    run(&cluster, "node park acme --reason test", 0).await;
+    cluster.sql(&node(1), "ALTER TABLE acme.users ADD stray int").await;
+    cluster
+        .apply("3_copy", "-- lockstep: revert SELECT 1\nUPDATE users SET visits = (SELECT rate FROM rates)", &[])
+        .await;
+    cluster.apply("4_other", "ALTER TABLE public.rates ADD note text", &[]).await;
+    cluster
+        .apply("5_clear", "-- lockstep: revert SELECT 1\nUPDATE public.rates SET rate = 0", &["--detach"])
+        .await;
+    wait_blocker(&cluster, "tenant acme has not run step").await;
+    cluster.sql(&node(1), "ALTER TABLE acme.users DROP stray").await;
+    run(&cluster, "node unpark acme", 0).await;
+    cluster.wait_for("5_clear", Status::Settled).await;
+    assert_eq!(count(&cluster, "acme.users WHERE visits = 7").await, 1);
+
+    let defaults = format!(
+        "ALTER DEFAULT PRIVILEGES FOR ROLE lockstep IN SCHEMA {TEMPLATE} GRANT SELECT ON TABLES TO pg_monitor"
+    );
+    cluster.sql(&node(1), &defaults).await;
+    cluster.create_schema("odd", &format!("{SCHEMA}; RESET ROLE; CREATE EXTENSION citext")).await;
+    wait_warning(&cluster, "ALTER EXTENSION citext SET SCHEMA public").await;
+    wait_warning(&cluster, "IN SCHEMA \"odd\" GRANT SELECT ON TABLES TO pg_monitor").await;
 }

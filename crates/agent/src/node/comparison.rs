@@ -27,7 +27,13 @@ pub(super) async fn explained(error: lockstep_consensus::Error, schema: &Schema,
     let Ok(Some(catalog)) = answer else { return error.into() };
     let drift = Drift::of(schema, &catalog.schema);
     let (refusal, node) = (error.to_string(), catalog.node_name);
-    Error::SchemaDiffers { refusal, node, differences: drift.differences, left_out: drift.left_out }
+    Error::SchemaDiffers {
+        refusal,
+        node,
+        differences: drift.differences,
+        left_out: drift.left_out,
+        repair: Vec::new(),
+    }
 }
 
 async fn schema_at(address: &str, token: &JoinToken) -> Option<Catalog> {

@@ -172,7 +172,13 @@ impl Databases {
                 Ok::<_, Error>((self.try_join(wanted, &*database).await?, database, pooler))
             };
             let joined = attempt.await;
-            self.teller.of(name).tell(|told| told.join_problem = joined.as_ref().err().map(ToString::to_string));
+            self.teller.of(name).tell(|told| {
+                told.join_problem = joined.as_ref().err().map(ToString::to_string);
+                told.repair = match &joined {
+                    Err(Error::SchemaDiffers { repair, .. }) => repair.clone(),
+                    _ => Vec::new(),
+                };
+            });
             match joined {
                 Ok(joined) => return joined,
                 Err(error) if failures.is_due(Instant::now()) => {

@@ -19,15 +19,19 @@ use tokio::sync::watch;
 /// The step's name in the ledger rows of versions that a database had when it joined.
 const INHERITED: &str = "(present when it joined)";
 
+/// They are part of every report of the agent.
+const REPAIR_STATEMENTS_MAX: usize = 20;
+
 /// The schema with which a database wants to join.
 struct Offer {
+    name: String,
     schema: Schema,
     tenant: Option<TenantSchema>,
 }
 
 impl Offer {
     fn of(wanted: &Wanted, schema: Schema) -> Self {
-        Self { schema, tenant: wanted.tenant_schema() }
+        Self { name: wanted.settings.name.clone().unwrap_or_default(), schema, tenant: wanted.tenant_schema() }
     }
 
     /// See [`lockstep_core::node::Node::covers`].
@@ -99,16 +103,14 @@ impl Databases {
 
     /// Fails if a tenant lacks a grant that its host has. Without default privileges every step succeeds, and requests fail.
     async fn check_grants(&self, wanted: &Wanted, database: &dyn Database) -> Result<(), Error> {
-        let Some(server) = wanted
-            .server
-            .as_ref()
-            .filter(|_| database.engine() == Engine::Postgres && wanted.tenant_schema().is_none())
-        else {
+        let Some(server) = wanted.server.as_ref().filter(|_| database.engine() == Engine::Postgres) else {
             return Ok(());
         };
-        let of_host = self.config.connect(&server.settings)?.missing_grants().await?;
         let mut missing = database.missing_grants().await?;
-        missing.retain(|grant| of_host.iter().all(|other| other.statement != grant.statement));
+        if !missing.is_empty() && wanted.tenant_schema().is_none() {
+            let of_host = self.config.connect(&server.settings)?.missing_grants().await?;
+            missing.retain(|grant| of_host.iter().all(|other| other.statement != grant.statement));
+        }
         let Some(first) = missing.first() else { return Ok(()) };
         let statements = Vec::from_iter(missing.iter().map(|grant| grant.statement.as_str())).join("; ");
         let (database, reason) = (database.place().to_owned(), first.reason.clone());
@@ -177,7 +179,9 @@ impl Databases {
             Ok(expected) => self.config.ignored().strip(expected),
             Err(error) => return error.into(),
         };
-        let refusal = match self.around.consensus.with_state(|state| half_done(state).cloned()) {
+        let half_done = self.around.consensus.with_state(|state| half_done(state).cloned());
+        let is_half_done = half_done.is_some();
+        let refusal = match half_done {
             Some(change) => format!(
                 "change {change} has not ended, so it needs the cluster's first schema, or to be a copy of the template"
             ),
@@ -186,7 +190,19 @@ impl Databases {
         expected.tables.retain(|name, _| offer.covers(name));
         expected.objects.values_mut().for_each(|objects| objects.retain(|name, _| offer.covers(name)));
         let Drift { differences, left_out, .. } = Drift::of(&offer.schema, &expected);
-        Error::SchemaDiffers { refusal, node: self.config.node_name(first).to_owned(), differences, left_out }
+        let mut repair = lockstep_planner::repair_statements(first.engine, &offer.schema, &expected);
+        repair.truncate(if is_half_done { 0 } else { REPAIR_STATEMENTS_MAX });
+        if let Some(TenantSchema { template, .. }) = &offer.tenant {
+            let own = format!("\"{}\".", offer.name);
+            repair.iter_mut().for_each(|sql| *sql = sql.replace(&format!("{template}."), &own));
+        }
+        Error::SchemaDiffers {
+            refusal,
+            node: self.config.node_name(first).to_owned(),
+            differences,
+            left_out,
+            repair,
+        }
     }
 }
 

@@ -13,6 +13,7 @@ mod joining;
 mod memory;
 mod parking;
 mod ports;
+mod promotion;
 mod reports;
 mod running;
 mod shutdown;

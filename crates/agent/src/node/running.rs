@@ -371,5 +371,6 @@ fn background(
         tokio::spawn(async move { duties::announce_addresses(&for_addresses, agent, &addresses).await }),
         tokio::spawn(waking::wake(Arc::clone(around))),
         tokio::spawn(parking::park_unreachable(Arc::clone(around))),
+        tokio::spawn(super::promotion::watch_replicas(Arc::clone(around))),
     ]
 }

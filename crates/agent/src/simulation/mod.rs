@@ -2,7 +2,7 @@
 //! memory, from one seed.
 //!
 //! Agents and applications crash, pause and are cut off, and their clocks drift; leaders change; databases go down, fail statements and
-//! are restored; reports arrive late; operators cancel, retry, roll back and evict. Then the faults stop, and every change must end with
+//! are restored; reports arrive late; operators cancel, retry, roll back, evict and park. Then the faults stop, and every change must end with
 //! equal schemas on all nodes.
 //!
 //! Processes take turns, and all randomness comes from the thread's generator: so every `select!` of the simulated code is `biased`.
@@ -21,10 +21,12 @@ use agent::Agent;
 use application::Application;
 use database::{Disk, Fake, Server};
 use lockstep_client::{Guard, WhenCutOff};
+use lockstep_core::canary::Canary;
 use lockstep_core::change::Spec;
 use lockstep_core::in_flight::Stage;
 use lockstep_core::node::Role;
 use lockstep_core::step::{Action, Phase};
+use lockstep_core::wave::Wave;
 use lockstep_core::{Command, SessionId, State};
 use lockstep_database::{Owner, ledger};
 use network::{Link, Log};
@@ -34,6 +36,9 @@ use std::time::Duration;
 const TABLES: [&str; 3] = ["users", "orders", "items"];
 /// The nodes of each agent.
 const AGENTS: [&[&str]; 2] = [&["a"], &["b", "c"]];
+
+/// The node that operators park.
+const PARKED: &str = "c";
 
 const CHANGES_MAX: usize = 6;
 const TICKS_WITH_FAULTS: usize = 400;
@@ -86,6 +91,13 @@ impl World {
         self.agents.iter().flat_map(|agent| &agent.databases)
     }
 
+    /// Those that clients may rely on: not restored, and not parked.
+    fn counted_databases(&self, state: &State) -> impl Iterator<Item = &Arc<Fake>> {
+        self.databases().filter(|database| {
+            !database.server().was_restored && state.nodes()[&database.owner.node_id.unwrap()].counts()
+        })
+    }
+
     /// Each process does so with a chance of one in `one_in`.
     fn recover(&mut self, one_in: u32) {
         self.agents.iter_mut().filter(|_| chance(one_in)).for_each(Agent::recover);
@@ -104,6 +116,7 @@ impl World {
             self.tick();
         }
         self.recover(1);
+        self.log().commit(Command::UnparkNode { node: PARKED.to_owned() }).unwrap();
         for _ in 0..TICKS_TO_RECOVER_MAX {
             self.tick();
             if self.is_at_rest() {
@@ -128,6 +141,8 @@ impl World {
             (5, _) => Command::RollbackChange { change, reason, force: false },
             (6, _) => Command::RetryChange { change },
             (7, Some(&session)) if chance(4) => Command::EvictSession { session, reason, force: false },
+            (8, _) => Command::ParkNode { node: PARKED.to_owned(), reason, percent_max: None },
+            (9..11, _) => Command::UnparkNode { node: PARKED.to_owned() },
             _ => return,
         };
         let _ = log.commit(order);
@@ -166,8 +181,7 @@ impl World {
             state.changes().values().filter(|change| guard.phase(&change.name) == Some(Phase::SwitchWrites))
         {
             let added = change.planned().count() - 1;
-            for server in self.databases().map(|database| database.server()).filter(|server| !server.was_restored)
-            {
+            for server in self.counted_databases(state).map(|database| database.server()) {
                 let columns = server.disk.schema.tables.values().flat_map(|table| &table.columns);
                 let found = columns.filter(|column| column.name.starts_with(&change.name)).count();
                 assert_eq!(found, added, "session {session} writes the columns of {}", change.name);
@@ -178,7 +192,7 @@ impl World {
     /// Every database holds what clients may use, and nothing that is unconfirmed or was reverted. Nothing looks like drift.
     fn check_databases(&self) {
         let state = &self.log().state;
-        for database in self.databases().filter(|database| !database.server().was_restored) {
+        for database in self.counted_databases(state) {
             let (server, node) = (database.server(), &state.nodes()[&database.owner.node_id.unwrap()]);
             assert!(node.is_active() && node.drift.is_none(), "nothing was changed by hand: {node:?}");
             for entry in state.version_log() {
@@ -206,7 +220,7 @@ impl World {
     }
 }
 
-/// One or two new columns of one table, which clients then write. Some changes have no footprint, and run alone.
+/// One or two new columns of one table, which clients then write. Some changes have no footprint, and run alone. Some run in waves.
 fn some_change(name: &str) -> Spec {
     let table = fastrand::choice(TABLES).unwrap();
     let step = |number| {
@@ -218,7 +232,9 @@ fn some_change(name: &str) -> Spec {
     };
     let switch = commands::step("write", Phase::SwitchWrites, Action::Nothing, Some(Action::Nothing));
     let steps = (0..fastrand::u8(1..3)).map(step).chain([switch]).collect();
-    if chance(8) { commands::spec(name, steps) } else { commands::spec_on(table, name, steps) }
+    let spec = if chance(8) { commands::spec(name, steps) } else { commands::spec_on(table, name, steps) };
+    let canary = Some(Canary { node: None, soak_ms: 200, pauses: false });
+    if chance(4) { Spec { canary, waves: vec![Wave::Percent(30); 2], ..spec } } else { spec }
 }
 
 /// The state in the end.

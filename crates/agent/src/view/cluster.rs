@@ -3,7 +3,7 @@
 use super::Surroundings;
 use super::gate::gates;
 use super::member::{LEFT_BEHIND, REJOIN, member};
-use lockstep_core::advice::{Advice, RemedyKind};
+use lockstep_core::advice::{Advice, RemedyCommand, RemedyKind};
 use lockstep_core::change::{self, StepStatus};
 use lockstep_core::in_flight::RevertReason;
 use lockstep_core::message::Remedy;
@@ -55,6 +55,7 @@ pub(crate) fn for_planning(state: &State, around: &Surroundings) -> Option<Clust
     Some(Cluster {
         id: status.cluster_id,
         engine: status.engine,
+        has_own_indexes: status.members.iter().any(|member| !member.node.own_indexes.is_empty()),
         warnings: status.warnings,
         changes: super::change::summaries(state),
         giving_way: giving_way.map(|change| change.name.clone()).collect(),
@@ -130,6 +131,15 @@ fn warnings(state: &State, around: &Surroundings, members: &[&Member]) -> Vec<Wa
                 None => format!("database {name} is not a node and gets no changes: {problem}"),
             };
             let remedy = format!("fix that, or take it out of the configuration of agent {}", member.agent.name);
+            let mut remedy = Advice::from(remedy);
+            if state.node_named(name).is_none() && lockstep_core::node::is_name(name) {
+                remedy = remedy.then("; see ").then(RemedyKind::RepairNode.of(name));
+            }
+            remedy.commands.extend(node.repair.iter().map(|sql| RemedyCommand {
+                kind: RemedyKind::RepairDatabase,
+                target: name.clone(),
+                command: sql.clone(),
+            }));
             warnings.push(warning("not_joined", &message, remedy));
         }
         if member.health == Health::Unreachable {

@@ -1,5 +1,7 @@
 //! `node repair`: what to do so that a schema fits again.
 
+use lockstep_client::view::Warning;
+use lockstep_core::advice::RemedyKind;
 use lockstep_core::node::{Node, Status};
 use lockstep_core::{Difference, Drift};
 
@@ -24,6 +26,21 @@ pub(crate) fn repair(node: &Node) -> String {
         "its agent looks again every few seconds. If the change is to stay: make it on \
          every node, then: lockstep node accept {name} --reason ..."
     ));
+    lines.join("\n")
+}
+
+/// What a database that is no node lacks, and the statements that add it.
+pub(crate) fn repair_to_join(warning: &Warning) -> String {
+    let statements = warning.remedies.iter().filter(|remedy| remedy.kind == RemedyKind::RepairDatabase);
+    let mut lines = Vec::from_iter(statements.map(|statement| format!("  {};", statement.command)));
+    if !lines.is_empty() {
+        lines.insert(
+            0,
+            "review these statements, which may lock their tables, and run them in that database:".to_owned(),
+        );
+    }
+    lines.insert(0, warning.message.clone());
+    lines.push("its agent tries again at least every 30 s".to_owned());
     lines.join("\n")
 }
 

@@ -63,7 +63,7 @@ const PRINTED: &[(&str, &[&str])] = &[
     ("node list", &["Vec<lockstep_client::view::Member>"]),
     ("node park", EFFECT),
     ("node remove", EFFECT),
-    ("node repair", &["lockstep_core::node::Node"]),
+    ("node repair", &["lockstep_core::node::Node", "lockstep_proto::view::Warning"]),
     ("node show", &["lockstep_client::view::Member"]),
     ("node unpark", EFFECT),
     ("release add", EFFECT),

@@ -19,7 +19,7 @@ use crate::state::{Context, State};
 use std::collections::BTreeSet;
 
 /// The newest format that this program reads, and that of the clusters that it bootstraps.
-pub const FORMAT: u32 = 14;
+pub const FORMAT: u32 = 15;
 
 /// The first format that has parking, labels, waves, own indexes, tenants' schemas and batches of reports.
 pub const FLEETS_FORMAT: u32 = 14;
@@ -59,6 +59,7 @@ impl Command {
             {
                 FLEETS_FORMAT
             }
+            Self::ReportPromoted { .. } => 15,
             Self::Subscribe { occasions, .. } if occasions.contains(&Occasion::Parked) => FLEETS_FORMAT,
             Self::ExtendBaseline { .. }
             | Self::AddSchema { .. }

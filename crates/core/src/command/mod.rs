@@ -13,6 +13,7 @@ mod job;
 mod node;
 mod notice;
 mod parking;
+mod promotion;
 mod recover;
 mod release;
 mod report;
@@ -219,6 +220,11 @@ pub enum Command {
     /// The database of a tenant no longer exists: its node leaves the cluster.
     ReportDropped {
         /// Id of the node.
+        node: NodeId,
+    },
+    /// A replica takes writes, and its primary does not: the two nodes exchange their roles.
+    ReportPromoted {
+        /// Id of the replica.
         node: NodeId,
     },
     /// Sets [`crate::node::Node::own_indexes`].
@@ -644,6 +650,7 @@ impl Command {
                 | Self::ReportBreach { .. }
                 | Self::ReportConnections { .. }
                 | Self::ReportDropped { .. }
+                | Self::ReportPromoted { .. }
                 | Self::ReportOwnIndexes { .. }
         )
     }
@@ -685,6 +692,7 @@ impl Command {
             Self::UnparkNode { node } => parking::unpark(state, context, node),
             Self::LabelNode { node, add, remove } => node::label(state, context, node, add, remove),
             Self::ReportBatch { reports } => report::batch(state, context, reports),
+            Self::ReportPromoted { node } => promotion::report(state, context, *node),
             Self::ReportDropped { node } => node::report_dropped(state, context, *node),
             Self::ReportOwnIndexes { node, indexes } => node::report_own_indexes(state, context, *node, indexes),
             Self::RecoverCluster { agent, reason, admin_token_hash } => {

@@ -39,7 +39,7 @@ pub(super) fn park(
     Ok(Reply::Done)
 }
 
-fn take_out(state: &mut State, id: NodeId, parking: &Parking) -> Result<(), Refusal> {
+pub(super) fn take_out(state: &mut State, id: NodeId, parking: &Parking) -> Result<(), Refusal> {
     let node = state.node_mut(id)?;
     if matches!(node.status, Status::Quarantined { .. }) {
         // Its ledger has lost an unknown number of versions.

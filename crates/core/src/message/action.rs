@@ -53,6 +53,8 @@ pub enum Action {
     UnparkNode { node: String },
     #[display("change the labels of node {node}")]
     LabelNode { node: String },
+    #[display("make node {node} the primary instead of {former}")]
+    PromoteNode { node: String, former: String },
     #[display("move an agent")]
     MoveAgent,
     #[display("remove agent {agent}")]

@@ -8,7 +8,7 @@ use lockstep_core::release::ReleaseName;
 use lockstep_core::wave::Wave;
 use lockstep_core::{Command, LogIndex, NodeId, Objects, Stamped, State};
 
-/// `park NODE [policy PERCENT]`, `unpark NODE`, `label NODE LABEL`, `own NODE INDEX`, `dropped NODE`, `extend OBJECT`.
+/// `park NODE [policy PERCENT]`, `unpark NODE`, `label NODE LABEL`, `own NODE INDEX`, `dropped NODE`, `promoted NODE`, `extend OBJECT`.
 pub(crate) fn command(words: &Words<'_>, id: NodeId) -> (Role, Command) {
     let (node, names) = (words.at(1).to_owned(), || [words.at(2).to_owned()].into());
     match words.at(0) {
@@ -20,6 +20,7 @@ pub(crate) fn command(words: &Words<'_>, id: NodeId) -> (Role, Command) {
         "extend" => {
             (Role::Agent, Command::ExtendBaseline { objects: Objects([(node, make::fingerprint("a"))].into()) })
         }
+        "promoted" => (Role::Agent, Command::ReportPromoted { node: id }),
         "unpark" => (Role::Operator, Command::UnparkNode { node }),
         "label" => (Role::Operator, Command::LabelNode { node, add: names(), remove: [].into() }),
         "own" => (Role::Agent, Command::ReportOwnIndexes { node: id, indexes: names() }),
@@ -245,4 +246,28 @@ fn check_replay(file: &str, world: &World) {
     let mut state = State::default();
     commands.iter().for_each(|(index, stamped)| drop(state.apply(*index, stamped)));
     assert_eq!(state, stored);
+}
+
+#[test]
+fn a_promoted_replica_holds_the_gates_and_its_former_primary_cannot_take_its_place_back() {
+    let table = "
+        cluster 1                          | shard-1 v0
+        join copy replica database shard-1 | ok
+        caughtup copy v0                   | ok; copy active
+        submit users expand                | ok; v1 -> preparing
+        ready copy v1                      | ok
+        promoted copy                      | ok
+        promoted copy                      | ok
+        promoted shard-1                   | ok
+        caughtup copy v0                   | ok; copy active
+        nodes                              | shard-1 v0 (parked), copy v0
+        ready copy v1                      | ok; v1 -> executing
+        caughtup shard-1 v0                | ok; shard-1 active
+        ";
+    check(table);
+    let mut world = World::default();
+    world.run(table);
+    check_replay("promotion-15.json", &world);
+    assert!(world.state.node_named("copy").unwrap().is_primary());
+    assert!(!world.state.node_named("shard-1").unwrap().is_primary());
 }

@@ -283,7 +283,7 @@ impl World {
                 (Role::Agent, self.report(words, words.at(0), self.node(words.at(1)), words.version(2)))
             }
             "seen" | "quiet" | "gone" => (Role::Agent, crate::releases::report(words, self.node(words.at(1)))),
-            "park" | "unpark" | "label" | "dropped" | "own" | "extend" => {
+            "park" | "unpark" | "label" | "dropped" | "promoted" | "own" | "extend" => {
                 crate::fleets::command(words, self.node(words.at(1)))
             }
             "batch" => {

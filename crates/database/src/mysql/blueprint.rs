@@ -46,7 +46,16 @@ const KINDS: [(&str, &str, Option<usize>, usize); 7] = [
     ("EVENT", "EVENT_NAME, '' FROM information_schema.EVENTS WHERE EVENT_SCHEMA", Some(1), 3),
 ];
 
-pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
+/// What a copy has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Extent {
+    /// What any server can have.
+    Portable,
+    /// Also the ledger, definers and counters.
+    Everything,
+}
+
+pub(super) async fn read(server: &Server, extent: Extent) -> Result<Blueprint, Error> {
     let (mut connection, release) = server.connect().await?;
     let mut objects = Vec::new();
     for (kind, list, mode, text) in KINDS {
@@ -55,18 +64,26 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
         let sql = format!("SELECT {list} = DATABASE() ORDER BY {order}");
         for row in rows(server, &mut connection, &sql).await? {
             let (name, table) = (text_of(&row, 0), text_of(&row, 1));
-            if is_ours(&table) {
+            if extent == Extent::Portable && is_ours(&table) {
                 continue;
             }
             let sql = format!("SHOW CREATE {kind} {}", quote(&name));
             let Some(row) = rows(server, &mut connection, &sql).await?.into_iter().next() else { continue };
             let mode = mode.map(|mode| format!("SET SESSION sql_mode = {}", literal(&text_of(&row, mode))));
-            let portable = match kind {
-                "TRIGGER" => printed::create_trigger(server, &mut connection, &name).await?,
-                _ => None,
+            let printed = text_of(&row, text);
+            let definition = match kind {
+                "TRIGGER" => {
+                    let portable = printed::create_trigger(server, &mut connection, &name).await?;
+                    let portable = without_definer(portable.as_ref().unwrap_or(&printed));
+                    match printed.split_once(" TRIGGER ").filter(|_| extent == Extent::Everything) {
+                        Some((with_definer, _)) => portable.replacen("CREATE", with_definer, 1),
+                        None => portable,
+                    }
+                }
+                _ if extent == Extent::Everything => printed,
+                "TABLE" => without_state(&printed),
+                _ => without_definer(&printed),
             };
-            let definition = without_definer(&portable.unwrap_or_else(|| text_of(&row, text)));
-            let definition = if kind == "TABLE" { without_state(&definition) } else { definition };
             let statements = mode.into_iter().chain([definition]).collect();
             objects.push(Object { kind: kind.to_owned(), name, statements });
         }

@@ -4,7 +4,7 @@ use super::Mysql;
 use super::connect::{Server, meaning};
 use super::open_transactions;
 use crate::error::Error;
-use crate::health::{Health, Volume};
+use crate::health::{Health, Volume, Writes};
 use lockstep_core::Engine;
 use mysql_async::prelude::Queryable as _;
 use mysql_async::{Conn, Row};
@@ -31,6 +31,9 @@ const ROW_WAITS: &str = "SELECT COUNT(*) FROM information_schema.INNODB_TRX t
     JOIN information_schema.PROCESSLIST p ON p.ID = t.trx_mysql_thread_id
     WHERE t.trx_state = 'LOCK WAIT' AND p.DB = DATABASE() AND p.ID <> CONNECTION_ID()";
 
+const WRITER: &str =
+    "SELECT IF(@@GLOBAL.read_only OR @@GLOBAL.innodb_read_only, NULL, CONCAT(@@GLOBAL.server_id))";
+
 pub(super) async fn read(database: &Mysql) -> Health {
     if let Some(problem) = database.server.login_problem().await {
         return Health { problem: Some(problem), ..Health::default() };
@@ -55,10 +58,12 @@ async fn ask(database: &Mysql) -> Result<Health, Error> {
         optional(open_transactions::read(connection.query_first(open_transactions::oldest())).await);
     let (lag_ms, replication_problem) = replication(&database.server, &mut connection).await;
     let volume = volume(database, &mut connection).await;
+    let writer = optional(connection.query_first(WRITER).await);
     *kept = Some(connection);
     Ok(Health {
         volume,
         reachable: true,
+        writes: writer.map(Writes::of).unwrap_or_default(),
         replication_lag_ms: lag_ms,
         replication_problem,
         sessions_running: sessions.map(|(running, ..)| running),
@@ -75,16 +80,15 @@ fn optional<T>(result: Result<Option<T>, mysql_async::Error>) -> Option<T> {
     result.ok().flatten()
 }
 
-/// How far it is behind, in milliseconds, or why that is not known. Neither where it follows nobody.
+/// How far its slowest channel is behind, in milliseconds, or why that is not known. Neither where it follows nobody.
 async fn replication(server: &Server, connection: &mut Conn) -> (Option<u64>, Option<String>) {
     let (sql, words, right) = match server.engine {
-        Engine::Mariadb => ("SHOW SLAVE STATUS", ["Slave", "Master"], "REPLICA MONITOR"),
+        Engine::Mariadb => ("SHOW ALL SLAVES STATUS", ["Slave", "Master"], "REPLICA MONITOR"),
         _ => ("SHOW REPLICA STATUS", ["Replica", "Source"], "REPLICATION CLIENT"),
     };
     let [replica, primary] = words;
-    let row: Row = match connection.query_first(sql).await {
-        Ok(Some(row)) => row,
-        Ok(None) => return (None, None),
+    let channels: Vec<Row> = match connection.query(sql).await {
+        Ok(channels) => channels,
         Err(_) => {
             let problem = format!(
                 "the agent's user may not read it: let an administrator run GRANT {right} ON *.* TO {}",
@@ -93,12 +97,12 @@ async fn replication(server: &Server, connection: &mut Conn) -> (Option<u64>, Op
             return (None, Some(problem));
         }
     };
-    let text = |column: &str| row.get_opt::<Option<String>, _>(column).and_then(Result::ok).flatten();
-    let seconds: Option<u64> =
-        row.get_opt(format!("Seconds_Behind_{primary}").as_str()).and_then(Result::ok).flatten();
-    if let Some(seconds) = seconds {
-        return (Some(seconds.saturating_mul(1_000)), None);
-    }
+    let behind = format!("Seconds_Behind_{primary}");
+    let seconds = |row: &Row| row.get_opt::<Option<u64>, _>(behind.as_str()).and_then(Result::ok).flatten();
+    let Some(stopped) = channels.iter().find(|row| seconds(row).is_none()) else {
+        return (channels.iter().filter_map(seconds).max().map(|seconds| seconds.saturating_mul(1_000)), None);
+    };
+    let text = |column: &str| stopped.get_opt::<Option<String>, _>(column).and_then(Result::ok).flatten();
     let error = ["Last_SQL_Error", "Last_IO_Error"].into_iter().filter_map(text).find(|error| !error.is_empty());
     let because = error.map(|error| format!(": {error}")).unwrap_or_default();
     let start = format!("START {}", replica.to_uppercase());

@@ -43,6 +43,7 @@ mod sample;
 mod sizes;
 mod sql;
 mod statement;
+mod template;
 mod tenants;
 mod tls;
 mod transaction;
@@ -172,7 +173,7 @@ impl Database for Mysql {
     }
 
     async fn blueprint(&self) -> Result<Blueprint, Error> {
-        blueprint::read(&self.server).await
+        blueprint::read(&self.server, blueprint::Extent::Portable).await
     }
 
     async fn sizes(&self) -> Result<Sizes, Error> {

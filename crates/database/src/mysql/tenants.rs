@@ -1,5 +1,6 @@
 //! What a host reads of all databases of its server, and how a tenant executes.
 
+use super::template::UNFINISHED;
 use super::{Mysql, claim, clients, execute, open_transactions};
 use crate::Database as _;
 use crate::statistics::Statement;
@@ -37,7 +38,12 @@ impl Adapter for Mysql {
     }
 
     async fn databases(&self) -> Result<ByDatabase<u32>, Error> {
-        Ok(self.text_rows(DATABASES).await?.into_iter().flatten().flatten().map(|name| (name, 0)).collect())
+        let unfinished =
+            format!("SELECT TABLE_SCHEMA FROM information_schema.TABLES WHERE TABLE_NAME = '{UNFINISHED}'");
+        let mut databases = self.text_rows(DATABASES).await?;
+        let unfinished = self.text_rows(&unfinished).await?;
+        databases.retain(|database| !unfinished.contains(database));
+        Ok(databases.into_iter().flatten().flatten().map(|name| (name, 0)).collect())
     }
 
     async fn sessions(&self) -> Result<ByDatabase<Health>, Error> {
@@ -47,7 +53,12 @@ impl Adapter for Mysql {
             ..Health::default()
         };
         let mut sessions = ByDatabase::from_iter(
-            self.databases().await?.into_keys().map(|name| (name, health(Some(0), Some(0)))),
+            self.text_rows(DATABASES)
+                .await?
+                .into_iter()
+                .flatten()
+                .flatten()
+                .map(|name| (name, health(Some(0), Some(0)))),
         );
         for row in open_transactions::read(self.text_rows(SESSIONS)).await? {
             if let [Some(name), Some(running), Some(waiting)] = &row[..] {

@@ -3,6 +3,7 @@
 use super::connect::{Server, unanswered};
 use super::doubt;
 use super::lock_mode::LockMode;
+use super::schemas::shared_writes;
 use super::transaction::{Here, Run, Work};
 use super::{backfill, commits, one_by_one, preflight};
 use crate::control::Control;
@@ -77,12 +78,16 @@ impl Work for OneTransaction<'_> {
         LockMode::of(&self.statements.iter().map(String::as_str).collect::<Vec<_>>())
     }
 
+    fn may_write_shared(&self, here: &Here<'_>) -> bool {
+        self.statements.iter().any(|sql| shared_writes::are_possible(here, sql))
+    }
+
     async fn run(&self, mut here: &Here<'_>) -> Result<u64, Error> {
         let decision = here.decide().await?;
         if !decision.is_due() {
             return Ok(0);
         }
-        if decision == Decision::Run && self.only_defines() {
+        if decision == Decision::Run && self.only_defines() && !self.may_write_shared(here) {
             here.finish(0).await?;
             return self.run_together(here, &["COMMIT AND CHAIN"]).await.map_err(unanswered);
         }

@@ -4,7 +4,7 @@ use super::Postgres;
 use super::connect::meaning;
 use super::standbys;
 use crate::error::Error;
-use crate::health::{Health, Volume};
+use crate::health::{Health, Volume, Writes};
 use std::path::Path;
 use std::time::Instant;
 
@@ -22,7 +22,8 @@ SELECT
     (extract(epoch FROM clock_timestamp() - min(xact_start)) * 1000)::bigint,
     (SELECT setting FROM pg_settings WHERE name = 'data_directory' AND
         (inet_client_addr() IS NULL OR inet_client_addr() = inet_server_addr())),
-    count(*) FILTER (WHERE coalesce(state = 'active' OR state_change > clock_timestamp() - interval '1 s', true))
+    count(*) FILTER (WHERE coalesce(state = 'active' OR state_change > clock_timestamp() - interval '1 s', true)),
+    CASE WHEN NOT pg_is_in_recovery() THEN extract(epoch FROM pg_postmaster_start_time())::text END
 FROM pg_stat_activity
 WHERE datname = current_database() AND coalesce(backend_type, 'client backend') = 'client backend' AND pid <> pg_backend_pid()
     AND application_name <> current_setting('application_name')";
@@ -47,6 +48,7 @@ async fn ask(database: &Postgres) -> Result<Health, Error> {
     let count = |column: usize| u32::try_from(row.get::<_, i64>(column)).ok();
     Ok(Health {
         reachable: true,
+        writes: Writes::of(row.get(6)),
         replication_lag_ms: milliseconds(0),
         sessions_running: count(1),
         sessions_lately: count(5),

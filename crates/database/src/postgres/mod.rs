@@ -202,7 +202,20 @@ impl Database for Postgres {
     }
 
     async fn missing_grants(&self) -> Result<Vec<Grant>, Error> {
-        rights::missing_at_first(&self.server, &*self.reader().await?).await
+        let reader = self.reader().await?;
+        let grants = match (&self.server.tenant, &self.server.options.host_schemas) {
+            (Some(tenant), Some(host)) => {
+                schemas::rights::missing(
+                    &self.server,
+                    &reader,
+                    schemas::Renaming { template: &host.template, tenant },
+                )
+                .await
+            }
+            _ => rights::missing_at_first(&self.server, &reader).await,
+        };
+        self.release_reader(reader);
+        grants
     }
 
     async fn text_rows(&self, query: &str) -> Result<Vec<Vec<Option<String>>>, Error> {

@@ -84,7 +84,11 @@ pub(super) async fn missing(
     Ok(grants(server, client, tables).await?.into_iter().map(Grant::obstacle).collect())
 }
 
-async fn grants(server: &Server, client: &Client, tables: Option<&[String]>) -> Result<Vec<Grant>, Error> {
+pub(super) async fn grants(
+    server: &Server,
+    client: &Client,
+    tables: Option<&[String]>,
+) -> Result<Vec<Grant>, Error> {
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "looking for rights", &error);
     let sql = "SELECT quote_ident(current_user), pg_has_role('pg_read_all_stats', 'USAGE')";
     let row = client.query_typed_one(sql, &[]).await.map_err(failed)?;

@@ -4,6 +4,7 @@ use super::connect::{LoginState, Reusable, Server, commit_meaning, meaning};
 use super::ledger;
 use super::lock_mode::LockMode;
 use super::lookout::TableHolders;
+use super::schemas::shared_writes;
 use super::watchdog::{Alarm, Watchdog};
 use crate::batches::Around;
 use crate::control::Control;
@@ -87,6 +88,11 @@ pub(super) trait Work: Sync {
     /// The lock that it takes of the job's targets and whose holders are waited out before; `None` for row locks alone.
     fn lock_mode(&self) -> Option<LockMode> {
         None
+    }
+
+    /// False when it needs no look for [`shared_writes`].
+    fn may_write_shared(&self, _here: &Here<'_>) -> bool {
+        !self.is_of_the_ledger_only()
     }
 
     /// Does it; the transaction is committed when it succeeds.
@@ -235,7 +241,11 @@ async fn attempt<W: Work>(
 ) -> Result<W::Output, Error> {
     let place = &server.place;
     let transaction = client.transaction().await.map_err(|error| meaning(place, "BEGIN", &error))?;
-    let output = work.run(&Here { server, transaction: &transaction, prepared, job }).await?;
+    let here = Here { server, transaction: &transaction, prepared, job };
+    let output = work.run(&here).await?;
+    if work.may_write_shared(&here) {
+        shared_writes::refuse(&here).await?;
+    }
     transaction.commit().await.map_err(|error| commit_meaning(place, &job.step_name, &error))?;
     Ok(output)
 }

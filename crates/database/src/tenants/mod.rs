@@ -186,14 +186,16 @@ impl Host {
         names.ok_or_else(|| self.failure("the first column of the query must be a text"))
     }
 
-    /// Creates a tenant as a copy of a template, with the template's owner, rights and settings. It appears whole or not at all.
+    /// Creates a tenant as a copy of a template; on PostgreSQL with the template's owner, rights and settings. It appears whole or not at all.
     ///
     /// # Errors
     ///
-    /// [`Error::Engine`] unless the server is PostgreSQL; [`Error::NoPermission`]; [`Error::Statement`] while the template is in use.
+    /// [`Error::NoPermission`]; [`Error::Statement`] while the template is in use.
     pub async fn create(&self, name: &str, template: &str) -> Result<(), Error> {
         if self.adapter.engine() != Engine::Postgres {
-            return Err(self.failure("only PostgreSQL copies a template: create the database from a dump of it"));
+            let template =
+                mysql::Mysql::new(self.adapter.engine(), &self.source.for_database(template), &self.options)?;
+            return template.copy_to(name).await;
         }
         let host = postgres::Postgres::new(&self.source, &self.options)?;
         match self.options.host_schemas {

@@ -19,7 +19,7 @@ impl Running {
         }
         self.show(Activity::Preflight, Some(version));
         let Some(mut obstacles) = self.obstacles(duty, step).await else { return Next::AtOnce };
-        obstacles.extend(self.host_obstacle(step));
+        obstacles.extend(self.host_obstacle(step).or_else(|| self.late_tenant_obstacle(version)));
         match self.schema_obstacle(duty, version).await {
             Ok(found) => obstacles.extend(found),
             Err(next) => return next,

@@ -312,7 +312,10 @@ impl Running {
         let (database, owner) = (&self.parts.database, &self.parts.owner);
         match self.member().map(|node| node.role) {
             // Each time: a replica that somebody made a primary must not be believed any more.
-            Some(Role::Replica) => return self.own(database.follow(owner).await?),
+            Some(Role::Replica) => {
+                *self.shared.is_claimed.lock().await = false;
+                return self.own(database.follow(owner).await?);
+            }
             Some(Role::Primary) => {
                 let mut is_claimed = self.shared.is_claimed.lock().await;
                 if !*is_claimed {

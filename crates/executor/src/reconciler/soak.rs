@@ -19,9 +19,7 @@ impl Running {
         let observation = match self.observed.take().filter(|(observed_for, _)| observed_for == duty) {
             Some((_, observation)) => observation,
             None => {
-                let soak_ms = self
-                    .look(|state| Some(state.changes()[&state.flight(version)?.change].canary.as_ref()?.soak_ms));
-                let soak = Duration::from_millis(soak_ms.unwrap_or(0));
+                let soak = self.soak_time(version).unwrap_or_default();
                 let _slot = self.join_probes(version);
                 let (database, newest) = (Arc::clone(&self.parts.database), self.shared.observed.subscribe());
                 let liveness = self.liveness.clone();
@@ -41,6 +39,15 @@ impl Running {
         self.observed = Some((duty.clone(), observation.clone()));
         self.report_and_wait(duty, Command::ReportObservation { node: self.parts.node, version, observation })
             .await
+    }
+
+    /// `None` for a node of the control group that is newer than the step: steady sign-ups would keep the soak from ever ending.
+    fn soak_time(&self, version: Version) -> Option<Duration> {
+        self.look(|state| {
+            let (node, entry) = (self.parts.node, state.entry(version)?);
+            let observes = node.0 < state.confirmation(entry)?.0 || state.trial(version)?.includes(node);
+            observes.then_some(Duration::from_millis(state.changes()[&entry.change].canary.as_ref()?.soak_ms))
+        })
     }
 
     /// Only some tenants of each group run the probe: it needs a connection.

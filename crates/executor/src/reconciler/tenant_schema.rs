@@ -1,11 +1,11 @@
 //! What differs for a node that is [one schema of its host](lockstep_core::tenant_schema).
 
 use super::running::Running;
-use lockstep_core::Step;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::node::Node;
 use lockstep_core::objects::Delta;
 use lockstep_core::step::Action;
+use lockstep_core::{Step, Version};
 
 impl Running {
     /// Without the shared objects, which the host reports.
@@ -14,6 +14,24 @@ impl Running {
             delta.retain(|name, _| node.covers(name));
         }
         delta
+    }
+
+    /// A tenant catches up beside the shared tables of today, so these keep their values until it has read them.
+    pub(super) fn late_tenant_obstacle(&self, version: Version) -> Option<Obstacle> {
+        let host = self.member().filter(|node| node.tenant_schema.is_none())?;
+        self.look(|state| {
+            let (Node { name, .. }, step) = state.late_reader(&host, version)?;
+            Some(Obstacle {
+                kind: ObstacleKind::Violations,
+                message: format!(
+                    "tenant {name} has not run step {}, which may read what this step changes",
+                    step.name
+                ),
+                remedy: format!(
+                    "let {name} catch up, or remove its node; lockstep node show {name} says why it is behind"
+                ),
+            })
+        })
     }
 
     /// Why a step that only the host executes must not begin.

@@ -41,6 +41,8 @@ pub struct Catalog {
     pub coming: Vec<Object>,
     /// True: agents may keep triggers from firing when a column is copied into another form.
     pub silences_triggers: bool,
+    /// True: some node has [indexes of its own](lockstep_core::own_indexes).
+    pub has_own_indexes: bool,
     /// Tables that this change makes: empty, and nobody uses them yet.
     created: BTreeSet<String>,
     /// Columns that this change adds, with their tables: no client uses them yet.

@@ -9,6 +9,7 @@ mod job;
 mod mysql;
 pub(crate) mod outline;
 mod postgres;
+pub(crate) mod repair;
 pub(crate) mod rewrite;
 mod rule;
 mod sqlite;

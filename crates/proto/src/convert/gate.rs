@@ -76,7 +76,8 @@ same_variants!(
     EndDatabaseSession,
     RunJob,
     ParkNode,
-    UnparkNode
+    UnparkNode,
+    RepairDatabase
 );
 
 impl From<RemedyCommand> for v1::RemedyCommand {

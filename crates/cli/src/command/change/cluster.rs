@@ -25,6 +25,7 @@ pub(super) async fn plan_context(client: &Client, needs_schema: bool) -> Result<
     Ok(PlanContext::of_cluster(Cluster {
         id: status.cluster_id,
         engine: status.engine,
+        has_own_indexes: status.members.iter().any(|member| !member.node.own_indexes.is_empty()),
         warnings: status.warnings,
         changes,
         giving_way,

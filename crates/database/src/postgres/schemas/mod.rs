@@ -2,13 +2,16 @@
 
 mod copy;
 mod renaming;
+pub(super) mod rights;
+pub(super) mod shared_writes;
 
 pub(super) use renaming::Renaming;
 
 use super::connect::Server;
+use super::introspect::not_of_extension;
 use super::{execute, preflight};
 use crate::statement::literal;
-use crate::{Control, Error, Job, Limits};
+use crate::{Control, Error, HostSchemas, Job, Limits};
 use lockstep_core::Step;
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
@@ -30,7 +33,7 @@ impl Visible {
             let condition = match &server.tenant {
                 Some(schema) => format!("nspname = {}", literal(schema)),
                 None => {
-                    let names = Vec::from_iter(host.shared.iter().chain([&host.template]).map(|name| literal(name))).join(", ");
+                    let names = names_of(host);
                     format!("{OF_APPLICATION} AND (nspname IN ({names}) OR oid IN (SELECT extnamespace FROM pg_extension))")
                 }
             };
@@ -59,10 +62,23 @@ impl Visible {
     }
 }
 
-/// A query for the name and id of each schema that a host does not see. `None` for any other database.
+/// A query for the name and id of each schema that may be a tenant's. `None` for any other database. A schema that holds an extension
+/// is shared, unless it has a table of the template's.
 pub(super) fn tenants_query(server: &Server) -> Option<String> {
-    let ids = Visible::to(server).0?;
-    Some(format!("SELECT nspname::text, oid FROM pg_namespace n WHERE {OF_APPLICATION} AND oid <> ALL ({ids})"))
+    let host = server.options.host_schemas.as_ref()?;
+    Some(format!(
+        "SELECT nspname::text, oid FROM pg_namespace n WHERE {OF_APPLICATION} AND nspname NOT IN ({})
+         AND (oid NOT IN (SELECT extnamespace FROM pg_extension) OR EXISTS (
+            SELECT FROM pg_class own JOIN pg_class model USING (relname, relkind)
+            WHERE relkind IN ('r', 'p') AND own.relnamespace = n.oid AND model.relnamespace = to_regnamespace({}) AND {}))",
+        names_of(host),
+        literal(&host.template),
+        not_of_extension("pg_class", "own.oid")
+    ))
+}
+
+fn names_of(host: &HostSchemas) -> String {
+    Vec::from_iter(host.shared.iter().chain([&host.template]).map(|name| literal(name))).join(", ")
 }
 
 /// Set for a step of the tenants.

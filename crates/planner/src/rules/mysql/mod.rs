@@ -20,7 +20,7 @@ mod revert_clause;
 pub(super) mod rewrite;
 pub(crate) mod schema;
 mod sync;
-mod syntax;
+pub(super) mod syntax;
 mod table;
 
 use crate::catalog::Catalog;

@@ -14,6 +14,7 @@ pub(crate) mod misfits;
 pub(crate) mod move_sequence;
 pub(crate) mod not_null;
 pub(crate) mod order;
+mod own_indexes;
 pub(crate) mod rename_column;
 pub(crate) mod replace_column;
 pub(crate) mod second_key;

@@ -6,17 +6,20 @@ use crate::name::quote;
 use crate::rules::postgres::column::conversion::Kind::{Number, Time};
 use crate::rules::postgres::column::conversion::{self, family, is_citext, is_zoned, kind};
 use crate::rules::postgres::column::misfits::{self, Search};
+use crate::rules::postgres::column::own_indexes::{Columns, OwnIndexes};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, move_sequence, order, rename_column, second_key};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE, TableInfo, is_key, with_descendants};
+use crate::rules::postgres::dialect::{
+    ACCESS_EXCLUSIVE, Postgres, RuleContext, SHARE, TableInfo, is_key, with_descendants,
+};
 use crate::rules::postgres::index::build;
 use crate::rules::postgres::references::with_column;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::volatility::can_be_on_both;
 use crate::rules::postgres::{constraint, dependents};
 use crate::rules::rule::{Planned, on};
-use crate::rules::strategy::removal;
 use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
+use crate::rules::strategy::{guard, removal};
 use crate::wording::{Refused, hazard};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase};
@@ -46,7 +49,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replac
     let by_position = order::check(rule, found, &there.name)?;
     let mut deferred = shadow::deferred_by_name(rule, found, &there.name);
     add_missing(&mut deferred, second_key::undeferred(found, &there.name, wanted));
-    let all_known = shadow::all_known(rule, found, &there.name, &there.name);
+    let all_known = OwnIndexes { rule, found, column: &there.name }.all_known(None);
     let (keeps_name, is_directed) = (wanted.name == there.name, ways.again.is_none());
     let mut drafts = if keeps_name { swapped(rule, found, change)? } else { renamed(rule, found, change)? };
     drafts.steps[0]
@@ -96,6 +99,8 @@ fn renamed(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
 
     let come = Shadow { original: from, there, new: &new, using, trigger: &both_ways, carried: &carried };
     let mut built = shadow::build(rule, found, &shown, come)?;
+    let (own_indexes, onward) = (OwnIndexes { rule, found, column: from }, Columns { indexed: from, other: to });
+    built.attach.splice(0..0, own_indexes.build(onward, &shown));
     built.add.require([dependents::no_trigger_uses(found, from)]);
     built.add.append(search.create.clone(), search.drop.clone());
     await_decision(found, change, &mut built);
@@ -108,6 +113,7 @@ fn renamed(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         "What one of the two columns only can have goes to the new one: the server changes its catalog only.";
     let mut moved = found.ddl(name, Phase::Contract, forward, revert).restored_at_once().why(why);
     shadow::hand_over(found, [&carried, &kept], &mut moved);
+    own_indexes.exchange(&mut moved, onward, Columns { indexed: to, other: from });
     steps.extend(key_swap::steps(rule, found, [there, &new], moved));
     let mut hide = shadow::hide(found, [from, hidden], [&both_ways, &following]);
     shadow::guard_unknown(rule, found, [from, from], &mut hide);
@@ -179,6 +185,8 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     let new_form = format!("the new form of {shown}");
     let come = Shadow { original: name, there, new: &new, using: &ways.using, trigger: &first, carried: &carried };
     let mut built = shadow::build(rule, found, &new_form, come)?;
+    let own_indexes = OwnIndexes { rule, found, column: name };
+    built.attach.splice(0..0, own_indexes.build(Columns { indexed: name, other: coming }, &new_form));
     let merging =
         if is_citext(to) && !is_citext(&there.data_type) { distinct_as(found, name, to) } else { Vec::new() };
     // In another kind of type, a key or a check may reject other values: integers divide in another way than decimals.
@@ -213,7 +221,12 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         going,
         [&before_swap, &after_swap],
     );
-    shadow::guard_unknown(rule, found, [name, name], &mut swap);
+    guard::protect::<Postgres>(&mut swap, &found.name, own_indexes.all_known(Some(coming)));
+    own_indexes.exchange(
+        &mut swap,
+        Columns { indexed: going, other: name },
+        Columns { indexed: coming, other: name },
+    );
     if let Some(search) = search {
         let seal = misfits::seal(found, &before_swap);
         let strict =
@@ -335,6 +348,8 @@ fn distinct_as(found: &TableInfo, column: &str, to: &str) -> Vec<Assertion> {
 fn retire(rule: &RuleContext<'_>, found: &TableInfo, shown: &str, old: Shadow<'_>) -> Result<Retirement, Refused> {
     let (column, going, staying) = (old.original, old.new, old.there);
     let mut built = shadow::build(rule, found, shown, old)?;
+    let columns = Columns { indexed: &staying.name, other: &going.name };
+    built.attach.splice(0..0, OwnIndexes { rule, found, column }.build(columns, shown));
     move_sequence::hand_over(rule, &found.name, (&going.name, &staying.name), &mut built.add);
     let mut retired = built.retire();
     shadow::guard_unknown(rule, found, [column, &going.name], &mut retired.drop);

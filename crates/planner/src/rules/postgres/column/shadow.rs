@@ -133,9 +133,13 @@ pub(crate) fn hazards(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -
 
 /// Asserts that the plan knows all that depends on one of the two forms of `column`, which is called `present` when the step runs.
 pub(crate) fn all_known(rule: &RuleContext<'_>, found: &TableInfo, column: &str, present: &str) -> Assertion {
+    known(rule, found, column).only_on_column(&found.display_name(column), present)
+}
+
+/// The objects that the plan knows around a column.
+pub(super) fn known<'a>(rule: &RuleContext<'_>, found: &'a TableInfo, column: &str) -> KnownObjects<'a, Postgres> {
     let pointing = foreign_key::pointing_at_column(rule.catalog, &found.name, column);
-    let known = KnownObjects::of(rule, found).and(pointing.into_iter().map(|key| key.name));
-    known.only_on_column(&found.display_name(column), present)
+    KnownObjects::of(rule, found).and(pointing.into_iter().map(|key| key.name))
 }
 
 /// Makes the step check [`all_known`] under its lock.

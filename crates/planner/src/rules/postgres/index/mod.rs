@@ -90,8 +90,7 @@ fn drafts(
     made: &Index,
     written: &CreateIndex,
 ) -> Drafts {
-    // A whole without partitions has no row.
-    if found.is_new || (found.table.is_partitioned() && partitions.is_empty()) {
+    if found.is_new {
         let forward = build::statement(written, index, &found.name, Manner::Plain);
         let revert = format!("DROP INDEX {}", index.sql());
         let step = step(format!("index {index}"), Phase::Expand, forward, revert).role(Role::Attribute);
@@ -99,7 +98,7 @@ fn drafts(
     }
     let as_written = (!written.is_concurrent).then(|| SHARE.scanning(found, found.rows));
 
-    let mut step = if partitions.is_empty() {
+    let mut step = if !found.table.is_partitioned() {
         let why = "Built concurrently: writes go on while it is built. A build that stopped half-way is dropped and begun again.";
         build::build(&found.name, build::statement(written, index, &found.name, Manner::Concurrent), index)
             .scans(found.rows)

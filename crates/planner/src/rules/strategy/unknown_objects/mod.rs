@@ -29,13 +29,15 @@ pub(crate) struct KnownObjects<'a, D: Dialect> {
     engine: Engine,
     found: &'a TableInfo<D>,
     names: BTreeSet<String>,
+    /// A query for more names, which each node answers for itself.
+    selected: Option<String>,
     remedy: &'static str,
 }
 
 impl<'a, D: Dialect> KnownObjects<'a, D> {
     /// None of the table's own.
     pub(crate) fn none(found: &'a TableInfo<D>) -> Self {
-        Self { engine: D::ENGINE, found, names: BTreeSet::new(), remedy: REMEDY }
+        Self { engine: D::ENGINE, found, names: BTreeSet::new(), selected: None, remedy: REMEDY }
     }
 
     /// What the table's own definition has.
@@ -68,6 +70,15 @@ impl<'a, D: Dialect> KnownObjects<'a, D> {
     pub(crate) fn and(mut self, names: impl IntoIterator<Item = String>) -> Self {
         self.names.extend(names);
         self
+    }
+
+    /// Adds the names that a query returns.
+    pub(crate) fn and_selected(self, selected: Option<String>) -> Self {
+        Self { selected, ..self }
+    }
+
+    pub(crate) fn names(&self) -> &BTreeSet<String> {
+        &self.names
     }
 
     /// Asserts that nothing else is on a column. `shown` is its name for people, and `present` its name when the step runs.
@@ -110,6 +121,7 @@ impl<'a, D: Dialect> KnownObjects<'a, D> {
         if !self.names.is_empty() {
             rows += &format!(" AND name NOT IN ({})", joined(&self.names, ", ", |name| literal(name)));
         }
+        rows.extend(self.selected.iter().map(|query| format!(" AND name NOT IN ({query})")));
         let query = Query { problem: &problem, remedy: &literal(self.remedy), rows: &rows };
         catalog_assertion(format!("the plan knows all that depends on {shown}"), query.to_string())
     }

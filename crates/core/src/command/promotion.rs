@@ -1,0 +1,56 @@
+//! A promoted replica takes its primary's place. The former primary is parked until it follows as a replica.
+
+use super::{Reply, node, parking};
+use crate::event::Event;
+use crate::ids::NodeId;
+use crate::message::{Action, Refusal};
+use crate::node::{Node, Role, Status};
+use crate::notice::{Occasion, Topic};
+use crate::parking::Parking;
+use crate::state::{Context, State};
+
+/// Repeating the report is harmless.
+pub(super) fn report(state: &mut State, context: &mut Context<'_>, id: NodeId) -> Result<Reply, Refusal> {
+    context.require_agent(&Action::Report)?;
+    let replica = state.node(id)?;
+    let Some(former) = state.replaceable_primary(replica).cloned() else { return Ok(Reply::Done) };
+    let action = Action::PromoteNode { node: replica.name.clone(), former: former.name.clone() };
+    let reason = format!("its replica {} was promoted", replica.name);
+
+    // It may lack the last versions, so no gate opens before it has compared its ledger.
+    let promoted = state.node_mut(id)?;
+    promoted.role = Role::Primary;
+    promoted.status = Status::CatchingUp { since: context.at, holds_gates: former.counts() };
+    promoted.labels.extend(former.labels);
+    node::forget_reports(state, id);
+
+    let by = context.actor.name.clone();
+    parking::take_out(
+        state,
+        former.id,
+        &Parking { by, reason: reason.clone(), since: context.at, is_automatic: true },
+    )?;
+    state.node_mut(former.id)?.role = Role::Replica;
+    state.forget_job_runs_of(former.id);
+    context.events.push(Event::NodeParked { node: former.id });
+    state.post(context.at, Occasion::Parked, &Topic::Node { node: former.name, reason });
+    context.record(state, action, "", Vec::new());
+    Ok(Reply::Done)
+}
+
+impl State {
+    /// The node that a replica follows.
+    #[must_use]
+    pub fn primary_of(&self, replica: &Node) -> Option<&Node> {
+        let is_followed = |node: &&Node| node.is_primary() && node.database_id == replica.database_id;
+        if replica.is_primary() { None } else { self.nodes.values().find(is_followed) }
+    }
+
+    /// The primary whose place a replica may take. A replica that is parked alone may be a former primary that has come back.
+    /// The schemas of tenants cannot move to another agent.
+    #[must_use]
+    pub fn replaceable_primary(&self, replica: &Node) -> Option<&Node> {
+        let primary = self.primary_of(replica)?;
+        (replica.parking == primary.parking && self.tenants_of(primary).next().is_none()).then_some(primary)
+    }
+}

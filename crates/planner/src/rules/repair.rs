@@ -1,0 +1,75 @@
+//! The statements that add what a database lacks. Deliberately absent: statements that drop or change anything, which only a person can decide.
+
+use crate::catalog::column::Attributes;
+use crate::name::{backquote, joined, quote};
+use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::key::Key;
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
+use lockstep_core::{Engine, Schema};
+
+/// For the missing columns, indexes and constraints of the tables that `found` has. They are plain, and may lock their table.
+#[must_use]
+pub fn repair_statements(engine: Engine, found: &Schema, expected: &Schema) -> Vec<String> {
+    let of_table =
+        |(name, expected): (&String, &Table)| Some(Repair { engine, name }.of(found.tables.get(name)?, expected));
+    expected.tables.iter().filter_map(of_table).flatten().collect()
+}
+
+struct Repair<'a> {
+    engine: Engine,
+    /// The table, as a schema names it.
+    name: &'a str,
+}
+
+impl Repair<'_> {
+    fn of(&self, found: &Table, expected: &Table) -> Vec<String> {
+        let columns =
+            expected.columns.iter().filter(|column| found.columns.iter().all(|own| own.name != column.name));
+        let indexes = expected.indexes.iter().filter(|(name, _)| !found.indexes.contains_key(*name));
+        let constraints = expected.constraints.iter().filter(|(name, _)| !found.constraints.contains_key(*name));
+        columns
+            .filter_map(|column| self.column(column))
+            .chain(indexes.filter_map(|(_, index)| self.index(index)))
+            .chain(constraints.filter_map(|(name, constraint)| self.constraint(name, constraint)))
+            .collect()
+    }
+
+    fn column(&self, column: &Column) -> Option<String> {
+        if lockstep_sql::is_mysql(self.engine) {
+            return Some(self.alter(&NewColumn::exactly(column).adding()));
+        }
+        let collation = Attributes::of(column).collation.map(|name| format!("COLLATE {name}"));
+        let is_plain = column.generated.is_none() && column.options.len() == usize::from(collation.is_some());
+        let parts = [
+            Some(format!("ADD COLUMN {} {}", quote(&column.name), column.data_type)),
+            collation,
+            column.default.as_ref().map(|default| format!("DEFAULT {default}")),
+            (!column.nullable).then(|| "NOT NULL".to_owned()),
+        ];
+        is_plain.then(|| self.alter(&joined(parts.into_iter().flatten(), " ", String::from)))
+    }
+
+    fn index(&self, index: &Index) -> Option<String> {
+        match self.engine {
+            Engine::Postgres => Some(index.definition.replacen(" ON ONLY ", " ON ", 1)),
+            Engine::Mariadb | Engine::Mysql => Some(self.alter(&Key::of(index)?.adding())),
+            Engine::Sqlite => None,
+        }
+    }
+
+    fn constraint(&self, name: &str, Constraint { kind, definition, .. }: &Constraint) -> Option<String> {
+        let name = match (self.engine, kind) {
+            (Engine::Postgres, _) => quote(name),
+            (Engine::Mariadb | Engine::Mysql, ConstraintKind::ForeignKey | ConstraintKind::Check) => {
+                backquote(name)
+            }
+            _ => return None,
+        };
+        Some(self.alter(&format!("ADD CONSTRAINT {name} {definition}")))
+    }
+
+    fn alter(&self, clause: &str) -> String {
+        let table = if self.engine == Engine::Postgres { self.name.to_owned() } else { backquote(self.name) };
+        format!("ALTER TABLE {table} {clause}")
+    }
+}
