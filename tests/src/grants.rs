@@ -25,11 +25,14 @@ GRANT SELECT, INSERT, UPDATE, DELETE, EXECUTE ON shop.* TO shop_app@'127.0.0.1';
 
 /// Creates the three roles, and grants them their rights in the database of an administrator's connection.
 pub(crate) async fn give(engine: Engine, administrator: &Connection, database: &str) -> Result<(), Error> {
+    const PAGE: &str = include_str!("included/grants.md");
     /// PostgreSQL fails one of two sessions that change a role at once.
     static ALONE: Mutex<()> = Mutex::const_new(());
     let (shop, page) = match engine {
-        Engine::Postgres => (POSTGRES_SHOP, include_str!("included/grants.md")),
-        Engine::Mariadb | Engine::Mysql => (MYSQL_SHOP, include_str!("included/mariadb.md")),
+        Engine::Postgres => (POSTGRES_SHOP, PAGE),
+        Engine::Mariadb | Engine::Mysql => {
+            (MYSQL_SHOP, PAGE.split_once("## MariaDB and MySQL").expect("the page has that section").1)
+        }
         Engine::Sqlite => return Ok(()),
     };
     let agent = page.split("```").find_map(|block| block.strip_prefix("sql\n")).expect("the page has SQL");
@@ -47,7 +50,7 @@ pub(crate) async fn give(engine: Engine, administrator: &Connection, database: &
     administrator.batch(&rights.join(";\n")).await
 }
 
-/// The right that docs/mariadb.md adds for databases with routines of other users.
+/// The right that docs/grants.md adds for databases with routines of other users.
 pub(crate) async fn show_routines(engine: Engine, administrator: &Connection) -> Result<(), Error> {
     let right = match engine {
         Engine::Mariadb => "SELECT ON mysql.proc",
@@ -57,7 +60,7 @@ pub(crate) async fn show_routines(engine: Engine, administrator: &Connection) ->
     administrator.batch(&format!("GRANT {right} TO lockstep@'127.0.0.1'")).await
 }
 
-/// The rights that docs/mariadb.md adds for databases with triggers of other users.
+/// The rights that docs/grants.md adds for databases with triggers of other users.
 pub(crate) async fn set_definers(engine: Engine, administrator: &Connection) -> Result<(), Error> {
     let grant =
         async |right: &str| administrator.batch(&format!("GRANT {right} ON *.* TO lockstep@'127.0.0.1'")).await;

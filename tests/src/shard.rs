@@ -94,6 +94,16 @@ impl Shards {
         }
     }
 
+    /// Gives the agent of MariaDB or MySQL the rights that docs/grants.md adds for copies without triggers.
+    ///
+    /// # Panics
+    ///
+    /// When the server refuses.
+    pub async fn let_agent_read_log(&self, node: &str) {
+        let grant = "SET GLOBAL binlog_format = ROW; GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO lockstep@'127.0.0.1'";
+        self.connect(node).await.batch(grant).await.unwrap_or_else(|error| panic!("{node}: {error}"));
+    }
+
     /// Kills the server of the primaries, if the engine has one.
     pub fn crash(&mut self) {
         self.server.iter_mut().for_each(LocalServer::crash);

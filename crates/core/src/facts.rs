@@ -1,4 +1,4 @@
-//! What a server's own catalog says about a [`Schema`](crate::Schema), as types. PostgreSQL only: the other engines record no
+//! What a server's own catalog says about a [`Schema`](crate::Schema), as types. Only PostgreSQL records
 //! dependencies.
 //!
 //! Facts travel beside the schema that they were read with. They are never hashed, stored or compared between nodes.
@@ -94,4 +94,17 @@ pub struct Domain {
     pub checks: Vec<String>,
     /// True when it has a default.
     pub has_default: bool,
+}
+
+/// What decides how a server of MariaDB or MySQL is to change a table.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MysqlServer {
+    /// The third number of its version; 0 if unknown.
+    pub patch: u32,
+    /// True: a table copy can follow its binary log.
+    pub copies_by_log: bool,
+    /// True: replicas or other consumers read its binary log.
+    pub has_log_readers: bool,
+    /// The setting `copy.always`.
+    pub always_copies: bool,
 }

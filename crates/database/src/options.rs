@@ -7,6 +7,10 @@ pub struct Options {
     pub ignored_standbys: Vec<String>,
     /// True: a step may stop all commits of a Galera cluster or a replication group while it rebuilds a table.
     pub allows_cluster_stall: bool,
+    /// True: plans do not use the binary log.
+    pub copies_by_triggers: bool,
+    /// True: plans copy a table instead of building an index or rebuilding it in place.
+    pub always_copies: bool,
     /// Set for a PostgreSQL database with a schema for each tenant.
     pub host_schemas: Option<HostSchemas>,
 }

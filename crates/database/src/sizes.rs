@@ -1,5 +1,6 @@
 //! How large the tables of a database are.
 
+use lockstep_core::facts::MysqlServer;
 use lockstep_core::schema::Size;
 use std::collections::BTreeMap;
 
@@ -10,6 +11,8 @@ pub struct Sizes {
     pub engine_version: u32,
     /// True: the agent's role may keep triggers from firing when a column is copied into another form.
     pub silences_triggers: bool,
+    /// The default on other engines.
+    pub mysql: MysqlServer,
     /// By table, named as in the schema. Tables of which the engine knows nothing are left out.
     pub tables: BTreeMap<String, Size>,
 }

@@ -84,6 +84,8 @@ pub(crate) enum Role {
     AnyColumn,
     /// It replaces the columns of its targets that have some type.
     ColumnsOfType,
+    /// It begins a copy of its targets, which nothing else may alter meanwhile.
+    TableCopy,
 }
 
 /// How a step gives a column its new type. Views on the column must be exchanged in the same transaction.
@@ -237,6 +239,8 @@ pub(crate) enum Finish {
     OldColumnName,
     /// It drops an index or a unique constraint.
     DropIndex,
+    /// It drops a table that its copy has replaced.
+    RetiredTable,
 }
 
 /// The build or the drop of an index.

@@ -182,7 +182,7 @@ impl<'a> Claims<'a> {
             words.add_names(self.engine, &text);
         }
         for draft in &drafts.steps {
-            if draft.role == Some(Role::ColumnsOfType) {
+            if matches!(draft.role, Some(Role::ColumnsOfType | Role::TableCopy)) {
                 self.writes.extend(draft.step.targets.iter().map(|table| Object::whole("table", table)));
             }
             if let Action::Backfill(backfill) = &draft.step.forward {

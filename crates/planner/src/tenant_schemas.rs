@@ -71,7 +71,7 @@ impl Resolver {
                         self.qualify_expression(using, schema);
                         self.qualify_expression(back, schema);
                     }
-                    Directive::Irreversible | Directive::Compatible | Directive::Opaque => {}
+                    Directive::Irreversible | Directive::Compatible | Directive::Copy | Directive::Opaque => {}
                 }
             }
             let is_shared = statement.has_public_path

@@ -570,6 +570,12 @@ fn catalogs() {
         schema,
         sizes: [("public.users".into(), size(Some(8))), ("public.other".into(), size(None))].into(),
         silences_triggers: true,
+        mysql: lockstep_core::facts::MysqlServer {
+            patch: 29,
+            copies_by_log: true,
+            has_log_readers: false,
+            always_copies: true,
+        },
         ignored: vec!["events_p*".into()],
         facts: facts(),
         rails_selects_all: vec!["public.users".into()],

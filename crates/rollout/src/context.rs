@@ -184,9 +184,13 @@ impl PlanContext {
             catalog = catalog.without_helpers();
         }
         // A table that is not there may be one that a change before this one makes.
-        catalog.is_complete = is_known && !coming.iter().any(|object| object.kind == "table");
+        catalog.is_complete = is_known
+            && !coming
+                .iter()
+                .any(|object| object.kind == "table" && !catalog.schema.tables.contains_key(&object.name));
         (catalog.observed, catalog.coming) = (Some(Arc::new(common)), coming);
         catalog.has_own_indexes = cluster.has_own_indexes;
+        catalog.mysql = found.mysql;
         catalog.silences_triggers = found.silences_triggers;
         let target = Target { engine: found.engine, version: found.engine_version };
         let basis =

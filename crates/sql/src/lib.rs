@@ -4,6 +4,7 @@
 
 pub mod generator;
 pub mod guard;
+pub mod log_copy;
 pub mod postgres;
 mod write;
 

@@ -32,7 +32,7 @@ const MYSQL: Server = Server {
     package: "mysql-server",
     program: "mysqld",
     variable: "MYSQL_BINDIR",
-    suites: &["cases", "goldens", "hostile", "released"],
+    suites: &["cases", "goldens", "hostile", "log_copy", "released"],
     test: "mariadb_or_mysql",
     adapter: "mysql",
 };
@@ -44,13 +44,14 @@ const ICU: &str = "keys_under_a_collation_that_is_not_by_bytes";
 const KEYLESS: &str = "a_table_without_a_key_is_gone_through";
 
 /// The name to ask for, the server, its release, and the tests of the adapter that it cannot run.
-const RELEASES: [(&str, Server, &str, &[&str]); 8] = [
+const RELEASES: [(&str, Server, &str, &[&str]); 9] = [
     ("13", POSTGRES, "13", &[ICU, KEYLESS]),
     ("14", POSTGRES, "14", &[ICU]),
     ("15", POSTGRES, "15", &[ICU]),
     ("16", POSTGRES, "16", &[]),
     ("17", POSTGRES, "17", &[]),
     ("18", POSTGRES, "18", &[]),
+    ("mysql-8.0", MYSQL, "8.0", &[]),
     ("mysql", MYSQL, "8.4", &[]),
     ("mysql-9", MYSQL, "9", &[]),
 ];

@@ -76,6 +76,8 @@ enum Chore {
         #[arg(long, default_value = "sqlite", value_parser = ["sqlite", "postgres", "mariadb"])]
         engine: String,
     },
+    /// Runs a real Debezium on MySQL through changes and their rollbacks
+    Debezium,
     /// Upgrades real applications on three PostgreSQL databases under traffic, and rolls them back
     Applications {
         /// Without a name, all
@@ -127,6 +129,7 @@ fn main() -> anyhow::Result<()> {
         Chore::Mutants => mutants::check(),
         Chore::Soak { minutes, seed, engine } => chore::soak(minutes, seed, &engine),
         Chore::Upgrade { commit, program, engine } => upgrade::upgrade(&commit, program.as_deref(), &engine),
+        Chore::Debezium => test::debezium(),
         Chore::Applications { names } => test::applications(&names),
         Chore::Bench { name, rest } => chore::bench(&name, &rest),
         Chore::Rule { engine, about, name } => rule::create(release::root(), &engine, &about, &name),

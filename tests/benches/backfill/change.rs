@@ -14,6 +14,8 @@ pub(crate) enum Change {
     NullableColumn,
     /// MariaDB partitions a table only by copying it.
     Partitions,
+    /// From `int` to `bigint`, on MySQL.
+    WiderKey,
 }
 
 /// An expression that gives each row another value.
@@ -30,6 +32,7 @@ impl Change {
         match self {
             Self::FilledColumn => format!("ADD COLUMN score int NOT NULL DEFAULT ({})", random_score(engine)),
             Self::NullableColumn => "ADD COLUMN remark varchar(40)".to_owned(),
+            Self::WiderKey => "MODIFY id bigint NOT NULL".to_owned(),
             Self::Partitions => "PARTITION BY HASH (id) PARTITIONS 4".to_owned(),
         }
     }
@@ -43,6 +46,10 @@ impl Change {
         let query = match self {
             Self::FilledColumn => "SELECT count(score) FROM accounts",
             Self::NullableColumn => "SELECT count(*) FROM accounts WHERE remark IS NULL",
+            Self::WiderKey => {
+                "SELECT count(*) FROM accounts WHERE 'bigint' = (SELECT DATA_TYPE FROM information_schema.COLUMNS \
+                 WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = 'accounts' AND COLUMN_NAME = 'id')"
+            }
             Self::Partitions => "SELECT count(*) FROM accounts PARTITION (p0, p1, p2, p3)",
         };
         let found = place.connection.query(query, &[]).await?;

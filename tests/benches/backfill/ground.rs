@@ -4,6 +4,7 @@ use crate::change::Change;
 use crate::way::Way;
 use anyhow::{Context, Result, bail, ensure};
 use lockstep_core::Engine;
+use lockstep_database::local_mysql::replicated;
 use lockstep_database::local_server::{LocalServer, Settings};
 use lockstep_database::plain::{self, Connection, Value};
 use std::os::unix::fs::PermissionsExt as _;
@@ -19,10 +20,15 @@ const MARIADB_SETTINGS: [&str; 5] = [
     "server-id=1",
 ];
 
+/// MySQL's default sizes.
+const MYSQL_SIZES: [&str; 2] = ["innodb-buffer-pool-size=128M", "innodb-redo-log-capacity=100M"];
+
 /// A server with its default settings, durable as in production.
 pub(crate) struct Ground {
     pub(crate) engine: Engine,
     server: LocalServer,
+    /// On MySQL.
+    replica: Option<LocalServer>,
     places_made: usize,
     // Last: the server must be gone before its files are.
     directory: TempDir,
@@ -34,6 +40,7 @@ pub(crate) struct Place {
     pub(crate) database: String,
     pub(crate) port: u16,
     pub(crate) dsn: String,
+    pub(crate) replica_dsn: Option<String>,
     pub(crate) rows: u64,
     /// For the files of the tool that changes the table.
     pub(crate) folder: PathBuf,
@@ -45,11 +52,19 @@ impl Ground {
         let directory = tempfile::Builder::new().prefix("lockstep-bench-").tempdir()?;
         // A server does not run as root, and must be able to walk down to its data.
         std::fs::set_permissions(directory.path(), std::fs::Permissions::from_mode(0o755))?;
-        let more =
-            if engine == Engine::Mariadb { MARIADB_SETTINGS.map(str::to_owned).to_vec() } else { Vec::new() };
+        let more = match engine {
+            Engine::Mariadb => MARIADB_SETTINGS.map(str::to_owned).to_vec(),
+            Engine::Mysql => [replicated(engine), MYSQL_SIZES.map(str::to_owned).to_vec()].concat(),
+            _ => Vec::new(),
+        };
         let settings = Settings { connections_max: 200, more, ..Settings::default() };
         let server = LocalServer::start(engine, &directory.path().join("server"), &settings)?;
-        Ok(Self { engine, server: server.context("the engine has no servers")?, places_made: 0, directory })
+        let server = server.context("the engine has no servers")?;
+        // It shares the primary's disk.
+        let unsynced = Settings { fsync: false, ..settings };
+        let replica =
+            (engine == Engine::Mysql).then(|| server.start_replica(&directory.path().join("replica"), &unsynced));
+        Ok(Self { engine, server, replica: replica.transpose()?, places_made: 0, directory })
     }
 
     pub(crate) async fn version(&self) -> Result<String> {
@@ -97,6 +112,14 @@ impl Ground {
                     .await?;
                 connection.query("ANALYZE TABLE accounts", &[]).await?;
             }
+            Engine::Mysql => {
+                let numbers = format!(
+                    "WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < {rows})"
+                );
+                connection.batch("ALTER TABLE accounts MODIFY id int NOT NULL").await?;
+                connection.batch(&format!("INSERT INTO accounts {numbers} SELECT {row} FROM numbers")).await?;
+                connection.query("ANALYZE TABLE accounts", &[]).await?;
+            }
             other => bail!("{other} is not measured"),
         }
         // What was written and dropped before is not to be flushed while something is measured.
@@ -106,13 +129,17 @@ impl Ground {
             LocalServer::Postgres(server) => server.port(),
             LocalServer::Mysql(server) => server.port(),
         };
-        Ok(Place { engine: self.engine, database, port, dsn, rows, folder, connection })
+        let replica_dsn = self.replica.as_ref().map(|replica| replica.dsn("mysql"));
+        Ok(Place { engine: self.engine, database, port, dsn, replica_dsn, rows, folder, connection })
     }
 
     /// Drops a database, so that the next one finds the server as this one did.
     pub(crate) async fn clear(&self, place: Place) -> Result<()> {
         let statements = match self.engine {
             Engine::Postgres => format!("DROP DATABASE {} WITH (FORCE)", place.database),
+            Engine::Mysql => {
+                format!("DROP DATABASE {}; FLUSH BINARY LOGS; PURGE BINARY LOGS BEFORE NOW()", place.database)
+            }
             _ => format!("DROP DATABASE {}; RESET MASTER", place.database),
         };
         drop(place);

@@ -16,6 +16,7 @@ mod markdown;
 mod options;
 mod quiet;
 mod reader;
+mod replica;
 #[path = "../shared/summary.rs"]
 mod summary;
 mod traffic;
@@ -42,6 +43,11 @@ async fn run(options: &Options) -> Result<()> {
         let peers = installed_peers(engine).await?;
         let with_peers = |ways: &[Way]| options.chosen(&[ways, &peers].concat());
 
+        if engine == Engine::Mysql {
+            traffic::run(&mut ground, Change::WiderKey, &with_peers(&[Way::Lockstep, Way::Triggers]), options)
+                .await?;
+            continue;
+        }
         if options.has(Part::Fill) || options.has(Part::Quiet) || options.has(Part::Copy) {
             ground.warm_up(options.rows).await?;
         }
@@ -67,7 +73,7 @@ async fn run(options: &Options) -> Result<()> {
 /// Prints the version of each peer of the engine, or that it is missing.
 async fn installed_peers(engine: Engine) -> Result<Vec<Way>> {
     let mut ways = Vec::new();
-    for peer in Peer::ALL.into_iter().filter(|peer| peer.engine() == engine) {
+    for peer in Peer::ALL.into_iter().filter(|peer| peer.supports(engine)) {
         match peer.version().await? {
             Some(version) => {
                 println!("* `{} --version`: {version}", peer.program());

@@ -14,13 +14,13 @@ pub(crate) enum Part {
     Quiet,
     /// Somebody holds the table in an open transaction.
     Reader,
-    /// A table is copied, on MariaDB.
+    /// A table is copied, on MariaDB or MySQL.
     Copy,
 }
 
 /// `--only fill|quiet|reader|copy`, `--engines postgres,mariadb`, `--rounds 3`, `--rows 1000000`, `--rate 300` (transactions a second),
 /// `--before 10` (seconds of traffic before each way begins, measured as "no change"), `--holding 10` (seconds that the reader holds the table),
-/// `--ways lockstep,loop,retry,plain,reshape,pt-online-schema-change,gh-ost` (default: all).
+/// `--ways lockstep,triggers,loop,retry,plain,reshape,pt-online-schema-change,gh-ost` (default: all).
 #[derive(Debug)]
 pub(crate) struct Options {
     only: Option<Part>,
@@ -104,14 +104,13 @@ fn part(name: &str) -> Result<Part> {
 fn way(name: &str) -> Result<Way> {
     match name {
         "lockstep" => Ok(Way::Lockstep),
+        "triggers" => Ok(Way::Triggers),
         "loop" => Ok(Way::ByHand),
         "retry" => Ok(Way::Retry),
         "plain" => Ok(Way::Plain),
-        _ => Peer::ALL
-            .into_iter()
-            .find(|peer| peer.program() == name)
-            .map(Way::Peer)
-            .context("the ways are lockstep, loop, retry, plain, reshape, pt-online-schema-change and gh-ost"),
+        _ => Peer::ALL.into_iter().find(|peer| peer.program() == name).map(Way::Peer).context(
+            "the ways are lockstep, triggers, loop, retry, plain, reshape, pt-online-schema-change and gh-ost",
+        ),
     }
 }
 
@@ -119,6 +118,7 @@ fn engine(name: &str) -> Result<Engine> {
     match name {
         "postgres" => Ok(Engine::Postgres),
         "mariadb" => Ok(Engine::Mariadb),
-        _ => bail!("the engines are postgres and mariadb"),
+        "mysql" => Ok(Engine::Mysql),
+        _ => bail!("the engines are postgres, mariadb and mysql"),
     }
 }

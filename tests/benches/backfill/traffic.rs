@@ -7,9 +7,12 @@ use crate::latency::{Seen, print_failures};
 use crate::machine::load_average;
 use crate::markdown::{print_header, print_row};
 use crate::options::Options;
+use crate::replica::Lag;
 use crate::summary::Rounds;
 use crate::way::{Way, in_turns};
 use anyhow::{Context as _, Result};
+use futures_util::future::OptionFuture;
+use std::cell::Cell;
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -23,6 +26,7 @@ struct Measurement {
     took: Duration,
     /// The part of `took` that went into batches, if the way reports it.
     backfill: Option<Duration>,
+    lag: Option<Duration>,
 }
 
 /// One row of the table.
@@ -32,6 +36,7 @@ struct Figures {
     backfill_s: Rounds,
     p99_ms: Rounds,
     worst_ms: Rounds,
+    lag_s: Rounds,
     failures: Vec<String>,
 }
 
@@ -52,7 +57,7 @@ pub(crate) async fn run(ground: &mut Ground, change: Change, ways: &[Way], optio
     let mut unchanged = Figures::default();
     for (position, way) in in_turns(ways, rounds) {
         let place = ground.place(rows).await?;
-        let Measurement { before, during, took, backfill } =
+        let Measurement { before, during, took, backfill, lag } =
             measure(&place, change, way, options).await.context(way)?;
         ground.clear(place).await?;
         let Seen { p99_ms, worst_ms, worst_after, .. } = during;
@@ -63,6 +68,7 @@ pub(crate) async fn run(ground: &mut Ground, change: Change, ways: &[Way], optio
         unchanged.push(before);
         figures[position].push(during);
         figures[position].took_s.push(took.as_secs_f64());
+        lag.iter().for_each(|lag| figures[position].lag_s.push(lag.as_secs_f64()));
         if let Some(backfill) = backfill {
             figures[position].backfill_s.push(backfill.as_secs_f64());
         }
@@ -70,9 +76,17 @@ pub(crate) async fn run(ground: &mut Ground, change: Change, ways: &[Way], optio
 
     let names = ways.iter().map(Way::to_string).chain(["no change".to_owned()]);
     let table: Vec<(String, Figures)> = names.zip(figures.into_iter().chain([unchanged])).collect();
-    print_header(&["", "whole change, s", "backfill, s", "p99, ms", "longest wait, ms", "failed statements"]);
-    for (name, Figures { took_s, backfill_s, p99_ms, worst_ms, failures }) in &table {
-        print_row(&[name, took_s, backfill_s, p99_ms, worst_ms, &failures.len()]);
+    print_header(&[
+        "",
+        "whole change, s",
+        "backfill, s",
+        "p99, ms",
+        "longest wait, ms",
+        "replica lag, s",
+        "failed statements",
+    ]);
+    for (name, Figures { took_s, backfill_s, p99_ms, worst_ms, lag_s, failures }) in &table {
+        print_row(&[name, took_s, backfill_s, p99_ms, worst_ms, lag_s, &failures.len()]);
     }
     for (name, figures) in &table {
         print_failures(name, &figures.failures);
@@ -81,6 +95,7 @@ pub(crate) async fn run(ground: &mut Ground, change: Change, ways: &[Way], optio
 }
 
 async fn measure(place: &Place, change: Change, way: Way, options: &Options) -> Result<Measurement> {
+    let lag = Lag::of(place).await?;
     let ready = way.prepare(place).await?;
     let application = Application::start(place, options.rate).await?;
     tokio::time::sleep(WARM_UP).await;
@@ -88,9 +103,15 @@ async fn measure(place: &Place, change: Change, way: Way, options: &Options) -> 
     tokio::time::sleep(options.before).await;
 
     let begin = Instant::now();
-    let backfill = ready.run(change, place).await?;
-    let end = Instant::now();
-
+    let is_done = Cell::new(false);
+    let work = async {
+        let backfill = ready.run(change, place).await;
+        is_done.set(true);
+        (backfill, Instant::now())
+    };
+    let watch = OptionFuture::from(lag.as_ref().map(|lag| lag.worst(|| is_done.get())));
+    let ((backfill, end), lag) = tokio::join!(work, watch);
+    let (backfill, lag) = (backfill?, lag.transpose()?);
     let samples = application.finish().await?;
     change.verify(place).await?;
     Ok(Measurement {
@@ -98,5 +119,6 @@ async fn measure(place: &Place, change: Change, way: Way, options: &Options) -> 
         during: samples.within(begin, end),
         took: end - begin,
         backfill,
+        lag,
     })
 }

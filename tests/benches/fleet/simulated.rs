@@ -10,9 +10,11 @@ use std::time::Instant;
 
 const AGENTS: u64 = 50;
 const TABLES: usize = 50;
-const REPORTS_PER_BATCH: usize = 20;
+/// An agent batches more reports the more nodes it has.
+const BATCHES_PER_AGENT: u64 = 10;
 
 pub(crate) fn run(nodes: u64) -> Result<()> {
+    let batch_size = nodes.div_ceil(AGENTS * BATCHES_PER_AGENT) as usize;
     let mut state = cluster(nodes)?;
     let spec = add_column("1_phone", Engine::Postgres, "phone");
     apply(&mut state, Role::Operator, Command::SubmitChange { spec, defaults: Default::default() })?;
@@ -27,12 +29,12 @@ pub(crate) fn run(nodes: u64) -> Result<()> {
     let executed = ids.iter().map(|&node| Command::ReportExecuted { node, version, execution: execution.clone() });
     let begun = Instant::now();
     for reports in [Vec::from_iter(ready), Vec::from_iter(executed)] {
-        for batch in reports.chunks(REPORTS_PER_BATCH) {
+        for batch in reports.chunks(batch_size) {
             apply(&mut state, Role::Agent, Command::ReportBatch { reports: batch.to_vec() })?;
         }
     }
     ensure!(state.version() == version, "the step has not settled");
-    println!("  one step, {REPORTS_PER_BATCH} reports an entry: {:.1?}", begun.elapsed());
+    println!("  one step, {batch_size} reports an entry: {:.1?}", begun.elapsed());
 
     let begun = Instant::now();
     apply(&mut state, Role::Agent, Command::AddNode { agent: AgentId(1), candidate: candidate("new") })?;

@@ -1,6 +1,6 @@
 //! Nodes whose databases follow others.
 
-use super::fleet::has;
+use super::fleet::{has, run};
 use lockstep_client::view::ClusterStatus;
 use lockstep_core::change::Status;
 use lockstep_core::node::Node;
@@ -91,4 +91,30 @@ async fn wait_for_replica_alone(cluster: &Cluster, change: &str, is_wanted: impl
 
 fn is_active(status: &ClusterStatus, name: &str) -> bool {
     status.members.iter().any(|member| member.node.name == name && member.node.is_active())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_copy_by_the_log_of_mariadb_or_mysql_is_rehearsed_replicated_and_rolled_back() {
+    let mut cluster = Cluster::start_configured(
+        lockstep_database::local_mysql::chosen(),
+        2,
+        30_000,
+        toml::toml! { rehearsal.required = true },
+    )
+    .await;
+    cluster.shards.let_agent_read_log(&node(1)).await;
+    cluster.join_replica(REPLICA, &node(1)).await;
+    cluster.wait_active(3).await;
+    let traffic = cluster.traffic("new", Release::New);
+    let file = cluster.shards.directory().join("1_index.sql");
+    std::fs::write(&file, "ALTER TABLE users ADD INDEX by_id (id), ADD phone text, ALGORITHM = COPY").unwrap();
+    run(&cluster, &format!("change apply {} --yes --until-usable", file.display()), 0).await;
+    let checkpoints = r"SELECT count(*) FROM information_schema.TABLES WHERE TABLE_NAME LIKE 'lockstep\_log\_%'";
+    assert_eq!(cluster.count(REPLICA, checkpoints).await, 2);
+    assert_eq!(cluster.count(REPLICA, "SELECT count(phone) FROM users").await, 0);
+
+    run(&cluster, "change rollback 1_index --reason test", 0).await;
+    cluster.wait_for("1_index", Status::RolledBack).await;
+    traffic.finish();
+    cluster.finish().await;
 }

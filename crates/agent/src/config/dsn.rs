@@ -15,6 +15,8 @@ impl Config {
         Options {
             ignored_standbys: self.throttle.ignore_standbys.clone(),
             allows_cluster_stall: self.locks.allow_cluster_stall,
+            copies_by_triggers: !self.copy.by_log,
+            always_copies: self.copy.always,
             host_schemas: database
                 .template_schema
                 .clone()

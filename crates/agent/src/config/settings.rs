@@ -40,6 +40,7 @@ settings! {
         shadow: Shadow,
         raft: Raft,
         locks: Locks,
+        copy: TableCopy,
         throttle: Throttle,
         thresholds: Thresholds,
         probe: Probe,
@@ -227,6 +228,16 @@ settings! {
         backfill_sessions_max: u32 = "4" where check::at_least_1,
         /// On Galera and Group Replication, run steps that stop all commits while they build an index or rebuild a large table.
         allow_cluster_stall: bool = "false",
+    }
+}
+
+settings! {
+    /// How plans for MariaDB and MySQL copy tables; see [copies.md](copies.md).
+    struct TableCopy in "copy." {
+        /// Follow the binary log where the server and the table allow it, instead of using triggers.
+        by_log: bool = "true",
+        /// Copy a table by the log for every index build and rebuild, also if it is small or has no replicas.
+        always: bool = "false",
     }
 }
 

@@ -3,12 +3,12 @@
 //! A batch that copies rows into another table never waits for a lock. It holds that table's AUTO-INC lock, which the triggers of clients
 //! need: if it waited for a client's row meanwhile, the server would roll the client back to end the deadlock.
 
-use super::analyze;
 use super::connect::meaning;
 use super::key::{KeyColumn, beyond, up_to};
 use super::ledger;
 use super::sql::{Token, literal, tokens};
 use super::transaction::{Again, Here, Run, Work};
+use super::{analyze, counter, gap};
 use crate::batches::{self, Around, Batch, Crew, End, Key, Seat, Shared, Table, Turn};
 use crate::error::Error;
 use crate::ledger_update::ClaimRow;
@@ -24,6 +24,9 @@ use std::time::Instant;
 /// It has written nothing then and holds less than any writer, so a deadlock rolls the batch back, not the client.
 const WAITING_ROWS_MAX: u64 = 4;
 
+/// How the planner's name for a copy with triggers begins. They keep its counter up, once that is the table's.
+const PLANNED_COPY: &str = "`lockstep_copy_";
+
 struct Rows<'r, 'a> {
     run: &'r mut Run<'a>,
     backfill: &'r Backfill,
@@ -33,10 +36,24 @@ struct Rows<'r, 'a> {
 /// Runs the batches that are left.
 pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measurement, Error> {
     let started = Instant::now();
-    let columns = key_columns(run, backfill).await?;
+    if backfill.batch_rows_max == 0 {
+        return Err(unusable(run, "`batch_rows_max` must be at least 1".to_owned()));
+    }
+    let columns = key_columns(run, &backfill.table, &backfill.key).await?;
     let Some(begin) = run.write(&ClaimRow).await? else {
         return Ok(run.measurement(0, 0));
     };
+    if let Some(copy) = copy_of(backfill).filter(|copy| copy.starts_with(PLANNED_COPY)) {
+        let raise = counter::raising(run, &backfill.table, copy).await?;
+        while let Some(raise) = &raise {
+            run.attempts.begin();
+            match gap::run_or_queue(run, raise).await {
+                Err(Error::Busy { .. }) => run.pause().await?,
+                Err(error) => return Err(error),
+                Ok(_) => break,
+            }
+        }
+    }
     let again = (!copies_alone(run, backfill).await?).then(|| run.again());
     let helpers = Helpers { again, backfill, columns: columns.clone() };
     let mut rows = Rows { run: &mut *run, backfill, columns };
@@ -152,7 +169,7 @@ impl Rows<'_, '_> {
     /// What writes the rows of a batch.
     fn statements(&self, batch: &Batch<'_>, until: &Key) -> String {
         let write = self.backfill.statement(Some(&within(&self.columns, &batch.after, until)));
-        if !matches!(self.backfill.write, RowWrite::Insert { .. }) {
+        if !matches!(&self.backfill.write, RowWrite::Insert { end, .. } if !end.starts_with("ON DUPLICATE ")) {
             return write;
         }
         let write = match self.run.server.engine {
@@ -223,24 +240,20 @@ fn unreadable(run: &Run<'_>, backfill: &Backfill) -> Error {
 }
 
 /// The key's columns. Refuses columns that are not there or may hold NULL (a row without a key is in no batch).
-async fn key_columns(run: &mut Run<'_>, backfill: &Backfill) -> Result<Vec<KeyColumn>, Error> {
-    if backfill.batch_rows_max == 0 {
-        return Err(unusable(run, "`batch_rows_max` must be at least 1".to_owned()));
-    }
-    if backfill.key.is_empty() {
+pub(super) async fn key_columns(run: &mut Run<'_>, table: &str, key: &[String]) -> Result<Vec<KeyColumn>, Error> {
+    if key.is_empty() {
         return Err(unusable(run, "a backfill needs the columns of a key".to_owned()));
     }
     let sql = format!(
         "SELECT COLUMN_NAME, DATA_TYPE, COLUMN_TYPE, IS_NULLABLE FROM information_schema.COLUMNS WHERE {}",
-        is_table(&backfill.table)
+        is_table(table)
     );
     let rows: Result<Vec<(String, String, String, String)>, _> = run.connection.query(&sql).await;
     let rows = rows.map_err(|error| meaning(&run.server.place, &sql, &error))?;
     if rows.is_empty() {
-        return Err(unusable(run, format!("table {} does not exist here", backfill.table)));
+        return Err(unusable(run, format!("table {table} does not exist here")));
     }
     let column = |name: &String| {
-        let table = &backfill.table;
         let found = rows.iter().find(|(column, ..)| column.eq_ignore_ascii_case(name));
         let Some((_, data_type, column_type, nullable)) = found else {
             return Err(unusable(run, format!("table {table} has no column `{name}`")));
@@ -254,7 +267,7 @@ async fn key_columns(run: &mut Run<'_>, backfill: &Backfill) -> Result<Vec<KeyCo
             unusable(run, format!("{reason}; choose a key of numbers, texts, times or bytes"))
         })
     };
-    backfill.key.iter().map(column).collect()
+    key.iter().map(column).collect()
 }
 
 fn unusable(run: &Run<'_>, reason: String) -> Error {

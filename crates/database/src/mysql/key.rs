@@ -1,6 +1,7 @@
 //! The key of a backfill: its columns as text and back, and the conditions that cut a table into batches.
 
 use super::sql::{literal, quote};
+use std::cmp::Ordering;
 
 /// A column of the key.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -20,10 +21,12 @@ enum Form {
     Temporal(&'static str),
     /// As seconds since 1970: a local time is ambiguous when clocks are set back.
     Moment,
+    /// As the number of its label, by which the index sorts. The column has at most so many labels.
+    Enum(usize),
 }
 
 impl KeyColumn {
-    /// `None` for types whose order is not that of their texts and numbers (`float`, `enum`, `set`, `json` and the like).
+    /// `None` for types whose order is not that of their texts and numbers (`float`, `set`, `json` and the like).
     pub(super) fn new(name: &str, data_type: &str, column_type: &str) -> Option<Self> {
         let unsigned = column_type.contains("unsigned");
         let form = match data_type.to_lowercase().as_str() {
@@ -38,6 +41,7 @@ impl KeyColumn {
             "time" => Form::Temporal("TIME(6)"),
             "datetime" => Form::Temporal("DATETIME(6)"),
             "timestamp" => Form::Moment,
+            "enum" => Form::Enum(column_type.matches(',').count() + 1),
             _ => return None,
         };
         Some(Self { name: name.to_owned(), form })
@@ -61,7 +65,7 @@ impl KeyColumn {
         match self.form {
             Form::Bytes => format!("HEX({name})"),
             // Bits have no text of their own.
-            Form::Unsigned => format!("CAST(CAST({name} AS UNSIGNED) AS CHAR)"),
+            Form::Unsigned | Form::Enum(_) => format!("CAST(CAST({name} AS UNSIGNED) AS CHAR)"),
             Form::Moment => format!("CAST(IFNULL(UNIX_TIMESTAMP({name}), 0) AS CHAR)"),
             _ => format!("CAST({name} AS CHAR)"),
         }
@@ -72,7 +76,7 @@ impl KeyColumn {
         let text = literal(text);
         match self.form {
             Form::Signed => format!("CAST({text} AS SIGNED)"),
-            Form::Unsigned => format!("CAST({text} AS UNSIGNED)"),
+            Form::Unsigned | Form::Enum(_) => format!("CAST({text} AS UNSIGNED)"),
             Form::Decimal => format!("CAST({text} AS DECIMAL(65, 30))"),
             // A literal takes the column's collation.
             Form::Text => text,
@@ -87,6 +91,17 @@ impl KeyColumn {
         /// Longer than any shift of clocks, in seconds.
         const NEAR: u32 = 3 * 60 * 60;
         let (name, value) = (self.quoted(), self.value(text));
+        if let (Form::Enum(labels), Ok(bound)) = (self.form, text.parse::<usize>()) {
+            // The server uses the index of an enum only for equality.
+            let sign = |number: &usize| match number.cmp(&bound) {
+                Ordering::Less => '<',
+                Ordering::Equal => '=',
+                Ordering::Greater => '>',
+            };
+            let numbers = (0..=labels).filter(|number| operator.contains(sign(number)));
+            let numbers = Vec::from_iter(numbers.map(|number| number.to_string())).join(", ");
+            return if numbers.is_empty() { "FALSE".to_owned() } else { format!("{name} IN ({numbers})") };
+        }
         if self.form != Form::Moment {
             return format!("{name} {operator} {value}");
         }
@@ -130,6 +145,25 @@ pub(super) fn beyond(columns: &[KeyColumn], key: &[String]) -> String {
 
 pub(super) fn up_to(columns: &[KeyColumn], key: &[String]) -> String {
     compared(columns, key, '<', "<=")
+}
+
+/// The rows with these keys, in parentheses.
+pub(super) fn one_of(columns: &[KeyColumn], keys: &[Vec<String>]) -> String {
+    let list = |each: &dyn Fn(&Vec<String>) -> String, separator: &str| {
+        Vec::from_iter(keys.iter().map(each)).join(separator)
+    };
+    match columns {
+        _ if keys.is_empty() => "(FALSE)".to_owned(),
+        [column] if !column.is_moment() => {
+            format!("({} IN ({}))", column.quoted(), list(&|key| column.value(&key[0]), ", "))
+        }
+        _ => {
+            let is_row = |key: &Vec<String>| {
+                Vec::from_iter(columns.iter().zip(key).map(|(column, text)| column.is("=", text))).join(" AND ")
+            };
+            format!("({})", list(&is_row, " OR "))
+        }
+    }
 }
 
 #[cfg(test)]

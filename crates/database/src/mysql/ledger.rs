@@ -22,6 +22,9 @@ const REMEDY: &str = "DROP TABLE lockstep_meta, lockstep_ledger";
 /// No such table.
 pub(super) const MISSING: u16 = 1146;
 
+/// No trigger without `log_bin_trust_function_creators`.
+const BINARY_LOG_WANTS_SUPER: u16 = 1419;
+
 /// Each may have been done by an agent that died between two of them. The row that makes it a ledger comes last.
 const MAKE: [&str; 4] = [
     "CREATE TABLE IF NOT EXISTS lockstep_ledger (
@@ -80,7 +83,11 @@ pub(super) async fn take(server: &Server, connection: &mut Conn, owner: &Owner) 
 
 async fn make(server: &Server, connection: &mut Conn, owner: &Owner) -> Result<(), Error> {
     for sql in MAKE {
-        connection.query_drop(sql).await.map_err(|error| making_refused(server, &error))?;
+        match connection.query_drop(sql).await {
+            // The trigger is only a second line of defence.
+            Err(error) if code(&error) == Some(BINARY_LOG_WANTS_SUPER) => {}
+            made => made.map_err(|error| making_refused(server, &error))?,
+        }
     }
     let sql = format!(
         "INSERT INTO lockstep_meta VALUES (1, {FORMAT}, '{}', {}, NULL, {}, 0)",
@@ -92,11 +99,7 @@ async fn make(server: &Server, connection: &mut Conn, owner: &Owner) -> Result<(
 }
 
 fn making_refused(server: &Server, error: &mysql_async::Error) -> Error {
-    const BINARY_LOG_WANTS_SUPER: u16 = 1419;
-    let remedy = match code(error) {
-        Some(BINARY_LOG_WANTS_SUPER) => "SET GLOBAL log_bin_trust_function_creators = 1".to_owned(),
-        _ => format!("GRANT ALL ON {}.* TO the agent's user {}", quote(server.database()), server.user()),
-    };
+    let remedy = format!("GRANT ALL ON {}.* TO the agent's user {}", quote(server.database()), server.user());
     match meaning(&server.place, "making the ledger", error) {
         Error::NoPermission { database, reason, .. } => {
             Error::NoPermission { database, reason, remedy: format!("let an administrator run {remedy}") }

@@ -11,9 +11,10 @@ mod guarded;
 
 use super::definer;
 use super::doubt;
-use super::gap;
+use super::gap::run_or_queue;
 use super::introspect;
 use super::ledger;
+use super::log_copy;
 use super::statement;
 use super::transaction::{Here, Run, Work, refuse_several};
 use super::under_lock::Section;
@@ -26,7 +27,11 @@ use crate::ledger_update::{ClaimRow, Confirm};
 use guarded::Snapshot;
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
+use lockstep_sql::log_copy::Call;
 use mysql_async::prelude::Queryable as _;
+
+/// In the place of a fingerprint, and equal to none.
+const UNKNOWN: &str = "unknown";
 
 /// Where a list of statements stands, as the ledger keeps it: `2`, or `2 <fingerprint>` while the third is running.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -68,6 +73,7 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
     let guards_at = |position: usize| statement::leading_guards(statements.get(position..).unwrap_or_default());
     let running = cursor.done + guards_at(cursor.done).len();
     if let Some(before) = cursor.before.take()
+        && before != UNKNOWN
         && section_at(running).is_none()
         && fingerprint(run).await? != before
     {
@@ -84,12 +90,14 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
     let mut next = cursor.done;
     loop {
         let (position, guards) = (next, guards_at(next));
-        if interrupted_at.is_some() && !guards.is_empty() {
+        // A call runs its guard itself, unless it is done already.
+        let call = statements.get(next + guards.len()).and_then(|sql| Call::parse(sql));
+        if interrupted_at.is_some() && !guards.is_empty() && call.is_none() {
             // Whoever fixes what a guard finds changes the schema: that must not look as if the interrupted statement had been done.
             let reached = Cursor { done: position, before: None }.reached();
             run.write(&Confirm { state: State::Claimed, reached }).await?;
         }
-        for guard in guards {
+        for guard in guards.iter().filter(|_| call.is_none()) {
             run.pass(guard).await?;
         }
         next += guards.len();
@@ -97,6 +105,13 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
         let section = section_at(next);
         next += section.as_ref().map_or(1, Section::len);
         run.attempts.next_transaction();
+        if let Some(call) = call {
+            // It finds out by itself what is left to do, and its revert must always run.
+            let reached = Cursor { done: position, before: Some(UNKNOWN.to_owned()) }.reached();
+            run.write(&Confirm { state: State::Claimed, reached }).await?;
+            Box::pin(log_copy::run(run, &call, guards.last())).await?;
+            continue;
+        }
         if statement::is_transactional(sql) {
             run.write(&OneStatement { sql, position: next - 1, undoes_unfinished_work }).await?;
             continue;
@@ -202,16 +217,6 @@ async fn send(run: &mut Run<'_>, sql: &str, checked: Option<Snapshot<'_>>) -> Re
         Some(table) => table.alter_if_unchanged(run, sql).await,
         None => run_or_queue(run, sql).await,
     }
-}
-
-/// Takes the statement's locks in a [gap] between transactions where that is possible, and otherwise queues for them.
-async fn run_or_queue(run: &mut Run<'_>, sql: &str) -> Result<u64, Error> {
-    if run.server.engine == Engine::Mariadb
-        && let Some(rows) = gap::run(run, sql).await?
-    {
-        return Ok(rows);
-    }
-    run.alone(sql).await
 }
 
 /// A statement together with the note that it is done.

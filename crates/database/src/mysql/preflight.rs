@@ -18,6 +18,7 @@ use crate::retry::milliseconds;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::{Action, Assertion};
 use lockstep_core::{Engine, Step};
+use lockstep_sql::log_copy::Call;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 use std::time::{Duration, Instant};
@@ -38,6 +39,8 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
         obstacles.extend(checked.err().map(|error| failed_look(&error)));
     }
     obstacles.extend(definers(server, &mut connection, &step.forward).await);
+    obstacles
+        .extend(binary_log(server, &mut connection, &step.forward).await.err().map(|error| failed_look(&error)));
     obstacles.extend(read_only(server, &mut connection).await?);
     obstacles.extend(cluster::stall(server, &mut connection, step).await?);
     let Rights { missing, sees_others } = rights::read(server, &mut connection).await?;
@@ -60,6 +63,18 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
         obstacles.extend(violation(assertion, rows).map(Violation::into_obstacle));
     }
     Ok(obstacles)
+}
+
+/// Fails if the action needs the binary log and cannot read it, or creates a trigger and the log forbids that.
+async fn binary_log(server: &Server, connection: &mut Conn, action: &Action) -> Result<(), Error> {
+    let Action::Statements { statements, .. } = action else { return Ok(()) };
+    if server.user() != crate::stage::MYSQL_USER && statements.iter().any(|sql| Call::parse(sql).is_some()) {
+        super::log_copy::support::check(server, connection).await?;
+    }
+    if statements.iter().any(|sql| definer::Statement::of(sql).is_some()) {
+        rights::check_triggers(server, connection).await?;
+    }
+    Ok(())
 }
 
 /// The first trigger that could not keep its definer.

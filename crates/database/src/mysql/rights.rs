@@ -1,4 +1,4 @@
-//! What the agent's user may not do, and must be able to. See docs/mariadb.md.
+//! What the agent's user may not do, and must be able to. See docs/grants.md.
 //!
 //! Read from what the server says was granted, to the user itself and to its roles: a refusal in the middle of a step says the same,
 //! but too late, and by then the statements before it have committed. Grants on single tables are not counted: a step may make others.
@@ -79,6 +79,28 @@ pub(super) async fn check_definer(server: &Server, connection: &mut Conn, define
         reason: format!("a trigger must keep its definer {definer}, and user {user} may not set definers"),
         remedy: format!("let an administrator run GRANT {right} ON *.* TO {user}{older}"),
     })
+}
+
+/// Fails where the binary log lets only an administrator create and drop triggers.
+pub(super) async fn check_triggers(server: &Server, connection: &mut Conn) -> Result<(), Error> {
+    let sql = "SELECT @@log_bin AND NOT @@log_bin_trust_function_creators";
+    let is_restricted = connection.query_first(sql).await.map_err(|error| meaning(&server.place, sql, &error))?;
+    if is_restricted != Some(true) || granted(server, connection).await?.1.has_any(&["SUPER"]) {
+        return Ok(());
+    }
+    Err(Error::NoPermission {
+        database: server.place.clone(),
+        reason: "the step needs triggers, and the binary log is on".to_owned(),
+        remedy: "let an administrator run SET GLOBAL log_bin_trust_function_creators = 1".to_owned(),
+    })
+}
+
+/// The statement that lets the connection's user read the binary log, unless it may.
+pub(super) async fn missing_for_log(server: &Server, connection: &mut Conn) -> Result<Option<String>, Error> {
+    let (account, granted) = granted(server, connection).await?;
+    let may_read =
+        granted.has_any(&["REPLICATION SLAVE"]) && granted.has_any(&["REPLICATION CLIENT", "BINLOG MONITOR"]);
+    Ok((!may_read).then(|| format!("GRANT REPLICATION SLAVE, REPLICATION CLIENT ON *.* TO {}", grantee(&account))))
 }
 
 /// The connection's account, and its rights.
@@ -164,14 +186,17 @@ impl Granted {
         granted
     }
 
+    /// On the whole server.
+    fn has_any(&self, rights: &[&str]) -> bool {
+        rights.iter().chain(&[ALL]).any(|right| self.server.contains(*right))
+    }
+
     fn sees_others(&self) -> bool {
-        self.server.contains(ALL) || self.server.contains("PROCESS")
+        self.has_any(&["PROCESS"])
     }
 
     fn sets_definers(&self) -> bool {
-        [ALL, "SUPER", "SET USER", "SET_USER_ID", "SET_ANY_DEFINER"]
-            .iter()
-            .any(|right| self.server.contains(*right))
+        self.has_any(&["SUPER", "SET USER", "SET_USER_ID", "SET_ANY_DEFINER"])
     }
 
     fn sees_locks(&self) -> bool {

@@ -2,11 +2,13 @@
 
 use super::connect::{Server, meaning};
 use super::ledger::OBJECTS;
+use super::log_copy;
 use super::sql::quote;
 use crate::error::Error;
 use crate::sizes::Sizes;
 use crate::volume::Volume;
 use lockstep_core::Engine;
+use lockstep_core::facts::MysqlServer;
 use lockstep_core::schema::Size;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
@@ -16,6 +18,8 @@ const LOCK_WAIT_TIMEOUT: &str = "SET SESSION lock_wait_timeout = 1";
 
 /// MySQL keeps yesterday's figures otherwise.
 const FRESH: &str = "SET SESSION information_schema_stats_expiry = 0";
+
+const LOG_READERS: &str = "SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%' AND USER <> SUBSTRING_INDEX(USER(), '@', 1)";
 
 pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
     let (mut connection, release) = server.connect().await?;
@@ -27,7 +31,17 @@ pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
     let sql = "SELECT TABLE_NAME, TABLE_ROWS, DATA_LENGTH FROM information_schema.TABLES
                WHERE TABLE_SCHEMA = DATABASE() AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')";
     let rows: Vec<(String, Option<u64>, Option<u64>)> = connection.query(sql).await.map_err(failed)?;
-    let mut sizes = Sizes { engine_version: release.version, ..Sizes::default() };
+    let mysql = MysqlServer {
+        patch: connection.server_version().2.into(),
+        copies_by_log: !server.options.copies_by_triggers
+            && match log_copy::support::check(server, &mut connection).await {
+                Err(Error::Blocked { .. }) => false,
+                checked => checked.map(|()| true)?,
+            },
+        has_log_readers: connection.query_first::<u8, _>(LOG_READERS).await.map_err(failed)?.is_some(),
+        always_copies: server.options.always_copies,
+    };
+    let mut sizes = Sizes { mysql, engine_version: release.version, ..Sizes::default() };
     for (table, rows, bytes) in rows.into_iter().filter(|(table, ..)| !OBJECTS.contains(&table.as_str())) {
         let Some(mut rows) = rows else { continue };
         if rows == 0 && !is_empty(&mut connection, &table).await {

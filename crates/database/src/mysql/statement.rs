@@ -5,6 +5,7 @@ use super::under_lock::Section;
 use crate::error::{Error, beginning};
 use lockstep_core::Engine;
 use lockstep_sql::guard::Form;
+use lockstep_sql::log_copy::Call;
 
 /// First words of what can be rolled back.
 const TRANSACTIONAL: [&str; 15] = [
@@ -82,6 +83,7 @@ pub(super) fn check(step: &str, statements: &[String]) -> Result<(), Error> {
         if let Some(section) = Section::at(&statements[at..]) {
             unlock_at = Some(at + section.len() - 1);
         } else if unlock_at != Some(at)
+            && Call::parse(statement).is_none()
             && let Some(reason) = problem(&tokens(statement))
         {
             let reason = format!("`{}` {reason}", beginning(statement));

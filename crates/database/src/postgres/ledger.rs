@@ -319,15 +319,15 @@ pub(super) async fn rows_after(
     rows_max: u32,
 ) -> Result<Vec<Row>, Error> {
     let place = &server.place;
-    if !exists(server, client).await? {
-        return Err(Error::NoLedger { database: place.to_owned() });
-    }
     let sql = format!(
         "SELECT {ROW_COLUMNS} FROM {prefix}ledger WHERE version > $1 ORDER BY version LIMIT $2",
         prefix = prefix(server)
     );
     let rows =
         client.query_typed(&sql, &[(&signed(after.0), Type::INT8), (&i64::from(rows_max), Type::INT8)]).await;
+    if rows.is_err() && !exists(server, client).await? {
+        return Err(Error::NoLedger { database: place.to_owned() });
+    }
     rows.map_err(|error| meaning(place, &sql, &error))?.iter().map(|row| parse(place, row)).collect()
 }
 

@@ -6,6 +6,7 @@ use crate::error::Error;
 use crate::holders::{Holder, Lookout};
 use lockstep_core::progress::LockHolder;
 use std::collections::HashMap;
+use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Row};
 
 /// An agent without `pg_read_all_stats` sees who holds what, and neither since when nor what others' statements are. Prepared
@@ -23,6 +24,11 @@ WHERE l.locktype = 'relation' AND l.granted AND l.pid IS DISTINCT FROM pg_backen
     AND l.relation IN (SELECT to_regclass(target)::oid FROM unnest($1::text[]) target)
 GROUP BY l.pid, l.virtualtransaction, a.usename, p.owner, a.application_name, a.query, p.gid, a.xact_start, p.prepared
 ORDER BY 7 DESC NULLS LAST, 1";
+
+/// A condition that another session may hold one of the tables `$1`. Mostly none does, and the full queries are costly to plan.
+pub(super) const IS_ANY_HELD: &str =
+    "EXISTS (SELECT FROM pg_lock_status() WHERE pid IS DISTINCT FROM pg_backend_pid()
+    AND relation = ANY (ARRAY(SELECT to_regclass(unnest($1))::oid)))";
 
 /// An automatic vacuum is asked to give way when it is still there at so many looks.
 const LOOKS_BEFORE_ASKING: u32 = 3;
@@ -43,8 +49,15 @@ impl<'a> TableHolders<'a> {
     }
 
     async fn look(&self) -> Result<Vec<Row>, Error> {
-        let rows = self.client.query(SQL, &[&self.targets, &self.mode.conflicts()]).await;
-        rows.map_err(|error| meaning(self.place, "looking who holds the tables", &error))
+        let failed = |error| meaning(self.place, "looking who holds the tables", &error);
+        let any = self
+            .client
+            .query_typed(&format!("SELECT WHERE {IS_ANY_HELD}"), &[(&self.targets, Type::TEXT_ARRAY)])
+            .await;
+        if any.map_err(failed)?.is_empty() {
+            return Ok(Vec::new());
+        }
+        self.client.query(SQL, &[&self.targets, &self.mode.conflicts()]).await.map_err(failed)
     }
 
     /// True the moment at which those who are there, and do nothing but maintenance, are to be asked to give way.

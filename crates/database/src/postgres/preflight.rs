@@ -5,6 +5,7 @@
 mod columns;
 
 use super::connect::{Server, meaning};
+use super::lookout::IS_ANY_HELD;
 use super::{commits, rights};
 use crate::error::{Error, beginning};
 use crate::preflight::{Limits, Violation, failed_look, statements_of};
@@ -12,6 +13,7 @@ use crate::retry::milliseconds;
 use lockstep_core::Step;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::Assertion;
+use tokio_postgres::types::Type;
 use tokio_postgres::{Client, SimpleQueryMessage};
 
 pub(super) async fn preflight(server: &Server, step: &Step, limits: &Limits) -> Vec<Obstacle> {
@@ -29,26 +31,48 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
         let checked = commits::check(&server.place, client, &step.name, statements).await;
         obstacles.extend(checked.err().map(|error| failed_look(&error)));
     }
-    obstacles.extend(standby(server, client).await?);
+    let Glance { is_read_only, is_any_held, has_prepared } = glance(server, client, &step.targets).await?;
+    obstacles.extend(is_read_only.then(|| read_only(server)));
     obstacles.extend(rights::missing(server, client, Some(&step.targets)).await?);
     obstacles.extend(columns::full_tables(server, client, &step.forward).await?);
-    obstacles.extend(old_transactions(server, client, &step.targets, limits).await?);
-    obstacles.extend(prepared_transactions(server, client, limits).await?);
+    if is_any_held {
+        obstacles.extend(old_transactions(server, client, &step.targets, limits).await?);
+    }
+    if has_prepared {
+        obstacles.extend(prepared_transactions(server, client, limits).await?);
+    }
     for assertion in &step.preconditions {
         obstacles.extend(violation(server, client, assertion).await?.map(Violation::into_obstacle));
     }
-    server.release(connection).await;
+    match step.preconditions.is_empty() {
+        true => server.release_unchanged(connection),
+        false => server.release(connection).await,
+    }
     Ok(obstacles)
 }
 
-async fn standby(server: &Server, client: &Client) -> Result<Option<Obstacle>, Error> {
-    let sql = "SELECT pg_is_in_recovery() OR current_setting('default_transaction_read_only')::boolean";
-    let row = client.query_typed_one(sql, &[]).await.map_err(|error| meaning(&server.place, sql, &error))?;
-    Ok(row.get::<_, bool>(0).then(|| Obstacle {
+/// Tells which of the costlier queries can find anything.
+struct Glance {
+    is_read_only: bool,
+    is_any_held: bool,
+    has_prepared: bool,
+}
+
+async fn glance(server: &Server, client: &Client, targets: &[String]) -> Result<Glance, Error> {
+    let sql = format!(
+        "SELECT pg_is_in_recovery() OR current_setting('default_transaction_read_only')::boolean, {IS_ANY_HELD}, EXISTS (SELECT FROM pg_prepared_xact())"
+    );
+    let row = client.query_typed_one(&sql, &[(&targets, Type::TEXT_ARRAY)]).await;
+    let row = row.map_err(|error| meaning(&server.place, "looking for locks", &error))?;
+    Ok(Glance { is_read_only: row.get(0), is_any_held: row.get(1), has_prepared: row.get(2) })
+}
+
+fn read_only(server: &Server) -> Obstacle {
+    Obstacle {
         kind: ObstacleKind::ReadOnly,
         message: format!("{} takes no writes: it is a standby or set to read-only", server.place),
         remedy: "point the agent at the primary, or lift default_transaction_read_only".to_owned(),
-    }))
+    }
 }
 
 /// Transactions older than the limit that hold a target. An automatic vacuum gives way to the step, unless it prevents a wraparound.

@@ -8,6 +8,7 @@ use crate::error::Error;
 use crate::grant::{Grant, Need};
 use lockstep_core::in_flight::Obstacle;
 use tokio_postgres::Client;
+use tokio_postgres::types::Type;
 
 /// Tables of the database, or those asked for, with what the role lacks there.
 const TABLES: &str = "
@@ -99,7 +100,7 @@ pub(super) async fn grants(
             format!("role {role} does not see what other sessions do, so nothing would seem to be in the way");
         grants.push(Grant::required(message, format!("GRANT pg_read_all_stats TO {role}")));
     }
-    for row in client.query(TABLES, &[&tables]).await.map_err(failed)? {
+    for row in client.query_typed(TABLES, &[(&tables, Type::TEXT_ARRAY)]).await.map_err(failed)? {
         let (table, owner, owns): (&str, &str, bool) = (row.get(0), row.get(1), row.get(2));
         let (schema, may_create, is_superuser): (&str, bool, bool) = (row.get(3), row.get(4), row.get(5));
         let owner_lacks = || Grant {

@@ -57,7 +57,12 @@ pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
         if version < 15 { "" } else { " OR has_parameter_privilege('session_replication_role', 'SET')" };
     let sql = format!("SELECT current_setting('is_superuser') = 'on'{by_right}");
     let silences_triggers = client.query_one(&sql, &[]).await.map_err(failed)?.get(0);
-    Ok(Sizes { engine_version, silences_triggers, tables: rows.iter().map(size).collect() })
+    Ok(Sizes {
+        engine_version,
+        silences_triggers,
+        mysql: Default::default(),
+        tables: rows.iter().map(size).collect(),
+    })
 }
 
 fn size(row: &Row) -> (String, Size) {

@@ -9,6 +9,8 @@ mod postgres;
 mod recorder;
 mod shadow;
 
+pub(crate) use mysql::USER as MYSQL_USER;
+
 pub use recorder::Recorder;
 
 use crate::blueprint::{Blueprint, Object};

@@ -9,7 +9,7 @@ use lockstep_core::Engine;
 use std::time::Duration;
 
 /// The agent's user there.
-const USER: &str = "lockstep_rehearsal";
+pub(crate) const USER: &str = "lockstep_rehearsal";
 
 /// A table in each copy that says what it is. See [`super::shadow`].
 const MARK: &str = "lockstep_rehearsal";

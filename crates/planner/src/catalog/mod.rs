@@ -18,7 +18,7 @@ pub(crate) mod trigger;
 use crate::catalog::dependencies::{Binding, Uses};
 use crate::name::{bare, has_word, is_helper};
 use lockstep_core::Schema;
-use lockstep_core::facts::{Domain, Facts, ObjectRef};
+use lockstep_core::facts::{Domain, Facts, MysqlServer, ObjectRef};
 use lockstep_core::footprint::Object;
 pub use lockstep_core::schema::Size;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
@@ -41,6 +41,8 @@ pub struct Catalog {
     pub coming: Vec<Object>,
     /// True: agents may keep triggers from firing when a column is copied into another form.
     pub silences_triggers: bool,
+    /// The default on other engines.
+    pub mysql: MysqlServer,
     /// True: some node has [indexes of its own](lockstep_core::own_indexes).
     pub has_own_indexes: bool,
     /// Tables that this change makes: empty, and nobody uses them yet.
@@ -69,6 +71,8 @@ pub struct Catalog {
     pub(crate) exchanged_views: Vec<String>,
     /// While a column is renamed: true if triggers go on using its old name, although their statement has replaced them.
     pub(crate) exchanges_triggers: bool,
+    /// The tables that this change copies by the binary log, once for each copy.
+    pub(crate) log_copies: Vec<String>,
     /// What objects use; see [`dependencies`].
     bindings: BTreeMap<ObjectRef, Binding<Uses>>,
     /// Domains as the server has reported them.
@@ -286,5 +290,6 @@ impl Catalog {
         self.created_objects.clear();
         self.dropped.clear();
         self.outgoing.clear();
+        self.log_copies.clear();
     }
 }

@@ -244,6 +244,7 @@ impl<'a> Operation<'a> {
                     && !self.access.edits.iter().filter(is_of_view).any(breaks_view)
             }
             Finish::OldTypeName { old, new } => !self.replaces(old) && !self.replaces(new),
+            Finish::RetiredTable => true,
             Finish::OldColumnName => {
                 let is_like_client =
                     |draft: &Draft| draft.role == Some(Role::RowWrite) || arrange::is_switch(draft);

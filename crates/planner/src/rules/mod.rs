@@ -46,7 +46,7 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
     let by_engine = |catalog: &mut Catalog| match target.engine {
         Engine::Postgres => postgres::plan(target, rest, catalog),
         Engine::Sqlite => sqlite::plan(target, rest, catalog),
-        Engine::Mariadb | Engine::Mysql => (1, mysql::plan(target, rest, catalog)),
+        Engine::Mariadb | Engine::Mysql => mysql::plan(target, rest, catalog),
     };
     let (taken, mut planned) =
         if outline.writes.is_empty() { by_engine(catalog) } else { catalog.while_writing(by_engine) };

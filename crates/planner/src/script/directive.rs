@@ -14,6 +14,7 @@ const FORMS: &str = "
     as COLUMN using EXPRESSION back EXPRESSION   name of the new form of a column, and how values go to and fro
     revert STATEMENT                       what undoes the statement; several are done in the order in which they stand
     irreversible                           nothing undoes the statement, and that is accepted
+    copy                                   MariaDB, MySQL: change a copy of the table, and swap the two
     compatible                             both releases work with and without the statement
     opaque                                 run the statement unchanged, though the planner does not understand it
     touches NAME, NAME                     tables and other objects that an opaque statement has to do with
@@ -60,6 +61,8 @@ pub enum Directive {
     Irreversible,
     /// `compatible`: both releases work with and without the statement.
     Compatible,
+    /// `copy`: an `ALTER TABLE` changes a copy of the table.
+    Copy,
     /// `opaque`: the statement is run unchanged.
     Opaque,
     /// `touches NAME, NAME`: what an opaque statement has to do with; changes of anything else need not wait for it.
@@ -109,6 +112,7 @@ fn parse(engine: Engine, text: &str) -> Option<Directive> {
         }
         "revert" => Some(Directive::Revert { statement: filled(without_ending(engine, rest)?)? }),
         "irreversible" if rest.is_empty() => Some(Directive::Irreversible),
+        "copy" if rest.is_empty() && lockstep_sql::is_mysql(engine) => Some(Directive::Copy),
         "compatible" if rest.is_empty() => Some(Directive::Compatible),
         "opaque" if rest.is_empty() => Some(Directive::Opaque),
         "touches" => {

@@ -190,6 +190,11 @@ messages! {
     CommentLost { old, old_sql, new_sql }: "a comment of {old} is lost, on a rollback too: to keep it, write `CHANGE \
          {old_sql} {new_sql} ... COMMENT '...'` with the whole definition";
     ConversionFailsWrites: "a write fails if the directive itself raises an error, as for an invalid date: cover such values with CASE";
+    ColumnSwapStopsConsumers { column }: "something reads the binary log, and Debezium stops when the two forms of {column} exchange \
+         their names: if it reads this table, write `-- lockstep: copy` above the statement";
+    CopyByLog { name }: "a second {name} takes as much room again until the old one is dropped, which ends the way back; readers of the \
+         binary log see one event for each row, in tables whose names contain `lockstep_`; a transaction that begins just before the \
+         swap can read slightly outdated rows";
     CopyFailsIgnore { key, table }: "while {key} of {table} points at the copy, an UPDATE IGNORE or DELETE IGNORE that would \
          break it fails instead of skipping the row";
     CopyFailsOldTransactions { name }: "a transaction that began before the copy can fail when it updates or deletes \
@@ -199,7 +204,7 @@ messages! {
     CopyIsIrreversible { name }: "there is no way back once the copy has the name of {name}: it waits for approval";
     CopyMissesTruncate { name }:
         "the copy does not see TRUNCATE of {name}: whoever may do that must not until the copy has the name";
-    CopyReusesNumbers { name }: "numbers of rows of {name} that were deleted last may be given again";
+    CopyReusesNumbers { name }: "numbers that failed inserts into {name} use up during the copy may be given again";
     CopyTakesRoom { name }: "a second {name} takes as much room again until the old form is gone, and each write is done \
          in both until the copy takes the name";
     DefaultComesLate { name }: "until the step `settle`, `SET {name} = DEFAULT` in an UPDATE means NULL: write the value out";

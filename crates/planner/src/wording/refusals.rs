@@ -339,8 +339,8 @@ messages! {
         "do it {IN_A_WINDOW}";
     CopyLosesKey { table, columns }: "{table} would have no key on {columns} any more, by which its rows are copied",
         "keep that key in this statement, and drop it in one after it";
-    CopyMergesKeys { column }: "{column} is of a unique key, and other texts would be the same in the new form",
-        "drop the key before, and add it again after";
+    CopyMergesKeys { column }: "{column} identifies the rows, and other texts would be the same in the new form",
+        "name a collation with the same rules, such as utf8mb4_general_ci for utf8mb3_general_ci";
     CopyOfOtherEngine { name }: "{name} is not of InnoDB, and has no transactions in which a copy could be kept equal",
         "do it {IN_A_WINDOW}";
     CopyOfVersioned { name }: "{name} is system-versioned, and a copy would have no history", "do it {IN_A_WINDOW}";
@@ -376,6 +376,8 @@ messages! {
         "drop it before, by its name: `ALTER TABLE {table_sql} DROP FOREIGN KEY {key_sql}`";
     IndexNeeded { key, name, table }: "foreign key {key} needs index {name} of {table}",
         "drop the foreign key before, or make another index on the same columns before";
+    ColumnNeedsRebuild { table, cause }: "{table} {cause}, so the server cannot add or drop a column instantly",
+        "change that before, and restore it after";
     IndexOnVirtualColumn { index, table, index_sql, table_sql }:
         "index {index} is of a virtual column, and the server would rewrite {table} while writes wait",
         "drop the index before (`DROP INDEX {index_sql} ON {table_sql}`), and add it again after";

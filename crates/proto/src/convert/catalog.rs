@@ -2,11 +2,24 @@
 
 use super::{Error, enumeration, map, required, same_variants, unmap};
 use crate::{v1, view};
+use lockstep_core::facts::MysqlServer;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Size, Table};
 use lockstep_core::{Engine, Version};
 use std::collections::BTreeMap;
 
 same_variants!(v1::ConstraintKind, ConstraintKind, PrimaryKey, Unique, ForeignKey, Check, Exclusion);
+
+impl From<MysqlServer> for v1::MysqlServer {
+    fn from(MysqlServer { patch, copies_by_log, has_log_readers, always_copies }: MysqlServer) -> Self {
+        Self { patch, copies_by_log, has_log_readers, always_copies }
+    }
+}
+
+impl From<v1::MysqlServer> for MysqlServer {
+    fn from(v1::MysqlServer { patch, copies_by_log, has_log_readers, always_copies }: v1::MysqlServer) -> Self {
+        Self { patch, copies_by_log, has_log_readers, always_copies }
+    }
+}
 
 impl From<view::Catalog> for v1::Catalog {
     fn from(catalog: view::Catalog) -> Self {
@@ -18,6 +31,7 @@ impl From<view::Catalog> for v1::Catalog {
             schema: Some(catalog.schema.into()),
             sizes: unmap(catalog.sizes, |name| name),
             silences_triggers: catalog.silences_triggers,
+            mysql: Some(catalog.mysql.into()),
             ignored: catalog.ignored,
             facts: Some(catalog.facts.into()),
             rails_selects_all: catalog.rails_selects_all,
@@ -37,6 +51,7 @@ impl TryFrom<v1::Catalog> for view::Catalog {
             schema: required("schema", message.schema)?,
             sizes: message.sizes.into_iter().map(|(name, size)| (name, size.into())).collect(),
             silences_triggers: message.silences_triggers,
+            mysql: message.mysql.map(Into::into).unwrap_or_default(),
             ignored: message.ignored,
             facts: message.facts.map(Into::into).unwrap_or_default(),
             rails_selects_all: message.rails_selects_all,

@@ -1,6 +1,6 @@
 //! The view of a database's schema.
 
-use lockstep_core::facts::Facts;
+use lockstep_core::facts::{Facts, MysqlServer};
 use lockstep_core::schema::{Schema, Size};
 use lockstep_core::{Engine, Version};
 use serde::{Deserialize, Serialize};
@@ -23,6 +23,8 @@ pub struct Catalog {
     pub sizes: BTreeMap<String, Size>,
     /// True: the agent's role may keep triggers from firing when a column is copied into another form.
     pub silences_triggers: bool,
+    /// The default on other engines.
+    pub mysql: MysqlServer,
     /// The patterns of `drift.ignore`. `schema` includes such objects, but other nodes need not have them.
     pub ignored: Vec<String>,
     /// Read together with `schema`. Empty on other engines than PostgreSQL, from an older agent, and when the response would be

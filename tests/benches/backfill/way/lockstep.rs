@@ -19,7 +19,7 @@ pub(crate) struct Agent {
 
 impl Agent {
     /// Starts it and waits until its node is active.
-    pub(super) async fn start(place: &Place) -> Result<Self> {
+    pub(super) async fn start(place: &Place, by_log: bool) -> Result<Self> {
         let database = [
             ("engine".to_owned(), toml::Value::from(place.engine.name())),
             ("dsn".to_owned(), place.dsn.clone().into()),
@@ -27,6 +27,7 @@ impl Agent {
         let bootstrap = [("bootstrap".to_owned(), toml::Value::from(true))];
         let settings = toml::Table::from_iter([
             ("cluster".to_owned(), toml::Value::Table(toml::Table::from_iter(bootstrap))),
+            ("copy".to_owned(), toml::toml! { by_log = by_log }.into()),
             ("database".to_owned(), toml::Value::Table(toml::Table::from_iter(database))),
         ]);
         let mut agent = agent::Agent::prepare("shard-1", &place.folder, free_address()?, settings)?;

@@ -18,6 +18,8 @@ pub(crate) use peer::Peer;
 pub(crate) enum Way {
     /// The plain statement, handed to Lockstep.
     Lockstep,
+    /// The same with `copy.by_log = false`.
+    Triggers,
     /// A nullable column, batches by the key, then NOT NULL. For [`Change::FilledColumn`] only.
     ByHand,
     /// The plain statement with a lock timeout, repeated until it succeeds.
@@ -41,6 +43,7 @@ impl fmt::Display for Way {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
             Self::Lockstep => "Lockstep",
+            Self::Triggers => "Lockstep with triggers",
             Self::ByHand => "hand-written loop",
             Self::Retry => "lock timeout and retry",
             Self::Plain => "plain `ALTER`",
@@ -52,7 +55,9 @@ impl fmt::Display for Way {
 impl Way {
     pub(crate) async fn prepare(self, place: &Place) -> Result<Ready> {
         Ok(match self {
-            Self::Lockstep => Ready::Lockstep(Box::new(Agent::start(place).await?)),
+            Self::Lockstep | Self::Triggers => {
+                Ready::Lockstep(Box::new(Agent::start(place, self == Self::Lockstep).await?))
+            }
             Self::ByHand => Ready::ByHand,
             Self::Retry => Ready::Retry,
             Self::Plain => Ready::Plain,

@@ -19,11 +19,8 @@ pub(crate) enum Peer {
 impl Peer {
     pub(crate) const ALL: [Self; 3] = [Self::Reshape, Self::PtOnlineSchemaChange, Self::GhOst];
 
-    pub(crate) fn engine(self) -> Engine {
-        match self {
-            Self::Reshape => Engine::Postgres,
-            Self::PtOnlineSchemaChange | Self::GhOst => Engine::Mariadb,
-        }
+    pub(crate) fn supports(self, engine: Engine) -> bool {
+        (self == Self::Reshape) == (engine == Engine::Postgres)
     }
 
     pub(crate) fn program(self) -> &'static str {
@@ -75,7 +72,7 @@ fn reshape(command: &mut Command, change: Change, place: &Place) -> Result<()> {
             random_score(place.engine)
         ),
         Change::NullableColumn => "column = { name = 'remark', type = 'varchar(40)' }".to_owned(),
-        Change::Partitions => bail!("Reshape does not partition tables"),
+        Change::Partitions | Change::WiderKey => bail!("Reshape does not copy tables"),
     };
     let migrations = place.folder.join("migrations");
     std::fs::create_dir(&migrations)?;

@@ -4,8 +4,8 @@
 //! guard, locks the table, and runs the statement only if the definition is still the same. The guard itself runs outside the lock: it
 //! may be slow, and clients would wait for it.
 
-use super::run_or_queue;
 use crate::error::Error;
+use crate::mysql::gap::run_or_queue;
 use crate::mysql::sql::{Token, tokens};
 use crate::mysql::statement;
 use crate::mysql::transaction::Run;

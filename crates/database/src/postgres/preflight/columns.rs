@@ -8,6 +8,7 @@ use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::Action;
 use std::collections::BTreeMap;
 use tokio_postgres::Client;
+use tokio_postgres::types::Type;
 
 const COLUMNS_MAX: i64 = 1_600;
 
@@ -39,7 +40,12 @@ pub(super) async fn full_tables(
     }
     let mut obstacles = Vec::new();
     for (table, columns) in &added {
-        let full = client.query_opt(FULL_TABLES, &[table, columns, &COLUMNS_MAX]).await;
+        let full = client
+            .query_typed_opt(
+                FULL_TABLES,
+                &[(table, Type::TEXT), (columns, Type::TEXT_ARRAY), (&COLUMNS_MAX, Type::INT8)],
+            )
+            .await;
         let Some(full) = full.map_err(|error| meaning(&server.place, "counting columns", &error))? else {
             continue;
         };

@@ -7,7 +7,7 @@ use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::Algorithm;
 use crate::rules::mysql::schema;
 use crate::rules::mysql::syntax::column::NewColumn;
-use crate::rules::mysql::syntax::key::Key;
+use crate::rules::mysql::syntax::key::{Key, KeyKind};
 use crate::rules::mysql::syntax::text::quote;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Column;
@@ -16,6 +16,7 @@ use std::fmt::Display;
 
 /// MySQL keeps so many forms of a table's rows at most, from 8.0.29 on: each column that comes or goes at once makes one.
 const ROW_VERSIONS_MAX: u32 = 64;
+const ROW_VERSIONS_MAX_SINCE_9_1: u32 = 255;
 
 /// Forms that must be free before a step: its own, its revert's, and some of other statements.
 const ROW_VERSIONS_FREE: u32 = 8;
@@ -62,9 +63,9 @@ impl RuleContext<'_> {
             .goes_through(found.rows.filter(|_| algorithm != Algorithm::Instant))
     }
 
-    /// True for a MySQL that may be older than 8.0.29: versions are known to a tenth.
+    /// True for a MySQL that may be older than 8.0.29.
     fn is_old_mysql(&self) -> bool {
-        self.is_mysql() && self.target.version < 801
+        self.is_mysql() && self.target.version < 801 && self.catalog.mysql.patch < 29
     }
 
     /// True where `SELECT *` and an INSERT without a list of columns can do without a column: MySQL has this since 8.0.23.
@@ -116,13 +117,26 @@ impl RuleContext<'_> {
         })
     }
 
+    /// Refuses a new column where `ALGORITHM=INSTANT` would fail.
+    pub(crate) fn refuse_unless_instant(&self, found: &TableInfo) -> Result<(), Refused> {
+        let options = found.table.options.get("options").map(|options| options.to_lowercase()).unwrap_or_default();
+        if schema::keys(&found.table).any(|key| key.kind == KeyKind::Fulltext) {
+            Err(refusal!(ColumnNeedsRebuild { table: found, cause: "has a full-text index" }))
+        } else if options.contains("row_format=compressed") {
+            Err(refusal!(ColumnNeedsRebuild { table: found, cause: "is compressed" }))
+        } else {
+            self.refuse_beside_virtual_index(found)
+        }
+    }
+
     /// A step that makes columns come or go at once is not begun where MySQL would refuse it half-way. MariaDB has no such limit.
     pub(crate) fn with_room_for_versions(&self, draft: Draft, table: &str) -> Draft {
         let is_plain = table.chars().all(|character| character.is_ascii_alphanumeric() || character == '_');
         if !self.is_mysql() || self.is_old_mysql() || !is_plain {
             return draft;
         }
-        let (quoted, used_max) = (quote(table), ROW_VERSIONS_MAX - ROW_VERSIONS_FREE);
+        let most = if self.target.version < 901 { ROW_VERSIONS_MAX } else { ROW_VERSIONS_MAX_SINCE_9_1 };
+        let (quoted, used_max) = (quote(table), most - ROW_VERSIONS_FREE);
         let query = format!(
             "SELECT CONCAT(TOTAL_ROW_VERSIONS, ' row versions in use') AS problem, 'ALTER TABLE {quoted} FORCE' AS remedy FROM \
              information_schema.INNODB_TABLES WHERE NAME = CONCAT(DATABASE(), '/', '{table}') AND TOTAL_ROW_VERSIONS > {used_max}"

@@ -24,6 +24,7 @@ pub(super) mod syntax;
 mod table;
 
 use crate::catalog::Catalog;
+use crate::draft::Drafts;
 use crate::plan::Target;
 use crate::rules::mysql::dialect::RuleContext;
 use crate::rules::mysql::syntax::Statement;
@@ -31,10 +32,26 @@ use crate::rules::mysql::table::{alter_table, create_table, drop_table, rename_t
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
 use crate::script::{self, Directive};
+use lockstep_core::step::Action;
 
-/// What to do for the first of the statements that are left.
-pub(crate) fn plan(target: Target, rest: &[script::Statement], catalog: &mut Catalog) -> Planned {
-    of_statement(&mut RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement })
+/// What to do for the first of the statements that are left, and how many that covers.
+pub(crate) fn plan(target: Target, rest: &[script::Statement], catalog: &mut Catalog) -> (usize, Planned) {
+    let mut rule = RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
+    match table::one_copy::with_following(&mut rule) {
+        Some((taken, drafts)) => (taken, Ok(drafts)),
+        None => (1, of_statement(&mut rule).map(|drafts| with_log_events(rule.catalog, drafts))),
+    }
+}
+
+/// Says what the consumers of the binary log will see of each backfill.
+fn with_log_events(catalog: &Catalog, mut drafts: Drafts) -> Drafts {
+    let fills = drafts.steps.iter_mut().filter(|draft| matches!(draft.step.forward, Action::Backfill(_)));
+    for draft in fills.filter(|_| catalog.mysql.has_log_readers) {
+        draft.why.push_str(
+            " Readers of the binary log see one event for each row, with any `lockstep_` columns (docs/cdc.md).",
+        );
+    }
+    drafts
 }
 
 fn of_statement(rule: &mut RuleContext<'_>) -> Planned {

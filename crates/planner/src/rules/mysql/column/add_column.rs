@@ -47,7 +47,7 @@ fn refuse_copies(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> 
         Some((_, true)) => return Err(refusal!(GeneratedColumnCopies { column: shown })),
         _ if new.primary => return Err(refusal!(NewColumnCopies { column: shown, what: "the primary key" })),
         Some(_) => {}
-        None => rule.refuse_beside_virtual_index(found)?,
+        None => rule.refuse_unless_instant(found)?,
     }
     if new.check.is_some() && rule.is_mysql() { Err(refusal!(CheckCopies { table: found })) } else { Ok(()) }
 }

@@ -93,6 +93,9 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
         .with_hazards([wider].into_iter().chain(shadow::implicit_defaults(found)))
         .with_hazard(hazard!(BothTypes { column: shown, from, to: new.data_type }))
         .with_hazards((!is_hidden).then(|| hazard!(TwoFormsBreakInsert { column: shown })))
+        .with_hazards(
+            rule.catalog.mysql.has_log_readers.then(|| hazard!(ColumnSwapStopsConsumers { column: shown })),
+        )
         .with_hazards(second_key::deadlocks(&keys, shown))
         .of_columns(&[&there.name]))
 }

@@ -140,7 +140,10 @@ pub(crate) fn check(Redefinition { rule, found, there, shown, .. }: &Redefinitio
     if there.data_type.contains('?') {
         return Err(refusal!(UnreadableLabels { column: shown }));
     }
-    rule.refuse_beside_virtual_index(found)?;
+    rule.refuse_unless_instant(found)?;
+    if schema::keys(&found.table).any(|key| key.has_expression() && mentions(&key.written(), &there.name)) {
+        return Err(refusal!(ExpressionIndexBlocks { table: found }));
+    }
     if there.generated.is_some() {
         return Err(refusal!(ComputedColumn { column: shown }));
     }

@@ -1,6 +1,7 @@
 //! ALTER TABLE: clause by clause, each as safe steps of its own.
 
 use crate::catalog::Known;
+use crate::catalog::table::Options;
 use crate::draft::{Begins, Draft, Drafts, assertion, one_by_one};
 use crate::rules::mysql::column::redefinition::{Redefinition, forbid_null_in_primary_key};
 use crate::rules::mysql::column::{add_column, change_column, drop_column, rename_column, types};
@@ -11,6 +12,7 @@ use crate::rules::mysql::syntax::key::{Key, KeyKind};
 use crate::rules::mysql::syntax::table::AlterTable;
 use crate::rules::mysql::syntax::table_option::OptionKind;
 use crate::rules::mysql::syntax::text::same;
+use crate::rules::mysql::table::one_copy::{self, Copying};
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option};
 use crate::rules::mysql::{apply_clause, constraint, index, refused, revert_clause, schema};
 use crate::rules::rule::{Planned, nothing, on};
@@ -25,6 +27,17 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: AlterTable) -> Planned {
     }
     let found = rule.assumed(name.clone());
     forbid_null_in_primary_key(&found.table, &mut clauses);
+
+    // Alone, it is the usual way to rebuild a table.
+    if let [Clause::Option(option)] = &clauses[..]
+        && option.kind == OptionKind::Engine
+        && found.is_known
+        && [option.unquoted(), Options::of(&found.table).engine.unwrap_or("InnoDB")]
+            .iter()
+            .all(|engine| same(engine, "InnoDB"))
+    {
+        clauses = vec![Clause::Force];
+    }
 
     let mut notices = Vec::new();
     clauses.retain(|clause| match clause {
@@ -70,11 +83,10 @@ fn by_state(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> Pla
     }
     let is_empty = found.is_empty_here() && clauses.iter().all(asks_nothing_of_clients);
     if !is_empty {
-        let may_copy = rule.statement.conversion().is_none();
-        return in_use(rule, name, clauses, may_copy);
+        return one_copy::plan(rule, &found, clauses);
     }
     let before = rule.catalog.clone();
-    match in_use(rule, name, clauses.clone(), false) {
+    match in_use(rule, name, clauses.clone(), Copying::None) {
         Err(_) => *rule.catalog = before,
         planned => return planned,
     }
@@ -123,7 +135,7 @@ fn on_unknown(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> P
             .push(NewColumn { name: column, ..NewColumn::default() }.in_catalog(rule.target.engine, None));
     }
     rule.catalog.schema.tables.insert(name.to_owned(), table);
-    let planned = in_use(rule, name, clauses, false);
+    let planned = in_use(rule, name, clauses, Copying::None);
     rule.catalog.schema.tables.remove(name);
     planned
 }
@@ -179,8 +191,13 @@ fn pass(clause: &Clause, all: &[Clause]) -> u8 {
     }
 }
 
-/// `may_copy`: what the server would copy the table for is not refused; the table is copied online.
-fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, may_copy: bool) -> Planned {
+/// Plans each clause in place, or as a part of one copy of the table.
+pub(super) fn in_use(
+    rule: &mut RuleContext<'_>,
+    name: &str,
+    mut clauses: Vec<Clause>,
+    copying: Copying,
+) -> Planned {
     let mut all = Drafts::default();
     while let Some(key) = take_redefined(&mut clauses) {
         all.append(index::replaced(rule, &rule.found(name)?, &key)?);
@@ -189,21 +206,40 @@ fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, may_
     let is_key_replaced = clauses.contains(&Clause::DropPrimaryKey) && clauses.iter().any(has_new_key);
     clauses.retain(|clause| !is_key_replaced || *clause != Clause::DropPrimaryKey);
     let mut order: Vec<&Clause> = clauses.iter().collect();
-    order.sort_by_key(|clause| pass(clause, &clauses));
+    // An index is dropped only when the copy with its replacement is in use.
+    let follows_copy = |clause: &Clause| {
+        let is_for_copy = matches!(
+            clause,
+            Clause::Convert(_)
+                | Clause::Force
+                | Clause::Option(_)
+                | Clause::AddCheck { .. }
+                | Clause::Repartition { .. }
+        );
+        copying >= Copying::Heavy && !is_for_copy && pass(clause, &clauses) > pass(&Clause::DropPrimaryKey, &[])
+    };
+    order.sort_by_key(|clause| (follows_copy(clause), pass(clause, &clauses)));
     let mut copied = Vec::new();
     // New columns keep their order: once one has to wait for other steps, so do those after it.
     let returns =
         |clause: &Clause| matches!(clause, Clause::DropColumn { name, .. } if clause::adds(&clauses, name));
     let mut is_beside = !clauses.iter().any(returns);
     for clause in order {
+        if follows_copy(clause) && !copied.is_empty() {
+            all.append(rebuild::plan(rule, &rule.found(name)?, &std::mem::take(&mut copied))?);
+        }
         let at = all.steps.len();
         let found = rule.found(name)?;
-        match one(rule, &found, clause, is_key_replaced) {
-            Err(_) if may_copy && !has_backfill(rule, clause) && rebuild::can(&found, &copied, clause) => {
-                *rule.table_mut(name) = found.table;
-                copied.push(clause.clone());
-            }
-            planned => all.append(planned?),
+        let in_place = one(rule, &found, clause, is_key_replaced);
+        let is_copied = match &in_place {
+            Ok(drafts) => copying.prefers(&found, clause, drafts),
+            Err(_) => copying != Copying::None && rebuild::can(&found, &copied, clause),
+        };
+        if is_copied && !has_backfill(rule, clause) {
+            *rule.table_mut(name) = found.table;
+            copied.push(clause.clone());
+        } else {
+            all.append(in_place?);
         }
         if let Clause::AddColumn { new, .. } = clause
             && let Some(begins) = all.steps.get_mut(at).and_then(|first| first.begins.as_mut())

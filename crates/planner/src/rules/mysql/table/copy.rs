@@ -21,6 +21,7 @@ use crate::rules::strategy::table_copy::TableCopy;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Assertion, Phase, RowWrite};
+use lockstep_sql::log_copy::LogCopy;
 
 /// Rows that go from one table into another.
 pub(crate) struct Copy<'a> {
@@ -38,6 +39,8 @@ pub(crate) struct Copy<'a> {
 
 /// In the order in which they are made: a row that goes is noticed before any row comes.
 const EVENTS: [&str; 3] = ["DELETE", "UPDATE", "INSERT"];
+
+const IN_UTC: &str = "/*+ SET_VAR(time_zone = '+00:00') */";
 
 impl Copy<'_> {
     /// Columns that are written in both, as each has them.
@@ -67,7 +70,7 @@ impl Copy<'_> {
 
     /// The first word of a statement, with the hint that it [needs](Self::needs_utc).
     fn verb(&self, word: &str) -> String {
-        if self.needs_utc() { format!("{word} /*+ SET_VAR(time_zone = '+00:00') */") } else { word.to_owned() }
+        if self.needs_utc() { format!("{word} {IN_UTC}") } else { word.to_owned() }
     }
 
     /// A condition that two rows have the same in a column, whatever the session's time zone.
@@ -205,7 +208,12 @@ impl Copy<'_> {
         let compare = Draft::proof(format!("compare a copy of {}", self.from), vec![self.is_whole()])
             .goes_through(self.from.rows)
             .why("Nothing goes on unless the copy holds every row exactly as it is.");
-        TableCopy { make: self.made(), fill: self.filled(), attach, compare }
+        TableCopy {
+            make: self.made(),
+            fill: self.filled(format!("LOCK IN SHARE MODE {}", self.on_duplicate(true))),
+            attach,
+            compare,
+        }
     }
 
     fn made(&self) -> Draft {
@@ -222,9 +230,10 @@ impl Copy<'_> {
         self.from.ddl(format!("make a copy of {from}"), Phase::Expand, forward, revert).why(why).unmerged()
     }
 
-    fn filled(&self) -> Draft {
+    /// `end` follows the condition of each batch.
+    pub(super) fn filled(&self, end: String) -> Draft {
         let select = format!("{} SELECT {}", self.insert(), self.list(|(from, _)| quote(&from.name)));
-        let write = RowWrite::Insert { select, end: format!("LOCK IN SHARE MODE {}", self.on_duplicate(true)) };
+        let write = RowWrite::Insert { select, end };
         let batches = self.from.batches(self.key.clone(), write, None);
         backfill::fill(self.from, &format!("a copy of {}", self.from), batches)
             .why("Rows are copied in short transactions, each of a few rows in the order of the key.")
@@ -234,9 +243,10 @@ impl Copy<'_> {
     fn is_whole(&self) -> Assertion {
         let (from, to, select) = (self.from.sql(), quote(&self.to), self.verb("SELECT"));
         let (key, is_row) = (quoted_list(&self.key), self.is_row("other.", "one"));
-        let values = joined(self.shared(), " AND ", |pair| self.equal(pair));
+        let values = joined(self.shared(), " AND ", |pair| self.equal(pair, "one", "other"));
         // Rows are looked for one by one, which takes ten times as long, only if the checksums differ.
-        let differs = self.checksum().map(|sum| format!("({sum} FROM {from}) <> ({sum} FROM {to}) AND "));
+        let differs =
+            self.checksum().map(|sum| format!("(SELECT {sum} FROM {from}) <> (SELECT {sum} FROM {to}) AND "));
         let differs = differs.unwrap_or_default();
         let query = format!(
             "{select} {key} FROM {from} AS one WHERE {differs}NOT EXISTS (SELECT 1 FROM {to} AS other WHERE {is_row} AND {values})"
@@ -244,7 +254,7 @@ impl Copy<'_> {
         assertion(format!("every row of {} is in {} as it is", self.from, self.to), query)
     }
 
-    /// Selects a checksum of all rows of either table; `None` where equal values need not be equal as texts.
+    /// A checksum of all rows of either table; `None` where equal values need not be equal as texts.
     fn checksum(&self) -> Option<String> {
         let is_integer = |of: &Column| types::is_integer(&of.data_type) && !of.data_type.contains("zerofill");
         let is_exact = |(from, to): (&Column, &Column)| {
@@ -256,8 +266,31 @@ impl Copy<'_> {
             let value = if is_integer(from) { quote(&from.name) } else { format!("CRC32({})", quote(&from.name)) };
             if from.nullable || to.nullable { format!("IFNULL({value}, '')") } else { value }
         });
-        let sum = format!("SELECT CONCAT_WS(' ', COUNT(*), SUM(CRC32(CONCAT_WS(' ', {values}))))");
+        let sum = format!("CONCAT_WS(' ', COUNT(*), SUM(CRC32(CONCAT_WS(' ', {values}))))");
         self.shared().into_iter().all(is_exact).then_some(sum)
+    }
+
+    /// What the agent needs to keep the two equal without triggers.
+    pub(super) fn by_log(&self, checkpoints: &str) -> LogCopy {
+        let (from, to, checksum) = (self.from.sql(), quote(&self.to), self.checksum());
+        let columns = Vec::from_iter(self.shared().iter().map(|(column, _)| column.name.clone()));
+        let all = self.from.table.columns.iter().map(|column| column.name.clone());
+        let values = joined(self.shared(), " AND ", |pair| self.equal(pair, &from, &to));
+        LogCopy {
+            table: self.from.name.clone(),
+            copy: self.to.clone(),
+            checkpoints: checkpoints.to_owned(),
+            key: self.key.clone(),
+            skipped: all.filter(|name| !columns.contains(name)).collect(),
+            columns,
+            is_same: if checksum.is_some() {
+                String::new()
+            } else {
+                format!("{} AND {values}", self.is_row(&format!("{to}."), &from))
+            },
+            checksum: checksum.unwrap_or_else(|| "COUNT(*)".to_owned()),
+            hint: if self.needs_utc() { IN_UTC } else { "" }.to_owned(),
+        }
     }
 
     /// With a copy of every row, there is then no other one.
@@ -271,13 +304,14 @@ impl Copy<'_> {
     }
 
     /// Two columns hold the same, as far as they can be compared. To the byte where they are text.
-    fn equal(&self, pair: (&Column, &Column)) -> String {
+    fn equal(&self, pair: (&Column, &Column), row: &str, copied_row: &str) -> String {
         let (from, to) = (&pair.0.data_type, &pair.1.data_type);
-        let (one, other) = (format!("one.{}", quote(&pair.0.name)), format!("other.{}", quote(&pair.1.name)));
+        let (one, other) =
+            (format!("{row}.{}", quote(&pair.0.name)), format!("{copied_row}.{}", quote(&pair.1.name)));
         if let Some(same) = types::same_members([from, to], &one, &other) {
             same
         } else if types::is_text(from) && types::is_text(to) {
-            format!("CAST({other} AS BINARY) <=> CAST({} AS BINARY)", self.alike(pair, "one"))
+            format!("CAST({other} AS BINARY) <=> CAST({} AS BINARY)", self.alike(pair, row))
         } else if from == to || types::are_comparable(from, to) {
             format!("{other} <=> {one}")
         } else {

@@ -5,6 +5,8 @@ pub(crate) mod charset;
 pub(crate) mod copy;
 pub(crate) mod create_table;
 pub(crate) mod drop_table;
+mod log_copy;
+pub(super) mod one_copy;
 pub(crate) mod rebuild;
 pub(crate) mod rename_table;
 pub(crate) mod table_option;

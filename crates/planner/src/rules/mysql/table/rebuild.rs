@@ -10,8 +10,8 @@
 
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
-use crate::draft::{Draft, catalog_assertion};
-use crate::name::own;
+use crate::draft::{Draft, assertion, catalog_assertion};
+use crate::name::{joined, own};
 use crate::rules::mysql::column::shadow::Keys;
 use crate::rules::mysql::column::{self, conversion, types};
 use crate::rules::mysql::dialect::Mysql;
@@ -24,12 +24,13 @@ use crate::rules::mysql::syntax::column::NewColumn;
 use crate::rules::mysql::syntax::key::{ForeignKey, KeyKind};
 use crate::rules::mysql::syntax::text::{self, literal, mentions, quote, same};
 use crate::rules::mysql::table::copy::Copy;
+use crate::rules::mysql::table::log_copy;
 use crate::rules::mysql::{apply_clause, constraint, schema};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::guard;
 use crate::rules::strategy::shadow_column;
 use crate::rules::strategy::unknown_objects::KnownObjects;
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Assertion, ClientRequirement, Phase};
@@ -53,7 +54,11 @@ pub(crate) fn can(found: &TableInfo, others: &[Clause], clause: &Clause) -> bool
             let is_on_new = key.columns().iter().any(|column| clause::adds(others, column));
             schema::index(&found.table, &key.name).is_none() && (key.blocks() || is_on_new)
         }
-        Clause::AddCheck { .. } | Clause::DropPrimaryKey | Clause::Convert(_) | Clause::Repartition { .. } => true,
+        Clause::AddCheck { .. }
+        | Clause::DropPrimaryKey
+        | Clause::Convert(_)
+        | Clause::Repartition { .. }
+        | Clause::Force => true,
         _ => false,
     }
 }
@@ -61,9 +66,13 @@ pub(crate) fn can(found: &TableInfo, others: &[Clause], clause: &Clause) -> bool
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Clause]) -> Planned {
     let key = found.batch_key()?;
     refuse(rule, found)?;
+    if let Some(planned) = log_copy::plan(rule, found, clauses, &key)? {
+        return Ok(planned);
+    }
     let (name, names, rows) = (&found.name, Names::of(&found.name), found.rows);
     let (becomes, form) = form(rule.target.engine, found, clauses, &names.copy)?;
     refuse_keys(found, &becomes, &key)?;
+    refuse_new_unique_key(found, &becomes)?;
     conversion::check_copy(found, &becomes)?;
     let come = Copy { target: rule.target, from: found, to: names.copy.clone(), becomes: &becomes, form, key };
     refuse_computed_in_utc(&come)?;
@@ -75,7 +84,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
         constraint::trusted(rule, &names.copy, &key, &key.adding()).goes_through(rows)
     });
     let mut copy = come.steps(on_copy.chain([names.noted()]).collect());
-    copy.make.require(conditions(found, clauses));
+    copy.make.require(conditions(found, clauses).chain(collisions(found, &becomes)));
     let mut steps = copy.steps();
     if !changed.is_empty() {
         steps.extend(shadow_column::switches(&format!("{} in the new form", changed.join(", "))));
@@ -103,6 +112,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
     hazards.extend([hazard!(CopyIsIrreversible { name }), hazard!(CopyFailsOldTransactions { name })]);
     hazards.extend((come.counts() && rule.is_mysql()).then(|| hazard!(CopyReusesNumbers { name })));
     hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType { what })));
+    hazards.extend(merging_keys(found, &becomes));
     hazards.extend(children.iter().map(|(table, key)| hazard!(CopyFailsIgnore { key: key.name, table })));
     *rule.table_mut(name) = becomes;
     Ok(on(name, steps)
@@ -113,7 +123,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
 }
 
 /// Columns whose type clients can tell, as they are shown.
-fn changed_types(found: &TableInfo, becomes: &Table) -> Vec<String> {
+pub(super) fn changed_types(found: &TableInfo, becomes: &Table) -> Vec<String> {
     let is_other = |column: &&Column| {
         let old = schema::column(&found.table, &column.name);
         let is_text = |old: &str| types::is_text(old) && types::is_text(&column.data_type);
@@ -123,14 +133,14 @@ fn changed_types(found: &TableInfo, becomes: &Table) -> Vec<String> {
 }
 
 /// True when the new release cannot work before the copy has the name. `MATCH` fails without its index.
-fn is_needed(found: &TableInfo, becomes: &Table, clauses: &[Clause]) -> bool {
+pub(super) fn is_needed(found: &TableInfo, becomes: &Table, clauses: &[Clause]) -> bool {
     let is_kept = |made: &Column| found.column(&made.name).is_ok_and(|there| !conversion::is_needed(there, made));
     let is_fulltext = |clause: &Clause| matches!(clause, Clause::AddKey(key) if key.kind == KeyKind::Fulltext);
     !becomes.columns.iter().all(is_kept) || clauses.iter().any(is_fulltext)
 }
 
 /// What is computed from a timestamp and then stored or indexed depends on the time zone of the statement that writes the row.
-fn refuse_computed_in_utc(come: &Copy<'_>) -> Result<(), Refused> {
+pub(super) fn refuse_computed_in_utc(come: &Copy<'_>) -> Result<(), Refused> {
     let Table { columns, indexes, .. } = come.becomes;
     let moments = || columns.iter().filter(|column| types::is_timestamp(&column.data_type));
     let is_local = |column: &&Column| {
@@ -188,35 +198,74 @@ fn children(
     Ok(keys.into_iter().filter(|(table, _)| *table != found.name).collect())
 }
 
-/// The copy must tell rows apart as the table does, and nothing else may make two rows one.
-fn refuse_keys(found: &TableInfo, becomes: &Table, key: &[String]) -> Result<(), Refused> {
+/// The copy must tell rows apart as the table does.
+pub(super) fn refuse_keys(found: &TableInfo, becomes: &Table, key: &[String]) -> Result<(), Refused> {
     let is_computed = |name: &&String| schema::column(becomes, name).is_some_and(|made| made.generated.is_some());
     if let Some(column) = key.iter().find(is_computed) {
         return Err(refusal!(CopyByComputedKey { table: found, column }));
     }
-    let (old, new) = (schema::unique_columns(&found.table), schema::unique_columns(becomes));
-    if !new.iter().any(|columns| text::same_list(columns, key)) {
+    if !schema::unique_columns(becomes).iter().any(|columns| text::same_list(columns, key)) {
         return Err(refusal!(CopyLosesKey { table: found, columns: key.join(", ") }));
     }
-    let merges = |column: &&String| {
-        let (Ok(old), Some(new)) = (found.column(column), schema::column(becomes, column)) else { return false };
-        types::is_text(&old.data_type)
-            && !conversion::tells_apart_as(collation(&found.table, old), collation(becomes, new))
+    let merging = key.iter().find(|column| merging_collation(found, becomes, column).is_some());
+    merging.map_or(Ok(()), |column| Err(refusal!(CopyMergesKeys { column })))
+}
+
+/// With triggers, it would make the writes of clients fail from the first step on.
+fn refuse_new_unique_key(found: &TableInfo, becomes: &Table) -> Result<(), Refused> {
+    let new = schema::unique_columns(becomes).into_iter().find(|columns| is_new_key(found, columns));
+    new.map_or(Ok(()), |columns| Err(refusal!(CopyAddsUniqueKey { columns: columns.join(", ") })))
+}
+
+/// True for columns that the table has, and that are not unique yet.
+fn is_new_key(found: &TableInfo, columns: &[String]) -> bool {
+    columns.iter().all(|column| found.column(column).is_ok())
+        && !schema::unique_columns(&found.table).iter().any(|old| text::same_list(old, columns))
+}
+
+/// A column's new collation, if that may take two of its texts for the same.
+fn merging_collation<'a>(found: &TableInfo, becomes: &'a Table, column: &str) -> Option<&'a str> {
+    let (old, new) = (found.column(column).ok()?, collation(becomes, schema::column(becomes, column)?));
+    new.filter(|_| {
+        types::is_text(&old.data_type) && !conversion::tells_apart_as(collation(&found.table, old), new)
+    })
+}
+
+pub(super) fn merging_keys(found: &TableInfo, becomes: &Table) -> Vec<Hazard> {
+    let hazard =
+        |old: &Column| conversion::keys_merge(found, old, Some(merging_collation(found, becomes, &old.name)?));
+    found.table.columns.iter().filter_map(hazard).collect()
+}
+
+/// Asserts that no two rows collide in a unique key that is new, or gets another collation.
+pub(super) fn collisions(found: &TableInfo, becomes: &Table) -> Vec<Assertion> {
+    let of_key = |columns: Vec<String>| {
+        let collations = Vec::from_iter(columns.iter().map(|column| merging_collation(found, becomes, column)));
+        let Some(collation) = collations.iter().flatten().next() else {
+            return is_new_key(found, &columns).then(|| constraint::duplicates(&found.name, &columns));
+        };
+        let values = joined(columns.iter().zip(&collations), ", ", |(column, collation)| match collation {
+            Some(name) => format!("CONVERT({} USING {}) COLLATE {name}", quote(column), column::charset_of(name)),
+            None => quote(column),
+        });
+        let given = joined(&columns, " AND ", |column| format!("{} IS NOT NULL", quote(column)));
+        let places = joined(1..=columns.len(), ", ", |place| place.to_string());
+        let query = format!(
+            "SELECT {values}, count(*) AS how_many FROM {} WHERE {given} GROUP BY {places} HAVING count(*) > 1",
+            found.sql()
+        );
+        Some(assertion(
+            format!("no two rows of {found} have the same {} in {collation}", columns.join(", ")),
+            query,
+        ))
     };
-    for columns in &new {
-        let is_of_old = columns.iter().all(|column| found.column(column).is_ok());
-        if is_of_old && !old.iter().any(|old| text::same_list(old, columns)) {
-            return Err(refusal!(CopyAddsUniqueKey { columns: columns.join(", ") }));
-        } else if let Some(column) = columns.iter().find(merges) {
-            return Err(refusal!(CopyMergesKeys { column }));
-        }
-    }
-    Ok(())
+    let are_present = |columns: &Vec<String>| columns.iter().all(|column| found.column(column).is_ok());
+    schema::unique_columns(becomes).into_iter().filter(are_present).filter_map(of_key).collect()
 }
 
 /// What the table becomes, and the statements that make it of the empty `copy`. They have the names that the server would make up
 /// of that of the table.
-fn form(
+pub(super) fn form(
     engine: Engine,
     found: &TableInfo,
     clauses: &[Clause],
@@ -255,6 +304,7 @@ fn form(
             }
             Clause::DropPrimaryKey => written.push("DROP PRIMARY KEY".to_owned()),
             Clause::Convert(collation) => written.push(format!("CONVERT TO {}", column::with_charset(collation))),
+            Clause::Option(option) => written.push(format!("{}={}", option.kind.name(), option.value)),
             // It stands in a statement of its own.
             Clause::Repartition { clause, .. } => partitions = Some(clause.text.clone()),
             _ => {}
@@ -271,7 +321,7 @@ fn adding_keys(new: &NewColumn) -> impl Iterator<Item = String> {
 }
 
 /// What must hold of the rows before anything is copied.
-fn conditions(found: &TableInfo, clauses: &[Clause]) -> impl Iterator<Item = Assertion> {
+pub(super) fn conditions(found: &TableInfo, clauses: &[Clause]) -> impl Iterator<Item = Assertion> {
     clauses.iter().filter_map(move |clause| {
         let Clause::AddCheck { expression, is_enforced: true, .. } = clause else { return None };
         Some(found.no_row(format!("every row of {found} fulfils the new check"), format!("NOT ({expression})")))
@@ -297,7 +347,7 @@ impl Names {
 
     fn noted(&self) -> Draft {
         let since = quote(&self.since);
-        let (make, drop) = (format!("CREATE TABLE {since} (id int)"), format!("DROP TABLE {since}"));
+        let (make, drop) = (format!("CREATE TABLE {since} (id int PRIMARY KEY)"), format!("DROP TABLE {since}"));
         step(format!("note that the copy of {} is whole", self.table), Phase::Validate, make, drop)
             .why("Transactions that are older than this table would not see all rows of the copy.")
             .unmerged()

@@ -1,0 +1,123 @@
+//! Copies dirty rows again.
+
+use super::{Follower, checkpoint, without_keys};
+use crate::batches::Key;
+use crate::error::Error;
+use crate::mysql::connect::{code, meaning};
+use crate::mysql::key::one_of;
+use crate::mysql::sql::quote;
+use crate::mysql::transaction::{Here, Work};
+use lockstep_sql::log_copy::LogCopy;
+use mysql_async::prelude::Queryable as _;
+
+/// In one transaction.
+pub(super) const ROWS_MAX: usize = 500;
+
+/// A row can collide with an outdated one, which the next round replaces. After so many rounds, it does not fit.
+const FAILURES_MAX: u32 = 5;
+
+const DUPLICATE: u16 = 1062;
+const REMEDY: &str = "change or delete that row";
+
+/// Replaces some rows of the copy. It names each table once in a statement, as `LOCK TABLES` demands.
+/// [`Error::Blocked`]: a value does not fit. [`Error::Statement`]: a concurrent write may be the cause.
+pub(super) struct Replace<'a> {
+    pub(super) spec: &'a LogCopy,
+    /// A condition on the key.
+    pub(super) rows: String,
+}
+
+impl Replace<'_> {
+    fn delete(&self) -> String {
+        format!("DELETE FROM {} WHERE {}", quote(&self.spec.copy), self.rows)
+    }
+}
+
+#[async_trait::async_trait]
+impl Work for Replace<'_> {
+    type Output = ();
+
+    async fn run(&self, here: &mut Here<'_>) -> Result<(), Error> {
+        let LogCopy { table, copy, columns, .. } = self.spec;
+        let columns = Vec::from_iter(columns.iter().map(|name| quote(name))).join(", ");
+        here.run(&self.delete()).await?;
+        let insert = format!(
+            "INSERT {} INTO {} ({columns}) SELECT {columns} FROM {} WHERE {}",
+            self.spec.hint,
+            quote(copy),
+            quote(table),
+            self.rows
+        );
+        if let Err(error) = here.connection.query_drop(&insert).await {
+            return Err(match meaning(here.place, &insert, &error) {
+                Error::Statement { database, message, .. } if code(&error) != Some(DUPLICATE) => {
+                    Error::Blocked { database, problem: message, remedy: REMEDY.to_owned() }
+                }
+                other => other,
+            });
+        }
+
+        // The server rounds without an error.
+        let Some(sql) = unequal_row(self.spec, &self.rows) else { return Ok(()) };
+        let found: Option<u8> =
+            here.connection.query_first(&sql).await.map_err(|error| meaning(here.place, &sql, &error))?;
+        let message = "the conversion would change a value".to_owned();
+        found
+            .map_or(Ok(()), |_| Err(Error::Statement { database: here.place.to_owned(), statement: sql, message }))
+    }
+}
+
+/// A query for one of these rows that the copy does not have as it is. `None` where the checksum tells.
+pub(super) fn unequal_row(LogCopy { table, copy, is_same, hint, .. }: &LogCopy, rows: &str) -> Option<String> {
+    let (table, copy) = (quote(table), quote(copy));
+    (!is_same.is_empty()).then(|| format!("SELECT {hint} 1 FROM {table} WHERE {rows} AND NOT EXISTS (SELECT 1 FROM {copy} WHERE {is_same}) LIMIT 1"))
+}
+
+impl Follower<'_, '_> {
+    /// A row that the copy rejects stays dirty. Saves the checkpoint.
+    pub(super) async fn refresh(&mut self) -> Result<(), Error> {
+        let dirty = Vec::from_iter(self.checkpoint.dirty.iter().cloned());
+        if !dirty.is_empty() {
+            checkpoint::await_logged_commits(self.run, self.spec).await?;
+        }
+        let mut batches = Vec::from_iter(dirty.chunks(ROWS_MAX).rev());
+        while let Some(keys) = batches.pop() {
+            self.run.attempts.next_transaction();
+            let replace = Replace { spec: self.spec, rows: one_of(&self.key, keys) };
+            match (self.run.write(&replace).await, keys) {
+                (Ok(()), _) => keys.iter().for_each(|key| self.mark_clean(key)),
+                (Err(Error::Statement { message, .. }), [key]) => {
+                    // Its outdated form may be in the way of another row.
+                    self.texts(&replace.delete()).await?;
+                    self.count_failure(key, &message)?;
+                }
+                (Err(Error::Blocked { problem, .. }), [key]) => return Err(self.misfit(key, &problem)),
+                (Err(Error::Statement { .. } | Error::Blocked { .. }), _) => {
+                    batches.extend(keys.chunks(keys.len().div_ceil(2)))
+                }
+                (Err(error), _) => return Err(without_keys(error)),
+            }
+        }
+        self.save().await
+    }
+
+    fn mark_clean(&mut self, key: &Key) {
+        self.checkpoint.dirty.remove(key);
+        self.failures.remove(key);
+    }
+
+    fn count_failure(&mut self, key: &Key, message: &str) -> Result<(), Error> {
+        let failures = self.failures.entry(key.clone()).or_default();
+        *failures += 1;
+        if *failures < FAILURES_MAX { Ok(()) } else { Err(self.misfit(key, message)) }
+    }
+
+    fn misfit(&self, key: &Key, message: &str) -> Error {
+        let row = match self.key.iter().all(|column| column.is_integer()) {
+            true => format!("the row with {} = {}", self.spec.key.join(", "), key.join(", ")),
+            false => "a row".to_owned(),
+        };
+        let LogCopy { table, copy, .. } = self.spec;
+        self.blocked(format!("{row} of {table} does not fit into {copy}: {message}"), REMEDY)
+    }
+}

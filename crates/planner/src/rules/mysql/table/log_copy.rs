@@ -1,0 +1,162 @@
+//! A [rebuild](super::rebuild) without triggers: the agent follows the binary log. The swap is reverted by the same swap in the other direction.
+
+use crate::draft::{Draft, Drafts, Finish, Role};
+use crate::name::{own, own_last};
+use crate::rules::mysql::column::{charset_of, conversion, types};
+use crate::rules::mysql::dialect::{Mysql, RuleContext, TableInfo, step};
+use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
+use crate::rules::mysql::schema;
+use crate::rules::mysql::syntax::clause::Clause;
+use crate::rules::mysql::syntax::text::quote;
+use crate::rules::mysql::table::copy::Copy;
+use crate::rules::mysql::table::rebuild;
+use crate::rules::rule::on;
+use crate::rules::strategy::unknown_objects::KnownObjects;
+use crate::rules::strategy::{guard, shadow_column};
+use crate::wording::{Refused, hazard};
+use lockstep_core::schema::Table;
+use lockstep_core::step::{Action, Phase};
+use lockstep_sql::log_copy::{Task, can_read_key};
+
+/// The helper tables. One upgrade may copy a table twice, and keeps both old ones.
+struct Names {
+    copy: String,
+    old: String,
+    checkpoints: String,
+}
+
+impl Names {
+    fn of(rule: &RuleContext<'_>, table: &str) -> Self {
+        let number = (rule.catalog.log_copies.iter().filter(|copied| *copied == table).count() + 1).to_string();
+        let name = |purpose: &str| own(purpose, &[table, &number]);
+        // The swap on MariaDB needs names that sort after the table's.
+        let swapped = |purpose: &str| if rule.is_mysql() { name(purpose) } else { own_last(&name(purpose)) };
+        Self { copy: swapped("new"), old: swapped("old"), checkpoints: name("log") }
+    }
+}
+
+/// Triggers and foreign keys would stay with the old table, and the log does not show what a key cascades.
+pub(super) fn suits(rule: &RuleContext<'_>, found: &TableInfo) -> bool {
+    rule.catalog.mysql.copies_by_log
+        && found.table.triggers.is_empty()
+        && schema::foreign_keys(&found.table).next().is_none()
+        && schema::foreign_keys_to(rule.catalog, &found.name).next().is_none()
+        && (rule.is_mysql() || found.name.as_str() < "~")
+}
+
+/// True when the log shows the column's values, and both tables sort by it alike.
+fn can_identify(found: &TableInfo, becomes: &Table, name: &str) -> bool {
+    let (Ok(old), Some(new)) = (found.column(name), schema::column(becomes, name)) else { return false };
+    let [from, to] = [(old, &found.table), (new, becomes)].map(|(column, table)| {
+        let kind = types::parts(&column.data_type).0;
+        can_read_key(kind, schema::collation(table, column).map(charset_of)).then_some(kind)
+    });
+    let (Some(from), Some(to)) = (from, to) else { return false };
+    old.data_type == new.data_type
+        || (types::is_integer(from) && types::is_integer(to))
+        || (from == "varchar" && to == from)
+}
+
+/// `None` where the copy needs triggers.
+pub(super) fn plan(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    clauses: &[Clause],
+    key: &[String],
+) -> Result<Option<Drafts>, Refused> {
+    let (name, names) = (&found.name, Names::of(rule, &found.name));
+    let (becomes, form) = rebuild::form(rule.target.engine, found, clauses, &names.copy)?;
+    if !suits(rule, found) || !key.iter().all(|column| can_identify(found, &becomes, column)) {
+        return Ok(None);
+    }
+    rebuild::refuse_keys(found, &becomes, key)?;
+    conversion::check_copy(found, &becomes)?;
+    let after = TableInfo { table: becomes.clone(), ..found.clone() };
+    let forth = Copy {
+        target: rule.target,
+        from: found,
+        to: names.copy.clone(),
+        becomes: &becomes,
+        form,
+        key: key.to_vec(),
+    };
+    let back = Copy {
+        from: &after,
+        to: names.old.clone(),
+        becomes: &found.table,
+        form: Vec::new(),
+        key: key.to_vec(),
+        ..forth
+    };
+    rebuild::refuse_computed_in_utc(&forth)?;
+
+    let mut steps = build(&forth, &names);
+    steps[0].require(rebuild::conditions(found, clauses).chain(rebuild::collisions(found, &becomes)));
+    let (changed, is_needed) =
+        (rebuild::changed_types(found, &becomes), rebuild::is_needed(found, &becomes, clauses));
+    if changed.is_empty() {
+        steps.push(swap(rule, &forth, &back, &names, Phase::Validate));
+    } else {
+        // Without a switch before it, a cancellation would also revert a swap whose result is in use.
+        steps[0].step.is_scaffolding = true;
+        steps.extend(shadow_column::switches(&format!("{} in the new form", changed.join(", "))));
+        steps.push(swap(rule, &forth, &back, &names, Phase::Contract).restored_at_once());
+        steps.extend(is_needed.then(|| shadow_column::in_effect(name)));
+    }
+    steps.push(drop_old(name, &names));
+
+    let mut hazards = vec![hazard!(CopyByLog { name })];
+    hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType { what })));
+    hazards.extend(rebuild::merging_keys(found, &becomes));
+    let adds_key = clauses.iter().any(|clause| matches!(clause, Clause::AddKey(key) if key.is_unique()));
+    *rule.table_mut(name) = becomes;
+    rule.catalog.log_copies.push(name.clone());
+    let drafts = on(name, steps)
+        .can_follow_release_if(!is_needed && !adds_key)
+        .instead_of(COPY.rewriting(name, found.rows));
+    Ok(Some(drafts.with_hazards(hazards)))
+}
+
+fn build(copy: &Copy<'_>, names: &Names) -> Vec<Draft> {
+    let (table, to, spec) = (copy.from, quote(&copy.to), copy.by_log(&names.checkpoints));
+    let mut forward = vec![format!("CREATE TABLE {to} LIKE {}", table.sql())];
+    forward.extend(copy.form.iter().cloned().chain([spec.create_checkpoints(), spec.call(Task::Start)]));
+    let revert = vec![format!("DROP TABLE {}", quote(&names.checkpoints)), format!("DROP TABLE {to}")];
+    let mut make = step(format!("make a copy of {table}"), Phase::Expand, forward, revert)
+        .role(Role::TableCopy)
+        .why("A second table gets the new definition while it is empty. The agent notes the position of the binary log.");
+    make.add_targets(std::slice::from_ref(&table.name));
+
+    // A row that collides with an outdated one has changed too, so the log brings it.
+    let fill = copy.filled(format!("ON DUPLICATE KEY UPDATE {to}.{0} = {to}.{0}", quote(&copy.key[0])));
+    let compare = step(format!("compare a copy of {table}"), Phase::Validate, spec.call(Task::Compare), None)
+        .reverted_by(Action::Nothing)
+        .goes_through(table.rows)
+        .why("Rows that the binary log shows as changed are copied again, and checksums compare all rows.");
+    vec![make.unmerged(), fill, compare]
+}
+
+fn swap(rule: &RuleContext<'_>, forth: &Copy<'_>, back: &Copy<'_>, names: &Names, phase: Phase) -> Draft {
+    let statements = |copy: &Copy<'_>, retired: &str| {
+        let check = KnownObjects::of(rule, copy.from).only_left_by_copy(&copy.from.name, &copy.to);
+        vec![
+            guard::statement::<Mysql>(&check),
+            copy.by_log(&names.checkpoints).call(Task::Swap { retired: retired.to_owned() }),
+        ]
+    };
+    let name = format!("a copy of {} takes the name", forth.from);
+    let mut swap = step(name, phase, statements(forth, &names.old), statements(back, &names.copy))
+        .holds(forth.from, EXCLUSIVE)
+        .why("The last rows are copied under a short lock. A rollback brings the old table up to date in the same way.");
+    swap.step.needs_approval = false;
+    swap.unmerged()
+}
+
+fn drop_old(table: &str, names: &Names) -> Draft {
+    let drop = format!("DROP TABLE {}, {}", quote(&names.old), quote(&names.checkpoints));
+    let mut draft = step(format!("drop the old form of {table}"), Phase::Contract, drop, None)
+        .why("The old table was kept for a rollback.")
+        .finishes(Finish::RetiredTable);
+    draft.step.is_point_of_no_return = true;
+    draft.housekeeping().unmerged()
+}
