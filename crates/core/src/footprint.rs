@@ -241,7 +241,7 @@ fn folded(name: &str) -> String {
 }
 
 /// True when a definition has the last part of a name as a word.
-pub(crate) fn names(definition: &str, name: &str) -> bool {
+fn names(definition: &str, name: &str) -> bool {
     let (definition, name) = (definition.to_lowercase(), folded(name));
     let name = name.rsplit('.').next().unwrap_or_default();
     let is_letter = |character: char| character.is_alphanumeric() || character == '_';

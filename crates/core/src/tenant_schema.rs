@@ -3,7 +3,7 @@
 //! The database is a node, the *host*. It has the shared schemas and a *template*, and executes every step. Each tenant's schema is a node
 //! too. It executes the template's steps under its own name, and reports its objects under the template's.
 
-use crate::footprint::{Footprint, names};
+use crate::footprint::Footprint;
 use crate::ids::Version;
 use crate::node::Node;
 use crate::schema::Schema;
@@ -58,6 +58,14 @@ pub struct TenantSchema {
     pub host: String,
     /// Name of the template schema.
     pub template: String,
+}
+
+impl TenantSchema {
+    /// A text for people, with a tenant's schema before the names of the template's objects.
+    #[must_use]
+    pub fn qualify(&self, text: &str, tenant: &str) -> String {
+        text.replace(&format!("{}.", self.template), &format!("\"{tenant}\"."))
+    }
 }
 
 impl Schema {
@@ -123,22 +131,14 @@ impl State {
         })
     }
 
-    /// A footprint belongs to a whole change, so the SQL decides between the steps of one upgrade.
+    /// By the footprint of its whole change, which also has the tables behind views, functions and triggers.
     fn may_read(&self, reader: &Entry, shared: &Entry) -> bool {
-        let (mut step, tables) = (self.record_of(reader).step.clone(), &self.record_of(shared).step.targets);
-        let Some(Part::Tenants { template }) = step.part.take() else { return false };
-        if step.job.is_some() || self.changes[&reader.change].footprint.is_none() {
-            return true;
-        }
-        if tables.is_empty() {
-            return self.scope_of(reader.change).overlaps(&self.scope_of(shared.change));
-        }
-        let sql = Vec::from_iter(step.forward.sql_mut().into_iter().map(|sql| sql.replace('"', ""))).join(" ");
-        tables.iter().any(|table| {
-            let (_, name) = table.split_once('.').unwrap_or_default();
-            let is_shadowed = self.objects.0.contains_key(&format!("{template}.{name}"));
-            let is_qualified = sql.to_lowercase().contains(&table.replace('"', "").to_lowercase());
-            names(&sql, table) && (is_qualified || !is_shadowed)
-        })
+        let (step, tables) = (&self.record_of(reader).step, &self.record_of(shared).step.targets);
+        let scope = self.scope_of(reader.change);
+        let meets = match tables.is_empty() {
+            true => scope.overlaps(&self.scope_of(shared.change)),
+            false => tables.iter().any(|table| scope.uses(table)),
+        };
+        meets && step.part != Some(Part::Shared) && (step.forward != Action::Nothing || step.job.is_some())
     }
 }

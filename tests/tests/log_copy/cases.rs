@@ -51,6 +51,8 @@ async fn one_copy_takes_all_that_goes_through_the_rows_on_mariadb_or_mysql() {
     }
 
     scene.sql(TABLE).await;
+    let followed = scene.plan("ALTER TABLE t MODIFY a bigint; ALTER TABLE t ADD n int").await;
+    assert_eq!(Spec::new("a", chosen(), followed).step_between_releases(), None);
     for (has_replicas, rows, is_copied) in
         [(true, 1_000_000, true), (true, 1_000, false), (false, 1_000_000, false)]
     {
@@ -158,6 +160,41 @@ async fn settings_of_mariadb_or_mysql() {
         scene.sql("INSTALL SONAME 'auth_ed25519'; ALTER USER lockstep@'127.0.0.1' IDENTIFIED VIA ed25519 USING PASSWORD('secret')").await;
         let dsn = scene.shards.dsn(PRIMARY).replace("//root@", "//lockstep:secret@");
         lockstep_database::connect(chosen(), &dsn).unwrap().ledger().await.unwrap();
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rollback_changes_no_value_and_leaves_a_usable_counter_on_mariadb_or_mysql() {
+    let mut scene = Scene::start().await;
+    for (old, new, fit, misfit) in [
+        ("datetime", "datetime(6)", "'2020-01-02 03:04:05'", "'2020-12-31 23:59:59.7'"),
+        ("date", "datetime", "'2020-01-02'", "'2020-01-02 03:04:05'"),
+        ("float", "double", "0.1", "123456789.123"),
+        ("binary(3)", "varbinary(9)", "'a'", "'a'"),
+    ] {
+        scene
+            .sql(&format!(
+                "CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY, x {old}); INSERT INTO t VALUES (1, {fit})"
+            ))
+            .await;
+        let steps =
+            scene.plan(&format!("ALTER TABLE t MODIFY id bigint NOT NULL AUTO_INCREMENT, MODIFY x {new}")).await;
+        let at = steps.iter().position(is_swap).unwrap();
+        scene.forward(&steps[..=at]).await;
+        scene
+            .sql(&format!("INSERT INTO t VALUES (2, {misfit}), (1 << 40, NULL); DELETE FROM t WHERE id > 2"))
+            .await;
+        let job = scene.job(&steps[at], steps[at].revert.as_ref().unwrap());
+        let outcome = scene.execute(&job).await;
+        assert!(
+            matches!(&outcome, Err(Error::Blocked { problem, .. }) if problem.contains("id = 2")),
+            "{new}: {outcome:?}"
+        );
+
+        scene.sql("DELETE FROM t WHERE id = 2").await;
+        scene.execute(&job).await.unwrap();
+        scene.back(&steps[..at]).await;
+        scene.sql("INSERT INTO t () VALUES (); DROP TABLE t").await;
     }
 }
 

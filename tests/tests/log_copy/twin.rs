@@ -42,7 +42,7 @@ const VALUES: [Column; 13] = [
     ("json", "JSON_OBJECT('a', #)"),
     ("bit(12)", "#"),
     ("set('a', 'b')", "# % 4"),
-    ("time(6)", "SEC_TO_TIME(-# / 8)"),
+    ("time(2)", "SEC_TO_TIME(-# / 8)"),
     ("year", "1901 + # % 200"),
     ("point", "POINT(#, 1)"),
     ("double", "# / 7e0"),

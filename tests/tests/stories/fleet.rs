@@ -75,7 +75,7 @@ async fn tenants_of_mariadb_or_mysql() {
 
 async fn tenants_join_as_they_are_and_leave_when_dropped(engine: Engine) {
     let mut cluster = Cluster::start_watching(engine, true, 1, "1s").await;
-    let calls = "CREATE TABLE calls (id int PRIMARY KEY, next int)";
+    let calls = "CREATE TABLE calls (id int PRIMARY KEY, next int NOT NULL)";
     let keys = "CREATE INDEX by_next ON calls (next); ALTER TABLE calls ADD CONSTRAINT next_call FOREIGN KEY (next) REFERENCES calls (id)";
     let as_agent = if engine == Engine::Postgres { "SET ROLE lockstep; SET search_path = public;" } else { "" };
     cluster.apply("1_phone", &format!("{ADD_PHONE}; {calls}; {keys}"), &[]).await;
@@ -88,7 +88,12 @@ async fn tenants_join_as_they_are_and_leave_when_dropped(engine: Engine) {
             &format!("{as_agent} {ADD_PHONE}; {calls}; {keys}; CREATE INDEX their_own ON users (id)"),
         )
         .await;
-    cluster.sql("tenant_odd", &format!("{as_agent} ALTER TABLE users DROP COLUMN mail; {calls}")).await;
+    cluster
+        .sql(
+            "tenant_odd",
+            &format!("{as_agent} ALTER TABLE users DROP COLUMN mail; {}", calls.replace(" NOT NULL", "")),
+        )
+        .await;
     cluster.reload_with(toml::toml! { tenants = "tenant_*" });
     let status = cluster.wait_active(3).await;
     assert!(has(&status, "tenant_today", |node| node.own_indexes.contains("their_own") && node.drift.is_none()));
@@ -270,10 +275,10 @@ async fn a_schema_that_fits_into_no_command_is_adopted_and_joined() {
 async fn own_indexes_are_carried_through_a_type_change_and_its_rollback() {
     let tables = toml::toml! { clients.watch = false clients.interval = "200ms" };
     let mut cluster = Cluster::start_configured(Engine::Postgres, 1, 10, tables).await;
-    let create = "CREATE TABLE orders (id int PRIMARY KEY, abs int, note text)";
+    let create = "CREATE TABLE orders (id int PRIMARY KEY, abs int, note text, size int)";
     cluster.apply("1_orders", &format!("{create}; INSERT INTO orders VALUES (1, 2, 'a')"), &[]).await;
     cluster.shards.create("tenant_a", 1).await;
-    let own = "CREATE INDEX \"Own USING\" ON orders (abs DESC, id); COMMENT ON INDEX \"Own USING\" IS 'theirs';
+    let own = "CREATE INDEX \"Own USING\" ON orders (abs DESC, size); COMMENT ON INDEX \"Own USING\" IS 'theirs';
         CREATE INDEX computed ON orders (abs(abs)) INCLUDE (abs) WHERE note <> 'abs'";
     cluster.sql("tenant_a", &format!("SET ROLE lockstep; SET search_path = public; {create}; {own}")).await;
     cluster.reload_with(toml::toml! { tenants = "tenant_*" });
@@ -285,9 +290,11 @@ async fn own_indexes_are_carried_through_a_type_change_and_its_rollback() {
     };
     let before = indexes().await;
 
-    for (name, directive) in [("2_wider", ""), ("3_renamed", "-- lockstep: as total using abs back total\n")] {
-        let sql = format!("{directive}ALTER TABLE orders ALTER abs TYPE bigint");
-        cluster.apply(name, &sql, &["--retention", "0s", "--detach"]).await;
+    for (name, sql) in [
+        ("2_wider", "ALTER TABLE orders ALTER abs TYPE bigint, ALTER size TYPE bigint"),
+        ("3_renamed", "-- lockstep: as total using abs back total\nALTER TABLE orders ALTER abs TYPE bigint"),
+    ] {
+        cluster.apply(name, sql, &["--retention", "0s", "--detach"]).await;
         let client = cluster.client().await;
         let approve = async || {
             let _ = client.approve(name).await;

@@ -99,13 +99,16 @@ async fn a_copy_by_the_log_of_mariadb_or_mysql_is_rehearsed_replicated_and_rolle
         lockstep_database::local_mysql::chosen(),
         2,
         30_000,
-        toml::toml! { rehearsal.required = true },
+        toml::toml! { rehearsal.required = true copy.by_log = true },
     )
     .await;
     cluster.shards.let_agent_read_log(&node(1)).await;
+    if lockstep_database::local_mysql::chosen() == Engine::Mariadb {
+        cluster.sql(&node(1), "GRANT REPLICA MONITOR ON *.* TO lockstep@'127.0.0.1'").await;
+    }
+    let traffic = cluster.traffic("new", Release::New);
     cluster.join_replica(REPLICA, &node(1)).await;
     cluster.wait_active(3).await;
-    let traffic = cluster.traffic("new", Release::New);
     let file = cluster.shards.directory().join("1_index.sql");
     std::fs::write(&file, "ALTER TABLE users ADD INDEX by_id (id), ADD phone text, ALGORITHM = COPY").unwrap();
     run(&cluster, &format!("change apply {} --yes --until-usable", file.display()), 0).await;

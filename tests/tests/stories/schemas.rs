@@ -159,10 +159,15 @@ async fn shared_tables_are_safe_from_tenants_and_keep_what_a_late_one_needs() {
         cluster.wait_for(name, Status::Reverted).await;
     }
 
+    cluster.apply("2_view", "CREATE VIEW own_rates AS SELECT rate FROM rates", &[]).await;
     run(&cluster, "node park acme --reason test", 0).await;
     cluster.sql(&node(1), "ALTER TABLE acme.users ADD stray int").await;
     cluster
-        .apply("3_copy", "-- lockstep: revert SELECT 1\nUPDATE users SET visits = (SELECT rate FROM rates)", &[])
+        .apply(
+            "3_copy",
+            "-- lockstep: revert SELECT 1\nUPDATE users SET visits = (SELECT rate FROM own_rates)",
+            &[],
+        )
         .await;
     cluster.apply("4_other", "ALTER TABLE public.rates ADD note text", &[]).await;
     cluster

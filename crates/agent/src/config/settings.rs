@@ -235,8 +235,8 @@ settings! {
     /// How plans for MariaDB and MySQL copy tables; see [copies.md](copies.md).
     struct TableCopy in "copy." {
         /// Follow the binary log where the server and the table allow it, instead of using triggers.
-        by_log: bool = "true",
-        /// Copy a table by the log for every index build and rebuild, also if it is small or has no replicas.
+        by_log: bool = "false",
+        /// With `by_log`: copy a table for every index build and rebuild, also if it is small or has no replicas.
         always: bool = "false",
     }
 }

@@ -189,12 +189,11 @@ impl Databases {
         };
         expected.tables.retain(|name, _| offer.covers(name));
         expected.objects.values_mut().for_each(|objects| objects.retain(|name, _| offer.covers(name)));
-        let Drift { differences, left_out, .. } = Drift::of(&offer.schema, &expected);
+        let Drift { differences, left_out, .. } = Drift::of(&to_blame(&offer.schema, &expected), &expected);
         let mut repair = lockstep_planner::repair_statements(first.engine, &offer.schema, &expected);
         repair.truncate(if is_half_done { 0 } else { REPAIR_STATEMENTS_MAX });
-        if let Some(TenantSchema { template, .. }) = &offer.tenant {
-            let own = format!("\"{}\".", offer.name);
-            repair.iter_mut().for_each(|sql| *sql = sql.replace(&format!("{template}."), &own));
+        if let Some(schema) = &offer.tenant {
+            repair.iter_mut().for_each(|sql| *sql = schema.qualify(sql, &offer.name));
         }
         Error::SchemaDiffers {
             refusal,
@@ -204,6 +203,17 @@ impl Databases {
             repair,
         }
     }
+}
+
+/// Without the indexes that a node may have of its own, unless nothing else differs.
+fn to_blame(found: &Schema, expected: &Schema) -> Schema {
+    let mut common = found.clone();
+    for (name, table) in &mut common.tables {
+        let is_expected =
+            |index: &String| expected.tables.get(name).is_some_and(|model| model.indexes.contains_key(index));
+        table.indexes.retain(|name, index| index.unique || is_expected(name));
+    }
+    if common.differences(expected).is_empty() { found.clone() } else { common }
 }
 
 fn differing_position(refusal: &Refusal) -> Option<&Position> {

@@ -22,6 +22,9 @@ pub(crate) fn repair(node: &Node) -> String {
     }
     lines.extend(drift.differences.iter().map(|difference| format!("  {}", undo(difference))));
     lines.extend(unnamed(drift));
+    if let Some(schema) = &node.tenant_schema {
+        lines.iter_mut().for_each(|line| *line = schema.qualify(line, name));
+    }
     lines.push(format!(
         "its agent looks again every few seconds. If the change is to stay: make it on \
          every node, then: lockstep node accept {name} --reason ..."

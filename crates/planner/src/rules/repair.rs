@@ -1,4 +1,4 @@
-//! The statements that add what a database lacks. Deliberately absent: statements that drop or change anything, which only a person can decide.
+//! The statements that add what a database lacks. Deliberately absent: statements that drop anything or change a type, which only a person can decide.
 
 use crate::catalog::column::Attributes;
 use crate::name::{backquote, joined, quote};
@@ -29,6 +29,7 @@ impl Repair<'_> {
         let constraints = expected.constraints.iter().filter(|(name, _)| !found.constraints.contains_key(*name));
         columns
             .filter_map(|column| self.column(column))
+            .chain(expected.columns.iter().filter_map(|column| self.not_null(found, column)))
             .chain(indexes.filter_map(|(_, index)| self.index(index)))
             .chain(constraints.filter_map(|(name, constraint)| self.constraint(name, constraint)))
             .collect()
@@ -47,6 +48,15 @@ impl Repair<'_> {
             (!column.nullable).then(|| "NOT NULL".to_owned()),
         ];
         is_plain.then(|| self.alter(&joined(parts.into_iter().flatten(), " ", String::from)))
+    }
+
+    fn not_null(&self, found: &Table, column: &Column) -> Option<String> {
+        (!column.nullable && found.columns.contains(&Column { nullable: true, ..column.clone() })).then_some(())?;
+        match self.engine {
+            Engine::Postgres => Some(self.alter(&format!("ALTER COLUMN {} SET NOT NULL", quote(&column.name)))),
+            Engine::Mariadb | Engine::Mysql => Some(self.alter(&NewColumn::exactly(column).modifying())),
+            Engine::Sqlite => None,
+        }
     }
 
     fn index(&self, index: &Index) -> Option<String> {

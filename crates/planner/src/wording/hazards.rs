@@ -248,7 +248,7 @@ messages! {
     RollbackDropsPartitions: "a rollback drops the new partitions with the rows that they have by then";
     RollbackKeepsOption { name, table }: "a rollback leaves the {name} of {table} as it is";
     RollbackNeedsDefiner { name }: "a rollback gives trigger {name} its DEFINER back: if that is another user, the agent needs the \
-         right to set definers (docs/mariadb.md)";
+         right to set definers (docs/grants.md)";
     RollbackUnchecked { name }: "a rollback brings {name} back without a look at rows that break it";
     RowVersions { table, most, table_sql }: "from MySQL 8.0.29 on, {table} takes {most} columns that come or go at once; \
          beyond that the server refuses until `ALTER TABLE {table_sql} FORCE` has rewritten it";

@@ -16,7 +16,7 @@ pub(crate) use peer::Peer;
 /// A way to make a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
-    /// The plain statement, handed to Lockstep.
+    /// The plain statement, handed to Lockstep with `copy.by_log = true`.
     Lockstep,
     /// The same with `copy.by_log = false`.
     Triggers,

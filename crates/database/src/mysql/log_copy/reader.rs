@@ -14,6 +14,7 @@ use mysql_async::prelude::Queryable as _;
 use mysql_async::{BinlogStream, BinlogStreamRequest, Conn, Row};
 use serde::{Deserialize, Serialize};
 use std::ops::RangeInclusive;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 use tokio::time::{Instant, timeout};
 
@@ -140,7 +141,10 @@ impl Reader {
                 return Ok(Outcome::Partly);
             }
             self.gap = match timeout(SILENCE_MAX, stream.next()).await {
-                Ok(Some(Ok(event))) => self.take(&event, position, keys).err(),
+                // A value that the driver panics on must not end the agent.
+                Ok(Some(Ok(event))) => catch_unwind(AssertUnwindSafe(|| self.take(&event, position, keys)))
+                    .unwrap_or(Err(Gap::Unreadable))
+                    .err(),
                 Ok(Some(Err(error))) if code(&error) == Some(NO_SUCH_POSITION) => Some(Gap::Position),
                 Ok(Some(Err(error))) => return Err(meaning(&self.server.place, "reading the binary log", &error)),
                 Ok(None) | Err(_) => return Err(self.lost("the server sends nothing")),

@@ -37,7 +37,7 @@ use lockstep_core::step::Action;
 /// What to do for the first of the statements that are left, and how many that covers.
 pub(crate) fn plan(target: Target, rest: &[script::Statement], catalog: &mut Catalog) -> (usize, Planned) {
     let mut rule = RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
-    match table::one_copy::with_following(&mut rule) {
+    match table::consecutive::plan(&mut rule) {
         Some((taken, drafts)) => (taken, Ok(drafts)),
         None => (1, of_statement(&mut rule).map(|drafts| with_log_events(rule.catalog, drafts))),
     }

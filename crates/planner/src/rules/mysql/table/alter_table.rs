@@ -83,7 +83,7 @@ fn by_state(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> Pla
     }
     let is_empty = found.is_empty_here() && clauses.iter().all(asks_nothing_of_clients);
     if !is_empty {
-        return one_copy::plan(rule, &found, clauses);
+        return one_copy::plan(rule, &found, |rule, copying| in_use(rule, name, clauses.clone(), copying));
     }
     let before = rule.catalog.clone();
     match in_use(rule, name, clauses.clone(), Copying::None) {
@@ -192,12 +192,7 @@ fn pass(clause: &Clause, all: &[Clause]) -> u8 {
 }
 
 /// Plans each clause in place, or as a part of one copy of the table.
-pub(super) fn in_use(
-    rule: &mut RuleContext<'_>,
-    name: &str,
-    mut clauses: Vec<Clause>,
-    copying: Copying,
-) -> Planned {
+fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, copying: Copying) -> Planned {
     let mut all = Drafts::default();
     while let Some(key) = take_redefined(&mut clauses) {
         all.append(index::replaced(rule, &rule.found(name)?, &key)?);

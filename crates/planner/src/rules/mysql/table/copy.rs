@@ -14,6 +14,7 @@ use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::dialect::TableInfo;
 use crate::rules::mysql::object::trigger;
 use crate::rules::mysql::schema::collation;
+use crate::rules::mysql::syntax::column::NewColumn;
 use crate::rules::mysql::syntax::text::{includes, literal, quote, quoted_list};
 use crate::rules::mysql::{schema, sync};
 use crate::rules::strategy::backfill;
@@ -35,6 +36,8 @@ pub(crate) struct Copy<'a> {
     pub(crate) form: Vec<String>,
     /// Columns of both that identify a row.
     pub(crate) key: Vec<String>,
+    /// True: the other has the old types, which may not hold every value.
+    pub(crate) is_rollback: bool,
 }
 
 /// In the order in which they are made: a row that goes is noticed before any row comes.
@@ -312,10 +315,20 @@ impl Copy<'_> {
             same
         } else if types::is_text(from) && types::is_text(to) {
             format!("CAST({other} AS BINARY) <=> CAST({} AS BINARY)", self.alike(pair, row))
-        } else if from == to || types::are_comparable(from, to) {
+        } else if self.is_rollback && from != to && types::is_text(from) {
+            // As a number, '007' would equal 7.
+            let [one, other] = [one, other].map(|value| format!("CAST(CONVERT({value} USING utf8mb4) AS BINARY)"));
+            format!("{other} <=> {one}")
+        } else if from == to || types::are_comparable(from, to) || (self.is_rollback && !is_set_by_server(pair.0))
+        {
             format!("{other} <=> {one}")
         } else {
             format!("({other} IS NULL) = ({one} IS NULL)")
         }
     }
+}
+
+/// Nobody wrote the fractions of a second that the server itself puts in.
+fn is_set_by_server(column: &Column) -> bool {
+    NewColumn::of(column).on_update.is_some() || column.default.as_deref().is_some_and(types::is_now)
 }

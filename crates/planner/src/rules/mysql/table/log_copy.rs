@@ -79,6 +79,7 @@ pub(super) fn plan(
         becomes: &becomes,
         form,
         key: key.to_vec(),
+        is_rollback: false,
     };
     let back = Copy {
         from: &after,
@@ -86,6 +87,7 @@ pub(super) fn plan(
         becomes: &found.table,
         form: Vec::new(),
         key: key.to_vec(),
+        is_rollback: true,
         ..forth
     };
     rebuild::refuse_computed_in_utc(&forth)?;

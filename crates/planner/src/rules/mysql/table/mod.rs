@@ -2,6 +2,7 @@
 
 pub(crate) mod alter_table;
 pub(crate) mod charset;
+pub(crate) mod consecutive;
 pub(crate) mod copy;
 pub(crate) mod create_table;
 pub(crate) mod drop_table;

@@ -4,15 +4,12 @@ use crate::draft::{Drafts, Role};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::syntax::clause::Clause;
 use crate::rules::mysql::syntax::key::KeyKind;
-use crate::rules::mysql::syntax::table::AlterTable;
 use crate::rules::mysql::syntax::table_option::OptionKind;
-use crate::rules::mysql::syntax::text::same;
-use crate::rules::mysql::syntax::{self, Statement};
-use crate::rules::mysql::table::{alter_table, log_copy, rebuild};
+use crate::rules::mysql::table::{log_copy, rebuild};
 use crate::rules::rule::Planned;
-use crate::script::{self, Directive};
+use crate::script::Directive;
 use crate::tokens::tokens;
-use lockstep_core::step::Action;
+use lockstep_core::step::{Action, Phase};
 
 /// A replica repeats a build of so many rows within about a second.
 const SMALL_ROWS_MAX: u64 = 100_000;
@@ -51,14 +48,17 @@ fn fills(drafts: &Drafts) -> bool {
     drafts.steps.iter().any(|draft| matches!(draft.step.forward, Action::Backfill(_)))
 }
 
-fn copies_by_log(drafts: &Drafts) -> bool {
+pub(super) fn copies_by_log(drafts: &Drafts) -> bool {
     drafts.steps.iter().any(|draft| draft.role == Some(Role::TableCopy))
 }
 
 /// A copy by triggers has no way back, so it takes only the clauses that need it, unless the statement asks.
-pub(super) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: Vec<Clause>) -> Planned {
-    let with =
-        |rule: &mut RuleContext<'_>, copying| alter_table::in_use(rule, &found.name, clauses.clone(), copying);
+/// `with` plans the statement for one choice.
+pub(super) fn plan(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    with: impl Fn(&mut RuleContext<'_>, Copying) -> Planned,
+) -> Planned {
     if rule.statement.conversion().is_some() {
         return with(rule, Copying::None);
     } else if rule.statement.says(&Directive::Copy) {
@@ -77,10 +77,23 @@ pub(super) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: Vec<C
         () => return Ok(in_place),
     };
     let after = std::mem::replace(rule.catalog, before);
-    Ok(with(rule, copying).ok().filter(copies_by_log).unwrap_or_else(|| {
+    // A swap that waits for the old release holds back all later statements on its table. A second column does not.
+    let is_in_the_way = copying == Copying::Heavy && !copies_by_log(&in_place) && is_named_later(rule, found);
+    let suits = |copy: &Drafts| copies_by_log(copy) && !(is_in_the_way && waits_for_clients(copy));
+    Ok(with(rule, copying).ok().filter(suits).unwrap_or_else(|| {
         *rule.catalog = after;
         in_place
     }))
+}
+
+fn is_named_later(rule: &RuleContext<'_>, found: &TableInfo) -> bool {
+    rule.later
+        .iter()
+        .any(|later| tokens(rule.target.engine, &later.sql).iter().any(|token| token.names(&found.name)))
+}
+
+fn waits_for_clients(drafts: &Drafts) -> bool {
+    drafts.steps.iter().any(|draft| draft.step.phase == Phase::SwitchWrites)
 }
 
 /// `ALGORITHM [=] COPY`
@@ -88,46 +101,4 @@ fn asks_for_copy(rule: &RuleContext<'_>) -> bool {
     let mut words = tokens(rule.target.engine, &rule.statement.sql);
     words.retain(|token| !token.is_symbol("="));
     words.windows(2).any(|pair| pair[0].is_word("algorithm") && pair[1].is_word("copy"))
-}
-
-/// One copy by the log for this statement and the following ones on its table, and how many statements that covers.
-pub(crate) fn with_following(rule: &mut RuleContext<'_>) -> Option<(usize, Drafts)> {
-    let engine = rule.catalog.mysql.copies_by_log.then_some(rule.target.engine)?;
-    let read = |statement: &script::Statement| match syntax::parse(engine, &statement.sql) {
-        Ok(Statement::AlterTable(alter))
-            if statement.directives.is_empty() && alter.clauses.iter().all(can_be_merged) =>
-        {
-            Some(alter)
-        }
-        _ => None,
-    };
-    let (mut all, mut taken): (AlterTable, _) = (read(rule.statement)?, 1);
-    for next in rule.later.iter().map_while(read) {
-        let is_changed =
-            |column: &str| all.clauses.iter().filter_map(changed_column).any(|earlier| same(earlier, column));
-        if next.name != all.name || next.clauses.iter().filter_map(changed_column).any(is_changed) {
-            break;
-        }
-        all.clauses.extend(next.clauses);
-        taken += 1;
-    }
-    let before = (taken > 1).then(|| rule.catalog.clone())?;
-    let drafts = alter_table::plan(rule, all).ok().filter(copies_by_log);
-    if drafts.is_none() {
-        *rule.catalog = before;
-    }
-    Some((taken, drafts?))
-}
-
-/// Such clauses mean the same in one statement as in several, if each column is changed once.
-fn can_be_merged(clause: &Clause) -> bool {
-    changed_column(clause).is_some()
-        || matches!(clause, Clause::AddKey(key) if key.kind != KeyKind::Primary && !key.if_not_exists)
-}
-
-fn changed_column(clause: &Clause) -> Option<&str> {
-    match clause {
-        Clause::Change { from, new, .. } if same(from, &new.name) && new.position.is_none() => Some(from),
-        _ => None,
-    }
 }

@@ -74,7 +74,15 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
     refuse_keys(found, &becomes, &key)?;
     refuse_new_unique_key(found, &becomes)?;
     conversion::check_copy(found, &becomes)?;
-    let come = Copy { target: rule.target, from: found, to: names.copy.clone(), becomes: &becomes, form, key };
+    let come = Copy {
+        target: rule.target,
+        from: found,
+        to: names.copy.clone(),
+        becomes: &becomes,
+        form,
+        key,
+        is_rollback: false,
+    };
     refuse_computed_in_utc(&come)?;
     let keys = Keys { indexes: Vec::new(), foreign: schema::foreign_keys(&found.table).collect() };
     let (children, changed) = (children(rule, found, &becomes)?, changed_types(found, &becomes));

@@ -90,6 +90,7 @@ impl OwnIndexes<'_, '_> {
     }
 
     /// The indexes that the plan does not know and that their printed definition describes completely, each with its twin.
+    /// The twins for another column are among them: one of those may have the index's name by the swap.
     fn originals(&self, Columns { indexed, other }: Columns<'_>) -> String {
         let known = joined(shadow::known(self.rule, self.found, self.column).names(), ", ", |name| literal(name));
         let (indexes, twin) = (self.indexes(), self.twin_name(other, "indexrelid"));
@@ -98,7 +99,7 @@ impl OwnIndexes<'_, '_> {
              (SELECT indexrelid::pg_catalog.regclass FROM {indexes} WHERE relname = twin AND indisvalid) AS twin_id, \
              pg_catalog.substring(pg_catalog.pg_get_indexdef(indexrelid), '^(?:[^\"(]|\"[^\"]*\")* (USING .*)$') AS body \
              FROM {indexes}, {twin} AS twin WHERE indisvalid AND NOT (indisunique OR indisexclusion OR indisclustered) AND reltablespace = 0 \
-             AND relname !~ '^lockstep_' AND relname <> ALL (ARRAY[{known}]::text[]) \
+             AND (relname !~ '^lockstep_' OR relname ~ '^{TWIN_PREFIX}') AND relname <> ALL (ARRAY[{known}]::text[]) \
              AND indexrelid IN (SELECT objid FROM pg_catalog.pg_depend WHERE classid = pg_class.tableoid AND refclassid = classid \
              AND refobjid = indrelid AND refobjsubid = {})",
             self.number(indexed)
