@@ -22,8 +22,14 @@ const CASCADE: &str = "ON DELETE CASCADE ON UPDATE CASCADE";
 const SET_NULL: &str = "ON DELETE SET NULL ON UPDATE CASCADE";
 const RENAMED: &str = "ALTER TABLE users RENAME COLUMN team TO team_id;";
 
-/// On MariaDB other rules are refused, as its triggers do not see what they write.
-const MARIADB: [Story; 1] = [Story { change: RENAMED, column_after: "team_id", rules: "ON DELETE CASCADE" }];
+const COPIED: &str = "ALTER TABLE users MODIFY id bigint NOT NULL;";
+
+/// On MariaDB a rename is refused with other rules, as its triggers do not see what they write.
+const MARIADB: [Story; 3] = [
+    Story { change: RENAMED, column_after: "team_id", rules: "ON DELETE CASCADE" },
+    Story { change: COPIED, column_after: "team", rules: CASCADE },
+    Story { change: COPIED, column_after: "team", rules: SET_NULL },
+];
 
 const POSTGRES: [Story; 3] = [
     Story { change: RENAMED, column_after: "team_id", rules: CASCADE },

@@ -44,8 +44,13 @@ async fn run(options: &Options) -> Result<()> {
         let with_peers = |ways: &[Way]| options.chosen(&[ways, &peers].concat());
 
         if engine == Engine::Mysql {
-            traffic::run(&mut ground, Change::WiderKey, &with_peers(&[Way::Lockstep, Way::Triggers]), options)
-                .await?;
+            traffic::run(
+                &mut ground,
+                Change::WiderKey,
+                &with_peers(&[Way::Lockstep, Way::Triggers, Way::Paused]),
+                options,
+            )
+            .await?;
             continue;
         }
         if options.has(Part::Fill) || options.has(Part::Quiet) || options.has(Part::Copy) {

@@ -20,7 +20,7 @@ pub(crate) enum Part {
 
 /// `--only fill|quiet|reader|copy`, `--engines postgres,mariadb`, `--rounds 3`, `--rows 1000000`, `--rate 300` (transactions a second),
 /// `--before 10` (seconds of traffic before each way begins, measured as "no change"), `--holding 10` (seconds that the reader holds the table),
-/// `--ways lockstep,triggers,loop,retry,plain,reshape,pt-online-schema-change,gh-ost` (default: all).
+/// `--ways lockstep,triggers,paused,loop,retry,plain,reshape,pt-online-schema-change,gh-ost` (default: all).
 #[derive(Debug)]
 pub(crate) struct Options {
     only: Option<Part>,
@@ -105,11 +105,12 @@ fn way(name: &str) -> Result<Way> {
     match name {
         "lockstep" => Ok(Way::Lockstep),
         "triggers" => Ok(Way::Triggers),
+"paused" => Ok(Way::Paused),
         "loop" => Ok(Way::ByHand),
         "retry" => Ok(Way::Retry),
         "plain" => Ok(Way::Plain),
         _ => Peer::ALL.into_iter().find(|peer| peer.program() == name).map(Way::Peer).context(
-            "the ways are lockstep, triggers, loop, retry, plain, reshape, pt-online-schema-change and gh-ost",
+            "the ways are lockstep, triggers, paused, loop, retry, plain, reshape, pt-online-schema-change and gh-ost",
         ),
     }
 }

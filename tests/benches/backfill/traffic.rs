@@ -113,7 +113,9 @@ async fn measure(place: &Place, change: Change, way: Way, options: &Options) -> 
     let ((backfill, end), lag) = tokio::join!(work, watch);
     let (backfill, lag) = (backfill?, lag.transpose()?);
     let samples = application.finish().await?;
-    change.verify(place).await?;
+    if way != Way::Paused {
+        change.verify(place).await?;
+    }
     Ok(Measurement {
         before: samples.within(before, begin),
         during: samples.within(begin, end),

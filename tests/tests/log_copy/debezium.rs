@@ -66,9 +66,16 @@ async fn debezium_follows_every_step() {
     let mut consumer = Consumer { events: BufReader::new(debezium.stdout.take().unwrap()).lines(), rows: 0 };
     consumer.sees_a_new_row(&scene, "its start").await;
 
-    let by_triggers = ("-- lockstep: copy\nALTER TABLE t MODIFY last bigint".to_owned(), false);
+    let by_triggers = [
+        "ALTER TABLE t MODIFY email text",
+        "ALTER TABLE t ADD size int NOT NULL DEFAULT 1",
+        "ALTER TABLE t MODIFY size bigint NOT NULL DEFAULT 1",
+        "ALTER TABLE t MODIFY score bigint NOT NULL DEFAULT 1",
+        "-- lockstep: copy\nALTER TABLE t MODIFY last bigint",
+    ]
+    .map(|change| (change.to_owned(), false));
     for (change, by_log) in
-        CHANGES.map(|clause| (format!("ALTER TABLE t {clause}"), true)).into_iter().chain([by_triggers])
+        CHANGES.map(|clause| (format!("ALTER TABLE t {clause}"), true)).into_iter().chain(by_triggers)
     {
         let steps = scene.plan_with(&change, |catalog| catalog.mysql.copies_by_log = by_log).await;
         let reversible = Vec::from_iter(steps.iter().take_while(|step| step.revert.is_some()));

@@ -190,8 +190,8 @@ messages! {
     CommentLost { old, old_sql, new_sql }: "a comment of {old} is lost, on a rollback too: to keep it, write `CHANGE \
          {old_sql} {new_sql} ... COMMENT '...'` with the whole definition";
     ConversionFailsWrites: "a write fails if the directive itself raises an error, as for an invalid date: cover such values with CASE";
-    ColumnSwapStopsConsumers { column }: "something reads the binary log, and Debezium stops when the two forms of {column} exchange \
-         their names: if it reads this table, write `-- lockstep: copy` above the statement";
+    CopyWithParent { name, parent }: "while {name} is copied, the first write of each row also locks its row of {parent} for sharing, \
+         which can deadlock; for a moment after the swap, rows of the old table can still block a delete from {parent}";
     CopyByLog { name }: "a second {name} takes as much room again until the old one is dropped, which ends the way back; readers of the \
          binary log see one event for each row, in tables whose names contain `lockstep_`; a transaction that begins just before the \
          swap can read slightly outdated rows";

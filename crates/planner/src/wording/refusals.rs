@@ -345,8 +345,10 @@ messages! {
         "do it {IN_A_WINDOW}";
     CopyOfVersioned { name }: "{name} is system-versioned, and a copy would have no history", "do it {IN_A_WINDOW}";
     CopyWithCascade { name, key }:
-        "{name} would have to be copied, and foreign key {key} writes it by itself: triggers do not see that",
+        "{name} would have to be copied, and its own writes cascade back to it by foreign key {key}",
         "{DROP_KEY_FIRST}";
+    DropBesideFulltext { column, index }: "the server blocks writes while it drops {column}, because of the full-text index {index}",
+        "leave the column unused, or do it {IN_A_WINDOW}";
     CopyWithChecks { name }: "{name} would have to be copied, and its checks would get other names", "do it {IN_A_WINDOW}";
     CopyComputesInUtc { name, column }:
         "{name} would have to be copied in UTC, which could change {column}: it is computed from a timestamp",

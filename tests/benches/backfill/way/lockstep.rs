@@ -1,9 +1,10 @@
 //! The plain statement, handed to the `lockstep` command; one agent, as it comes.
 
 use crate::ground::Place;
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use lockstep_client::{Client, Options};
 use lockstep_core::step::Phase;
+use lockstep_database::plain::Value;
 use lockstep_tests::agent::{self, ADMIN_TOKEN, free_address, program};
 use lockstep_tests::wait;
 use std::process::Stdio;
@@ -46,9 +47,7 @@ impl Agent {
     /// Applies a statement with every approval, no retention and no rehearsal, and waits until it has settled. Returns the duration of
     /// its backfill, if it has one.
     pub(super) async fn apply(&self, statement: &str, place: &Place) -> Result<Option<Duration>> {
-        let file = place.folder.join(format!("{CHANGE}.sql")).display().to_string();
-        std::fs::write(&file, statement)?;
-        self.change(&["apply", "--yes", "--detach", "--no-rehearsal", "--retention=0s", &file]).await?;
+        self.submit(statement, place).await?;
         self.change(&["approve", CHANGE, "--all"]).await?;
         self.change(&["wait", CHANGE]).await?;
 
@@ -56,6 +55,24 @@ impl Agent {
         let backfill = change.steps.iter().find(|record| record.step.phase == Phase::Backfill);
         let measured = backfill.and_then(|record| record.measurements.values().next());
         Ok(measured.map(|measured| Duration::from_millis(measured.duration_ms)))
+    }
+
+    /// Returns once the copy has rows, and is paused.
+    pub(super) async fn pause_in_backfill(&self, statement: &str, place: &Place) -> Result<()> {
+        self.submit(statement, place).await?;
+        wait::until("the copy has rows", async || {
+            let tables = place.connection.query("SHOW TABLES LIKE '%lockstep_copy%'", &[]).await?;
+            let copy = tables.iter().flatten().find_map(Value::as_text).context("no copy")?;
+            place.connection.query(&format!("SELECT 1 FROM `{copy}` LIMIT 1"), &[]).await?.pop().context("no row")
+        })
+        .await;
+        self.change(&["pause", CHANGE, "--reason", "benchmark"]).await
+    }
+
+    async fn submit(&self, statement: &str, place: &Place) -> Result<()> {
+        let file = place.folder.join(format!("{CHANGE}.sql")).display().to_string();
+        std::fs::write(&file, statement)?;
+        self.change(&["apply", "--yes", "--detach", "--no-rehearsal", "--retention=0s", &file]).await
     }
 
     async fn change(&self, arguments: &[&str]) -> Result<()> {

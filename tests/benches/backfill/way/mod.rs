@@ -13,6 +13,8 @@ use std::time::Duration;
 
 pub(crate) use peer::Peer;
 
+const PAUSE: Duration = Duration::from_secs(10);
+
 /// A way to make a change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Way {
@@ -20,6 +22,8 @@ pub(crate) enum Way {
     Lockstep,
     /// The same with `copy.by_log = false`.
     Triggers,
+    /// A copy by the log that is paused in its backfill, and never ends.
+    Paused,
     /// A nullable column, batches by the key, then NOT NULL. For [`Change::FilledColumn`] only.
     ByHand,
     /// The plain statement with a lock timeout, repeated until it succeeds.
@@ -33,6 +37,7 @@ pub(crate) enum Way {
 /// A way with everything that must run before the clock starts.
 pub(crate) enum Ready {
     Lockstep(Box<Agent>),
+    Paused { _agent: Box<Agent> },
     ByHand,
     Retry,
     Plain,
@@ -44,6 +49,7 @@ impl fmt::Display for Way {
         formatter.write_str(match self {
             Self::Lockstep => "Lockstep",
             Self::Triggers => "Lockstep with triggers",
+            Self::Paused => "Lockstep, paused",
             Self::ByHand => "hand-written loop",
             Self::Retry => "lock timeout and retry",
             Self::Plain => "plain `ALTER`",
@@ -57,6 +63,11 @@ impl Way {
         Ok(match self {
             Self::Lockstep | Self::Triggers => {
                 Ready::Lockstep(Box::new(Agent::start(place, self == Self::Lockstep).await?))
+            }
+            Self::Paused => {
+                let agent = Agent::start(place, true).await?;
+                agent.pause_in_backfill(&Change::WiderKey.statement(place.engine), place).await?;
+                Ready::Paused { _agent: Box::new(agent) }
             }
             Self::ByHand => Ready::ByHand,
             Self::Retry => Ready::Retry,
@@ -76,6 +87,7 @@ impl Ready {
                 ensure!(change == Change::FilledColumn, "there is no hand-written loop for {change:?}");
                 return by_hand::fill(place).await.map(Some);
             }
+            Self::Paused { .. } => tokio::time::sleep(PAUSE).await,
             Self::Retry => by_hand::retry(&statement, place).await?,
             Self::Plain => place.connection.batch(&statement).await?,
             Self::Peer(peer) => peer.run(change, place).await?,

@@ -85,7 +85,8 @@ impl RuleContext<'_> {
 
     /// The statement that drops a column without an index. It rewrites the table wherever adding one in the middle does.
     pub(crate) fn drop_column(&self, found: &TableInfo, column: &str) -> String {
-        self.alter(found, format!("DROP COLUMN {}", quote(column)), self.adding_column(true))
+        let algorithm = if is_compressed(found) { Algorithm::Inplace } else { self.adding_column(true) };
+        self.alter(found, format!("DROP COLUMN {}", quote(column)), algorithm)
     }
 
     /// True where the server makes a column NOT NULL in a copy of the table only: MariaDB takes NULL in a `timestamp` for the present time.
@@ -119,10 +120,9 @@ impl RuleContext<'_> {
 
     /// Refuses a new column where `ALGORITHM=INSTANT` would fail.
     pub(crate) fn refuse_unless_instant(&self, found: &TableInfo) -> Result<(), Refused> {
-        let options = found.table.options.get("options").map(|options| options.to_lowercase()).unwrap_or_default();
         if schema::keys(&found.table).any(|key| key.kind == KeyKind::Fulltext) {
             Err(refusal!(ColumnNeedsRebuild { table: found, cause: "has a full-text index" }))
-        } else if options.contains("row_format=compressed") {
+        } else if is_compressed(found) {
             Err(refusal!(ColumnNeedsRebuild { table: found, cause: "is compressed" }))
         } else {
             self.refuse_beside_virtual_index(found)
@@ -150,4 +150,12 @@ impl RuleContext<'_> {
         self.is_old_mysql()
             .then(|| hazard!(RowVersions { table: found, most: ROW_VERSIONS_MAX, table_sql: found.sql() }))
     }
+}
+
+pub(crate) fn is_compressed(found: &TableInfo) -> bool {
+    found
+        .table
+        .options
+        .get("options")
+        .is_some_and(|options| options.to_lowercase().contains("row_format=compressed"))
 }

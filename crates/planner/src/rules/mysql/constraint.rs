@@ -59,7 +59,7 @@ pub(crate) fn keeping((name, index): (&String, &Index)) -> String {
 }
 
 /// The clause that adds a foreign key of the catalog once more, and keeps its index.
-fn adding_again(table: &Table, key: &ForeignKey) -> String {
+pub(crate) fn adding_again(table: &Table, key: &ForeignKey) -> String {
     let others = made_for(table, key).filter(|(index, _)| !same(index, &key.name));
     others.map(|index| keeping(index) + ", ").chain([key.adding()]).collect()
 }
@@ -78,7 +78,7 @@ pub(crate) fn without(rule: &RuleContext<'_>, found: &TableInfo, key: &ForeignKe
 }
 
 /// Rows that point at nothing.
-fn orphans(table: &str, key: &ForeignKey) -> Assertion {
+pub(crate) fn orphans(table: &str, key: &ForeignKey) -> Assertion {
     let (child, parent, pairs) = (quote(table), quote(&key.target), key.columns.iter().zip(&key.target_columns));
     let points = joined(pairs, " AND ", |(own, other)| format!("parent.{} = child.{}", quote(other), quote(own)));
     let given = joined(&key.columns, " AND ", |own| format!("child.{} IS NOT NULL", quote(own)));

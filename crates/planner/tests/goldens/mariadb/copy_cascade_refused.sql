@@ -1,4 +1,3 @@
-CREATE TABLE teams (id int NOT NULL AUTO_INCREMENT PRIMARY KEY);
-CREATE TABLE users (id int PRIMARY KEY, team int, CONSTRAINT of_team FOREIGN KEY (team) REFERENCES teams (id) ON DELETE CASCADE);
+CREATE TABLE users (id int PRIMARY KEY, boss int, CONSTRAINT of_boss FOREIGN KEY (boss) REFERENCES users (id) ON DELETE CASCADE);
 -- change
-ALTER TABLE users MODIFY id bigint NOT NULL;
+ALTER TABLE users ADD twice int AS (id * 2) STORED;

@@ -1,4 +1,7 @@
 //! A column in a form that the server would copy the table for: a second column, kept in step, that takes the name over.
+//!
+//! Debezium applies the clauses of an `ALTER` one after the other, and loses a column when two exchange their names. So where the binary log
+//! has readers, the new column starts under a third name. A placeholder keeps whichever name is free, because triggers write to both.
 
 use crate::draft::Draft;
 use crate::name::own;
@@ -8,21 +11,30 @@ use crate::rules::mysql::column::{conversion, misfits, second_key, types};
 use crate::rules::mysql::dialect::Mysql;
 use crate::rules::mysql::lock::{Algorithm, COPY};
 use crate::rules::mysql::syntax::column::{NewColumn, Position};
-use crate::rules::mysql::syntax::text::quote;
+use crate::rules::mysql::syntax::text::{literal, quote};
 use crate::rules::mysql::{revert_clause, schema, sync};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::{guard, shadow_column};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{Assertion, Phase};
+use lockstep_sql::guard::Query;
+
+/// The comment that marks a placeholder.
+const PLACEHOLDER: &str = "'Lockstep placeholder'";
 
 /// The new form takes the name over. Clients say one name all the time; the server converts what they write.
 pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     let &Redefinition { rule, found, there, new, ref made, ref shown } = change;
     refuse(change)?;
     let (other, is_hidden) = (own("other", &[&found.name, &there.name]), rule.can_hide_columns());
-    let beside = |form: &NewColumn| NewColumn {
-        name: other.clone(),
+    let has_log_readers = rule.catalog.mysql.has_log_readers;
+    let (coming, purpose) = match has_log_readers {
+        true => (own("next", &[&found.name, &there.name]), "next"),
+        false => (other.clone(), "follow"),
+    };
+    let beside = |form: &NewColumn, name: &str| NewColumn {
+        name: name.to_owned(),
         invisible: is_hidden,
         not_null: false,
         default: None,
@@ -32,19 +44,22 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
         ..form.clone()
     };
     let (keys, name) = (Keys::of(found, &there.name, &other)?, quote(&there.name));
+    // Also rows that were updated while an interrupted step had dropped a trigger.
+    let is_behind = |column| format!("NOT (CAST({} AS BINARY) <=> CAST({name} AS BINARY))", quote(column));
     let come = Shadow {
-        new: beside(new),
+        new: beside(new, &coming),
         shown: format!("the new form of {shown}"),
         using: &name,
-        // Also rows that were updated while an interrupted step had dropped a trigger.
-        only_where: format!("NOT (CAST({} AS BINARY) <=> CAST({name} AS BINARY))", quote(&other)),
-        triggers: &triggers(change, &other),
-        keys: keys.twins(found),
+        only_where: is_behind(&coming),
+        triggers: &triggers(change, purpose, &coming),
+        keys: Keys::of(found, &there.name, &coming)?.twins(found),
         moving: new.on_update.is_some().then_some(&there.name),
     };
     let named = keys.named(rule, found);
     let go = Shadow {
-        new: beside(&NewColumn::of(there)),
+        new: beside(&NewColumn::of(there), &other),
+        only_where: is_behind(&other),
+        triggers: &triggers(change, "follow", &other),
         shown: format!("the old form of {shown}"),
         keys: keys.clone(),
         ..come.clone()
@@ -52,7 +67,13 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     let all_known = shadow::all_known(change, &there.name);
     let mut swap = swap(change, &come.new, &go.new);
     guard::protect::<Mysql>(&mut swap, &found.name, all_known.clone());
-    let compare = shadow_column::compare(shown, are_equal(change, &quote(&other))).goes_through(found.rows);
+    if has_log_readers {
+        guard::prepend(&mut swap, vec![is_placeholder(&found.name, &other)]);
+        guard::protect_revert(&mut swap, is_placeholder(&found.name, &coming));
+    }
+    let compare = shadow_column::compare(shown, are_equal(change, &quote(&coming))).goes_through(found.rows);
+    let (hold, free) =
+        has_log_readers.then(|| (hold_name(change, &go), hold_name(change, &come).reversed())).unzip();
     let mut built = come.build(rule, found)?;
     built.add.require([all_known]);
     second_key::await_decision(&mut built, &keys, shown);
@@ -62,12 +83,16 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
         || [&there.default, &new.default].into_iter().flatten().any(|default| types::is_now(default));
     let is_misfit = conversion::not_exactly(&there.data_type, &name).filter(|_| !is_set_by_server);
     let fits = is_misfit.map(|is_misfit| shadow_column::fits(found, &there.name, &there.data_type, &is_misfit));
-    let came_back = came_back(change, &quote(&other), is_set_by_server);
+    let came_back = |column| came_back(change, &quote(column), is_set_by_server);
+    steps.push(came_back(&coming));
+    steps.extend(hold);
     match misfits::around_swap(found, there, &other).filter(|_| !is_set_by_server) {
         // A rollback that cannot go on must stop before it makes writes fail.
-        Some([seal, open]) => steps.extend([came_back.clone(), seal, swap, came_back.clone(), open, came_back]),
-        None => steps.extend([came_back.clone(), swap, came_back]),
+        Some([seal, open]) => steps.extend([seal, swap, came_back(&other), open]),
+        None => steps.push(swap),
     }
+    steps.extend(free);
+    steps.push(came_back(&other));
     // The triggers do not keep new characters from the old column.
     let in_old_charset = change.in_old_charset();
     let holds_more = fits.is_some() && in_old_charset.is_none();
@@ -93,9 +118,6 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
         .with_hazards([wider].into_iter().chain(shadow::implicit_defaults(found)))
         .with_hazard(hazard!(BothTypes { column: shown, from, to: new.data_type }))
         .with_hazards((!is_hidden).then(|| hazard!(TwoFormsBreakInsert { column: shown })))
-        .with_hazards(
-            rule.catalog.mysql.has_log_readers.then(|| hazard!(ColumnSwapStopsConsumers { column: shown })),
-        )
         .with_hazards(second_key::deadlocks(&keys, shown))
         .of_columns(&[&there.name]))
 }
@@ -103,6 +125,14 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
 fn refuse(change: &Redefinition<'_>) -> Result<(), Refused> {
     let Redefinition { rule, found, there, new, made, shown } = change;
     shadow::check(change)?;
+    // MySQL rejects a statement that defines such a column and adds another one: error 1674.
+    let is_stable = [&NewColumn::of(there), new].iter().all(|form| types::is_stable(form.default.as_deref()));
+    if rule.is_mysql() && rule.catalog.mysql.has_log_readers && !is_stable {
+        return Err(refusal!(ColumnNeedsRebuild {
+            table: found,
+            cause: format!("computes the default of {}", there.name)
+        }));
+    }
     if let Some(key) = schema::foreign_keys_on(&found.table, &there.name).next() {
         return Err(refusal!(ForeignKeyNeedsType { key: key.name, column: shown, parent: key.target }));
     }
@@ -116,14 +146,18 @@ fn refuse(change: &Redefinition<'_>) -> Result<(), Refused> {
 /// Both directions are the same text, and names stay where they are when the columns change places: the triggers are right before
 /// that moment and after it. Before it, every value fits both. After it, the old form is only kept for a rollback, and gets NULL for a
 /// value that it cannot hold.
-fn triggers(Redefinition { rule, found, there, new, .. }: &Redefinition<'_>, other: &str) -> sync::Triggers {
+fn triggers(
+    Redefinition { rule, found, there, new, .. }: &Redefinition<'_>,
+    purpose: &str,
+    other: &str,
+) -> sync::Triggers {
     let written = format!("NEW.{}", quote(&there.name));
     let kept =
         conversion::not_of(&there.data_type, &written).map(|is_new| format!("IF({is_new}, NULL, {written})"));
     let can_shift = sync::can_shift(rule.target.engine, &there.data_type, &new.data_type);
     let body = sync::assign(&format!("NEW.{}", quote(other)), &kept.unwrap_or(written), can_shift);
     let body = if can_shift { format!("BEGIN {body}; END") } else { body };
-    sync::triggers(found, "follow", &there.name, &body, &body)
+    sync::triggers(found, purpose, &there.name, &body, &body)
 }
 
 /// Asserts that both forms hold the same, as far as the two can be compared.
@@ -162,12 +196,25 @@ fn swap(change: &Redefinition<'_>, coming: &NewColumn, going: &NewColumn) -> Dra
     let Redefinition { rule, found, there, new, shown, .. } = change;
     let old =
         NewColumn { position: revert_clause::old(&found.table, there, new).position, ..NewColumn::of(there) };
-    let clauses = [(*new, going), (&old, coming)].map(|(stays, leaves)| {
-        let stays = NewColumn { name: old.name.clone(), ..stays.clone() }.changing(&leaves.name);
-        format!("{}, {stays}", NewColumn { position: None, ..leaves.clone() }.changing(&old.name))
+    let has_placeholder = coming.name != going.name;
+    let clauses = [(*new, coming, going), (&old, going, coming)].map(|(stays, from, leaves)| {
+        let stays = NewColumn { name: old.name.clone(), ..stays.clone() }.changing(&from.name);
+        let renames = format!("{}, {stays}", NewColumn { position: None, ..leaves.clone() }.changing(&old.name));
+        match has_placeholder {
+            true => {
+                format!("DROP COLUMN {}, {renames}, {}", quote(&leaves.name), placeholder(change, from).adding())
+            }
+            false => renames,
+        }
     });
-    let is_catalog_only = !old.not_null && !new.not_null;
-    let algorithm = if is_catalog_only { rule.catalog_only() } else { Algorithm::Inplace };
+    // MySQL moves no column instantly, and 8.0 is not trusted with all of that in one statement.
+    let is_instant = !rule.is_mysql() || (rule.target.version >= 804 && new.position.is_none());
+    let is_catalog_only = !old.not_null && !new.not_null && (is_instant || !has_placeholder);
+    let algorithm = match (is_catalog_only, has_placeholder) {
+        (true, true) => Algorithm::Instant,
+        (true, false) => rule.catalog_only(),
+        (false, _) => Algorithm::Inplace,
+    };
     let back = if old.not_null && rule.copies_for_not_null(&old.data_type) { Algorithm::Copy } else { algorithm };
     let name = format!("swap the forms of {shown}");
     let mut draft = rule.altering(found, name, Phase::Contract, clauses, [algorithm, back]);
@@ -178,4 +225,54 @@ fn swap(change: &Redefinition<'_>, coming: &NewColumn, going: &NewColumn) -> Dra
     let why =
         "Both names move in the same moment; the triggers go on keeping the old form in step, for a way back.";
     draft.goes_through(found.rows.filter(|_| !is_catalog_only)).why(why)
+}
+
+/// A column under the name of `column` that takes every value. A blob hardly counts towards the limit of a row's size.
+fn placeholder(Redefinition { new, .. }: &Redefinition<'_>, column: &NewColumn) -> NewColumn {
+    let is_long = ["char", "binary"].iter().any(|kind| types::parts(&new.data_type).0.ends_with(kind));
+    let form = match is_long {
+        true => NewColumn { data_type: "longblob".to_owned(), ..NewColumn::default() },
+        false => NewColumn {
+            not_null: false,
+            default: None,
+            on_update: None,
+            check: None,
+            position: None,
+            ..(*new).clone()
+        },
+    };
+    NewColumn {
+        name: column.name.clone(),
+        invisible: column.invisible,
+        comment: Some(PLACEHOLDER.to_owned()),
+        ..form
+    }
+}
+
+/// The step that adds a placeholder with the name and the triggers of a shadow.
+fn hold_name(change: &Redefinition<'_>, Shadow { new, shown, triggers, .. }: &Shadow<'_>) -> Draft {
+    let Redefinition { rule, found, .. } = change;
+    let add = [vec![rule.add_column(found, &placeholder(change, new))], triggers.create.clone()].concat();
+    let drop = [triggers.drop.clone(), vec![rule.drop_column(found, &new.name)]].concat();
+    found
+        .ddl(format!("add a placeholder for {shown}"), Phase::Contract, add, drop)
+        .why("With a third column, readers of the binary log can follow the swap.")
+        .restored_at_once()
+        .unmerged()
+}
+
+/// A guard. A swap that ran twice in one direction would drop a real column, and give its name to the placeholder.
+fn is_placeholder(table: &str, column: &str) -> String {
+    let rows = format!(
+        "FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {} AND COLUMN_NAME = {} AND COLUMN_COMMENT <> {PLACEHOLDER}",
+        literal(table),
+        literal(column)
+    );
+    let problem = literal(&format!("{table}.{column} is no placeholder, and the swap would drop its values"));
+    Query {
+        problem: &problem,
+        remedy: "'run the opposite swap by hand; lockstep change show -v has it'",
+        rows: &rows,
+    }
+    .to_string()
 }

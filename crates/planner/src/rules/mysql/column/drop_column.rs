@@ -3,10 +3,12 @@
 use crate::catalog::column::Attributes;
 use crate::draft::Draft;
 use crate::name;
+use crate::rules::mysql::algorithm::is_compressed;
 use crate::rules::mysql::column::{self, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::Algorithm;
 use crate::rules::mysql::syntax::column::NewColumn;
+use crate::rules::mysql::syntax::key::KeyKind;
 use crate::rules::mysql::syntax::text::{includes, quote};
 use crate::rules::mysql::{index, revert_clause, schema};
 use crate::rules::rule::{Planned, nothing};
@@ -49,6 +51,11 @@ fn refuse_dependents(rule: &RuleContext<'_>, found: &TableInfo, column: &Column)
     if let Some(what) = shadow::mentioned_elsewhere(rule, found, &column.name) {
         return Err(refusal!(DropUsed { user: what, name: shown }));
     }
+    if let Some(key) =
+        schema::keys(&found.table).find(|key| key.kind == KeyKind::Fulltext).filter(|_| column.generated.is_none())
+    {
+        return Err(refusal!(DropBesideFulltext { column: shown, index: key.name }));
+    }
     if column.generated.is_none() { rule.refuse_beside_virtual_index(found) } else { Ok(()) }
 }
 
@@ -79,7 +86,7 @@ fn steps(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<V
     let is_indexed = !without_indexes.is_empty() || !drop.is_empty();
     // Nothing goes with such a column, and it can be added again at once.
     let stands_alone = is_plain && !needs_value && !is_indexed && types::is_stable(column.default.as_deref());
-    let add = revert_clause::back(&with_hidden, &hidden).filter(|_| stands_alone);
+    let add = revert_clause::back(&with_hidden, &hidden).filter(|_| stands_alone && !is_compressed(found));
     let add_again = add.map(|add| rule.alter(found, add, rule.adding_column(true)));
     drop.push(rule.drop_column(found, &hidden));
     let [hide, show] = rule.rename(found, "COLUMN", &column.name, &hidden);

@@ -331,6 +331,11 @@ impl ForeignKey {
         on_delete.into_iter().chain(on_update).collect()
     }
 
+    /// True when the server deletes or updates rows of its table by itself.
+    pub(crate) fn cascades(&self) -> bool {
+        self.on_delete.or(self.on_update).is_some()
+    }
+
     /// True when the server writes its columns by itself. Triggers do not see that.
     pub(crate) fn updates_rows(&self) -> bool {
         self.on_update.is_some() || self.on_delete.is_some_and(|action| action != ReferentialAction::Cascade)

@@ -43,8 +43,6 @@ pub(crate) struct Copy<'a> {
 /// In the order in which they are made: a row that goes is noticed before any row comes.
 const EVENTS: [&str; 3] = ["DELETE", "UPDATE", "INSERT"];
 
-const IN_UTC: &str = "/*+ SET_VAR(time_zone = '+00:00') */";
-
 impl Copy<'_> {
     /// Columns that are written in both, as each has them.
     fn shared(&self) -> Vec<(&Column, &Column)> {
@@ -73,7 +71,14 @@ impl Copy<'_> {
 
     /// The first word of a statement, with the hint that it [needs](Self::needs_utc).
     fn verb(&self, word: &str) -> String {
-        if self.needs_utc() { format!("{word} {IN_UTC}") } else { word.to_owned() }
+        format!("{word}{}", self.hint(None))
+    }
+
+    /// The hint for UTC and for another setting, after a space; empty without either.
+    fn hint(&self, setting: Option<&str>) -> String {
+        let settings = self.needs_utc().then_some("time_zone = '+00:00'").into_iter().chain(setting);
+        let hints = joined(settings, " ", |setting| format!("SET_VAR({setting})"));
+        if hints.is_empty() { hints } else { format!(" /*+ {hints} */") }
     }
 
     /// A condition that two rows have the same in a column, whatever the session's time zone.
@@ -114,12 +119,12 @@ impl Copy<'_> {
     /// Puts the row `OLD` or `NEW` there.
     fn put(&self, row: &str, takes_values: bool) -> String {
         let values = self.list(|(from, _)| format!("{row}.{}", quote(&from.name)));
-        format!("{} VALUES ({values}) {}", self.insert(), self.on_duplicate(takes_values))
+        format!("{} VALUES ({values}) {}", self.insert(&self.hint(None)), self.on_duplicate(takes_values))
     }
 
     /// What comes before the values of rows.
-    fn insert(&self) -> String {
-        format!("{} INTO {} ({})", self.verb("INSERT"), quote(&self.to), self.list(|(_, to)| quote(&to.name)))
+    fn insert(&self, hint: &str) -> String {
+        format!("INSERT{hint} INTO {} ({})", quote(&self.to), self.list(|(_, to)| quote(&to.name)))
     }
 
     /// A condition that an UPDATE did not change the row. MariaDB fires the trigger all the same, with values in `NEW` that it has not
@@ -235,7 +240,11 @@ impl Copy<'_> {
 
     /// `end` follows the condition of each batch.
     pub(super) fn filled(&self, end: String) -> Draft {
-        let select = format!("{} SELECT {}", self.insert(), self.list(|(from, _)| quote(&from.name)));
+        // MySQL's batch would wait for a parent that a client holds, and deadlock with that client. The rows have their parents.
+        let skips_checks = self.target.engine == Engine::Mysql
+            && schema::foreign_keys(&self.from.table).any(|key| key.cascades());
+        let hint = self.hint(skips_checks.then_some("foreign_key_checks = OFF"));
+        let select = format!("{} SELECT {}", self.insert(&hint), self.list(|(from, _)| quote(&from.name)));
         let write = RowWrite::Insert { select, end };
         let batches = self.from.batches(self.key.clone(), write, None);
         backfill::fill(self.from, &format!("a copy of {}", self.from), batches)
@@ -292,7 +301,7 @@ impl Copy<'_> {
                 format!("{} AND {values}", self.is_row(&format!("{to}."), &from))
             },
             checksum: checksum.unwrap_or_else(|| "COUNT(*)".to_owned()),
-            hint: if self.needs_utc() { IN_UTC } else { "" }.to_owned(),
+            hint: self.hint(None).trim_start().to_owned(),
         }
     }
 

@@ -1,6 +1,7 @@
 //! Tables: made, changed, dropped, renamed, and copied where the server cannot change them while clients write.
 
 pub(crate) mod alter_table;
+mod cascades;
 pub(crate) mod charset;
 pub(crate) mod consecutive;
 pub(crate) mod copy;

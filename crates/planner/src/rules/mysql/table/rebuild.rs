@@ -24,7 +24,7 @@ use crate::rules::mysql::syntax::column::NewColumn;
 use crate::rules::mysql::syntax::key::{ForeignKey, KeyKind};
 use crate::rules::mysql::syntax::text::{self, literal, mentions, quote, same};
 use crate::rules::mysql::table::copy::Copy;
-use crate::rules::mysql::table::log_copy;
+use crate::rules::mysql::table::{cascades, log_copy};
 use crate::rules::mysql::{apply_clause, constraint, schema};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::guard;
@@ -33,8 +33,8 @@ use crate::rules::strategy::unknown_objects::KnownObjects;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
-use lockstep_core::step::{Assertion, ClientRequirement, Phase};
-use std::collections::BTreeMap;
+use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// True for a clause that a copy can have while clients go on as they are; `others` are those that it has already.
 pub(crate) fn can(found: &TableInfo, others: &[Clause], clause: &Clause) -> bool {
@@ -70,10 +70,15 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
         return Ok(planned);
     }
     let (name, names, rows) = (&found.name, Names::of(&found.name), found.rows);
-    let (becomes, form) = form(rule.target.engine, found, clauses, &names.copy)?;
+    let (becomes, mut form) = form(rule.target.engine, found, clauses, &names.copy)?;
     refuse_keys(found, &becomes, &key)?;
     refuse_new_unique_key(found, &becomes)?;
     conversion::check_copy(found, &becomes)?;
+    let keys = Keys { indexes: Vec::new(), foreign: schema::foreign_keys(&found.table).collect() };
+    let (cascading, passive): (Vec<_>, Vec<_>) =
+        keys.twins(found).foreign.into_iter().partition(ForeignKey::cascades);
+    form.extend(cascading.iter().flat_map(|key| constraint::unchecked(rule, &names.copy, &key.adding())));
+    let parents = BTreeSet::from_iter(cascading.iter().map(|key| key.target.as_str()));
     let come = Copy {
         target: rule.target,
         from: found,
@@ -84,21 +89,25 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
         is_rollback: false,
     };
     refuse_computed_in_utc(&come)?;
-    let keys = Keys { indexes: Vec::new(), foreign: schema::foreign_keys(&found.table).collect() };
     let (children, changed) = (children(rule, found, &becomes)?, changed_types(found, &becomes));
-    let on_copy = keys.twins(found).foreign.into_iter().map(|key| {
+    let on_copy = passive.into_iter().map(|key| {
         // A key that points at its own table points at the copy there.
         let key = if key.target == *name { ForeignKey { target: names.copy.clone(), ..key } } else { key };
         constraint::trusted(rule, &names.copy, &key, &key.adding()).goes_through(rows)
     });
     let mut copy = come.steps(on_copy.chain([names.noted()]).collect());
     copy.make.require(conditions(found, clauses).chain(collisions(found, &becomes)));
+    copy.make.require(cascading.iter().map(|key| constraint::orphans(name, key)));
+    copy.make = copy.make.holds_all(parents.clone(), EXCLUSIVE);
     let mut steps = copy.steps();
     if !changed.is_empty() {
         steps.extend(shadow_column::switches(&format!("{} in the new form", changed.join(", "))));
     }
     let why = "The copy has the same key, and every row that is written is checked there.";
-    let without = |key| constraint::without(rule, found, key).goes_through(rows).why(why);
+    let without = |key: &ForeignKey| match key.cascades() {
+        true => cascades::renamed(rule, found, key),
+        false => constraint::without(rule, found, key).goes_through(rows).why(why),
+    };
     let mut last = Vec::from_iter(keys.foreign.iter().map(without));
     let (moved, named): (Vec<_>, Vec<_>) =
         children.iter().map(|(table, key)| names.follow(rule, table, key)).unzip();
@@ -106,7 +115,10 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
     let (known, mut swap, mut gone) = (KnownObjects::of(rule, found), names.swap(&come), names.gone());
     guard::protect::<Mysql>(&mut swap, name, known.only_left_by_copy(name, &names.copy));
     guard::protect::<Mysql>(&mut gone, &names.old, known.only_left_by_copy(&names.old, name));
-    last.push(swap);
+    if let Action::Statements { statements, .. } = &mut swap.step.forward {
+        statements.extend(cascades::dropping(rule, found, &names.old));
+    }
+    last.push(swap.holds_all(parents.clone(), EXCLUSIVE));
     let is_needed = is_needed(found, &becomes, clauses);
     last.extend(is_needed.then(|| shadow_column::in_effect(name)));
     last.extend(trigger::named(rule.target.engine, &found.table, name, &names.old));
@@ -120,6 +132,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
     hazards.extend([hazard!(CopyIsIrreversible { name }), hazard!(CopyFailsOldTransactions { name })]);
     hazards.extend((come.counts() && rule.is_mysql()).then(|| hazard!(CopyReusesNumbers { name })));
     hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType { what })));
+    hazards.extend(parents.iter().map(|parent| hazard!(CopyWithParent { name, parent })));
     hazards.extend(merging_keys(found, &becomes));
     hazards.extend(children.iter().map(|(table, key)| hazard!(CopyFailsIgnore { key: key.name, table })));
     *rule.table_mut(name) = becomes;
@@ -172,9 +185,7 @@ fn refuse(rule: &RuleContext<'_>, found: &TableInfo) -> Result<(), Refused> {
     if options.is_versioned {
         return Err(refusal!(CopyOfVersioned { name }));
     }
-    if let Some(key) = schema::foreign_keys(&found.table).find(|key| key.on_delete.or(key.on_update).is_some()) {
-        return Err(refusal!(CopyWithCascade { name, key: key.name }));
-    }
+    cascades::refuse_cycle(rule, found)?;
     let has_checks = found.table.constraints.values().any(|known| known.kind == ConstraintKind::Check);
     if has_checks && rule.is_mysql() { Err(refusal!(CopyWithChecks { name })) } else { Ok(()) }
 }

@@ -1,0 +1,3 @@
+CREATE TABLE posts (id int PRIMARY KEY, body text, views int, FULLTEXT words (body));
+-- change
+ALTER TABLE posts DROP COLUMN views;

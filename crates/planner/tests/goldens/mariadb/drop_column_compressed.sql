@@ -1,0 +1,4 @@
+CREATE TABLE posts (id int PRIMARY KEY, views int) ROW_FORMAT=COMPRESSED;
+INSERT INTO posts VALUES (1, 2);
+-- change
+ALTER TABLE posts DROP COLUMN views;
