@@ -1,14 +1,18 @@
-//! Releases of PostgreSQL and MySQL other than those of this machine. They come from conda-forge, into `target/tools`, and stay there.
+//! Releases of the servers other than those of this machine. They come from conda-forge and Debian, into `target/tools`, and stay there.
 
 use crate::chore::{TEST_FEATURES, command, run};
-use crate::tools;
+use crate::{servers, tools};
 use anyhow::{Result, ensure};
+use std::fs::{self, Permissions};
+use std::os::unix::fs::PermissionsExt as _;
+use std::path::PathBuf;
 use std::process::Command;
 
 /// A server program, and the tests that depend on its release.
 struct Server {
-    package: &'static str,
-    /// In the package's `bin`.
+    /// Installs a release under a name, and returns the folder of its programs.
+    install: fn(&str, &str) -> Result<PathBuf>,
+    /// In that folder.
     program: &'static str,
     /// Tells the tests where that is.
     variable: &'static str,
@@ -20,7 +24,7 @@ struct Server {
 }
 
 const POSTGRES: Server = Server {
-    package: "postgresql",
+    install: |name, release| tools::from_conda_forge(name, &[&format!("postgresql={release}")]),
     program: "postgres",
     variable: "PG_BINDIR",
     suites: &["cases", "goldens", "hostile", "released"],
@@ -29,13 +33,16 @@ const POSTGRES: Server = Server {
 };
 
 const MYSQL: Server = Server {
-    package: "mysql-server",
+    install: |name, release| tools::from_conda_forge(name, &[&format!("mysql-server={release}")]),
     program: "mysqld",
     variable: "MYSQL_BINDIR",
     suites: &["cases", "goldens", "hostile", "log_copy", "released"],
     test: "mariadb_or_mysql",
     adapter: "mysql",
 };
+
+const MARIADB: Server =
+    Server { install: mariadb_of_debian, program: "mariadbd", variable: "MARIADB_BINDIR", ..MYSQL };
 
 /// Needs ICU, which the packages before PostgreSQL 16 lack.
 const ICU: &str = "keys_under_a_collation_that_is_not_by_bytes";
@@ -44,7 +51,7 @@ const ICU: &str = "keys_under_a_collation_that_is_not_by_bytes";
 const KEYLESS: &str = "a_table_without_a_key_is_gone_through";
 
 /// The name to ask for, the server, its release, and the tests of the adapter that it cannot run.
-const RELEASES: [(&str, Server, &str, &[&str]); 9] = [
+const RELEASES: [(&str, Server, &str, &[&str]); 10] = [
     ("13", POSTGRES, "13", &[ICU, KEYLESS]),
     ("14", POSTGRES, "14", &[ICU]),
     ("15", POSTGRES, "15", &[ICU]),
@@ -54,6 +61,7 @@ const RELEASES: [(&str, Server, &str, &[&str]); 9] = [
     ("mysql-8.0", MYSQL, "8.0", &[]),
     ("mysql", MYSQL, "8.4", &[]),
     ("mysql-9", MYSQL, "9", &[]),
+    ("mariadb-11", MARIADB, "trixie", &[]),
 ];
 
 /// Runs what depends on the release on each of the named ones, or on all.
@@ -66,7 +74,7 @@ pub(crate) fn compatibility(names: &[String]) -> Result<()> {
     let mut failed = Vec::new();
     let memory = crate::test::folder_in_memory();
     for (name, server, release, skipped) in RELEASES.iter().filter(|(name, ..)| is_wanted(name)) {
-        let bin = tools::from_conda_forge(&format!("server-{name}"), &[&format!("{}={release}", server.package)])?;
+        let bin = (server.install)(&format!("server-{name}"), release)?;
         run(Command::new(bin.join(server.program)).arg("--version"))?;
         let mut shared: Vec<&str> = server.suites.iter().flat_map(|suite| ["--test", suite]).collect();
         shared.extend(["--", server.test]);
@@ -76,9 +84,35 @@ pub(crate) fn compatibility(names: &[String]) -> Result<()> {
             let mut tests = command("cargo", &["test", "--workspace", "--no-fail-fast"], &TEST_FEATURES);
             tests.envs(memory.as_ref().map(|folder| ("TMPDIR", folder.path())));
             let outcome = run(tests.args(suites).env(server.variable, &bin));
-            failed.extend(outcome.err().map(|error| format!("{} {release}: {error}", server.package)));
+            failed.extend(outcome.err().map(|error| format!("{} {release}: {error}", server.program)));
         }
     }
     ensure!(failed.is_empty(), "{}", failed.join("\n"));
     Ok(())
+}
+
+/// conda-forge has no MariaDB server. This unpacks that of a Debian release, and points it at that release's libraries.
+fn mariadb_of_debian(name: &str, suite: &str) -> Result<PathBuf> {
+    tools::install_once(name, &["mariadb-server", suite], |home| {
+        servers::install(&["mmdebstrap", "patchelf"])?;
+        let usr = home.join("root/usr");
+        run(Command::new("mmdebstrap")
+            .args(["--variant=extract", "--include=mariadb-server", suite])
+            .arg(home.join("root")))?;
+        for program in ["sbin/mariadbd", "bin/my_print_defaults"] {
+            let libraries = usr.join(format!("lib/{}-linux-gnu", std::env::consts::ARCH));
+            let loader =
+                if cfg!(target_arch = "x86_64") { "ld-linux-x86-64.so.2" } else { "ld-linux-aarch64.so.1" };
+            let mut patch = Command::new("patchelf");
+            patch.arg("--set-interpreter").arg(libraries.join(loader));
+            run(patch.args(["--force-rpath", "--set-rpath"]).arg(libraries).arg(usr.join(program)))?;
+        }
+        for (folder, program) in [("sbin", "mariadbd"), ("bin", "mariadb-install-db")] {
+            let script =
+                format!("#!/bin/sh\nexec '{0}/{folder}/{program}' \"$@\" --basedir='{0}'\n", usr.display());
+            fs::write(home.join(program), script)?;
+            fs::set_permissions(home.join(program), Permissions::from_mode(0o755))?;
+        }
+        Ok(())
+    })
 }

@@ -45,7 +45,7 @@ enum Chore {
     Deploy,
     /// Fetches releases of PostgreSQL, or MySQL, and runs on each what depends on the release
     Compatibility {
-        /// Which, e.g. `13 18`, `mysql` (8.4) or `mysql-9`; without, all
+        /// Which, e.g. `13 18`, `mysql` (8.4), `mysql-9` or `mariadb-11`; without, all
         releases: Vec<String>,
     },
     /// Checks the invariants in every history of a bounded cluster, and in 10,000 random ones with more faults

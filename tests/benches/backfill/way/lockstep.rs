@@ -61,7 +61,7 @@ impl Agent {
     pub(super) async fn pause_in_backfill(&self, statement: &str, place: &Place) -> Result<()> {
         self.submit(statement, place).await?;
         wait::until("the copy has rows", async || {
-            let tables = place.connection.query("SHOW TABLES LIKE '%lockstep_copy%'", &[]).await?;
+            let tables = place.connection.query("SHOW TABLES LIKE 'lockstep_new%'", &[]).await?;
             let copy = tables.iter().flatten().find_map(Value::as_text).context("no copy")?;
             place.connection.query(&format!("SELECT 1 FROM `{copy}` LIMIT 1"), &[]).await?.pop().context("no row")
         })
