@@ -99,7 +99,7 @@ fn mariadb_of_debian(name: &str, suite: &str) -> Result<PathBuf> {
         run(Command::new("mmdebstrap")
             .args(["--variant=extract", "--include=mariadb-server", suite])
             .arg(home.join("root")))?;
-        for program in ["sbin/mariadbd", "bin/my_print_defaults"] {
+        for program in ["sbin/mariadbd", "bin/my_print_defaults", "bin/resolveip"] {
             let libraries = usr.join(format!("lib/{}-linux-gnu", std::env::consts::ARCH));
             let loader =
                 if cfg!(target_arch = "x86_64") { "ld-linux-x86-64.so.2" } else { "ld-linux-aarch64.so.1" };

@@ -4,6 +4,7 @@
 
 use crate::ground::Place;
 use crate::latency::{Sample, Samples};
+use crate::options::Options;
 use anyhow::Result;
 use lockstep_database::plain::{self, Connection, Value};
 use std::sync::Arc;
@@ -25,20 +26,22 @@ struct Plan {
     begin: Instant,
     interval: Duration,
     rows: u64,
+    reads_first: bool,
     next: AtomicU64,
     is_over: AtomicBool,
 }
 
 impl Application {
     /// Opens its connections and begins.
-    pub(crate) async fn start(place: &Place, rate: u32) -> Result<Self> {
+    pub(crate) async fn start(place: &Place, options: &Options) -> Result<Self> {
         let mut connections = Vec::new();
         for _ in 0..CONNECTIONS {
             connections.push(plain::connect(place.engine, &place.dsn).await?);
         }
         let plan = Arc::new(Plan {
             begin: Instant::now(),
-            interval: Duration::from_secs(1) / rate,
+            interval: Duration::from_secs(1) / options.rate,
+            reads_first: options.reads_first,
             rows: place.rows,
             next: AtomicU64::new(0),
             is_over: AtomicBool::new(false),
@@ -79,10 +82,17 @@ impl Plan {
         // Spread over the table, in no order that a cache could like, the same in each run.
         let id = number.wrapping_mul(0x9E37_79B9_7F4A_7C15) % self.rows + 1;
         let id = [Value::Integer(i64::try_from(id)?)];
+        let read = connection.query("SELECT owner, balance FROM accounts WHERE id = $1", &id);
+        let write = connection.execute("UPDATE accounts SET balance = balance + 1 WHERE id = $1", &id);
         if number.is_multiple_of(2) {
-            connection.query("SELECT owner, balance FROM accounts WHERE id = $1", &id).await?;
+            read.await?;
+        } else if self.reads_first {
+            connection.batch("BEGIN").await?;
+            let outcome = read.await.and(write.await);
+            connection.batch("COMMIT").await?;
+            outcome?;
         } else {
-            connection.execute("UPDATE accounts SET balance = balance + 1 WHERE id = $1", &id).await?;
+            write.await?;
         }
         Ok(())
     }

@@ -20,6 +20,7 @@ pub(crate) enum Part {
 
 /// `--only fill|quiet|reader|copy`, `--engines postgres,mariadb`, `--rounds 3`, `--rows 1000000`, `--rate 300` (transactions a second),
 /// `--before 10` (seconds of traffic before each way begins, measured as "no change"), `--holding 10` (seconds that the reader holds the table),
+/// `--reads-first true` (each update reads its row before, in one transaction),
 /// `--ways lockstep,triggers,paused,loop,retry,plain,reshape,pt-online-schema-change,gh-ost` (default: all).
 #[derive(Debug)]
 pub(crate) struct Options {
@@ -33,6 +34,8 @@ pub(crate) struct Options {
     pub(crate) rows: u64,
     /// Transactions that the application begins in a second.
     pub(crate) rate: u32,
+    /// Such a transaction can deadlock with a statement that waits for its table.
+    pub(crate) reads_first: bool,
     /// How long the application is watched before a way begins.
     pub(crate) before: Duration,
     /// How long the reader holds the table.
@@ -48,6 +51,7 @@ impl Options {
             rounds: 3,
             rows: 1_000_000,
             rate: 300,
+            reads_first: false,
             before: Duration::from_secs(10),
             holding: Duration::from_secs(10),
         };
@@ -74,6 +78,7 @@ impl Options {
             "--rounds" => self.rounds = value.parse()?,
             "--rows" => self.rows = value.parse()?,
             "--rate" => self.rate = value.parse()?,
+            "--reads-first" => self.reads_first = value.parse()?,
             "--before" => self.before = Duration::from_secs(value.parse()?),
             "--holding" => self.holding = Duration::from_secs(value.parse()?),
             _ => bail!("there is no such option"),

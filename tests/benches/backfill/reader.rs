@@ -59,7 +59,7 @@ pub(crate) async fn run(ground: &mut Ground, ways: &[Way], options: &Options) ->
 async fn measure(place: &Place, way: Way, options: &Options, figures: &mut Figures) -> Result<()> {
     let ready = way.prepare(place).await?;
     let reader = plain::connect(place.engine, &place.dsn).await?;
-    let application = Application::start(place, options.rate).await?;
+    let application = Application::start(place, options).await?;
     tokio::time::sleep(WARM_UP).await;
 
     let begin = Instant::now();

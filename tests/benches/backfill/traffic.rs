@@ -97,7 +97,7 @@ pub(crate) async fn run(ground: &mut Ground, change: Change, ways: &[Way], optio
 async fn measure(place: &Place, change: Change, way: Way, options: &Options) -> Result<Measurement> {
     let lag = Lag::of(place).await?;
     let ready = way.prepare(place).await?;
-    let application = Application::start(place, options.rate).await?;
+    let application = Application::start(place, options).await?;
     tokio::time::sleep(WARM_UP).await;
     let before = Instant::now();
     tokio::time::sleep(options.before).await;

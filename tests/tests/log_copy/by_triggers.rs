@@ -2,6 +2,8 @@
 
 use crate::scene::Scene;
 use lockstep_core::Step;
+use lockstep_core::step::Action;
+use std::cell::Cell;
 
 /// Forward as far as there is a way back, back, and forward to the end.
 fn there_and_back(steps: &[Step]) -> Vec<Step> {
@@ -69,7 +71,18 @@ async fn a_copy_follows_cascades_and_leaves_parents_free_on_mariadb_or_mysql() {
 
     let steps = scene.plan("ALTER TABLE t MODIFY id bigint NOT NULL").await;
     for (id, step) in (1..).zip(there_and_back(&steps)) {
-        scene.forward(&[step]).await;
+        let (job, is_done) = (scene.job(&step, &step.forward), Cell::new(false));
+        let agent = async {
+            scene.execute(&job).await.unwrap();
+            is_done.set(true);
+        };
+        // Also between the statements of a step.
+        let client = async {
+            while !is_done.get() && !matches!(step.forward, Action::Backfill(_)) {
+                scene.sql("UPDATE teams SET id = -id WHERE id IN (100, -100)").await;
+            }
+        };
+        tokio::join!(agent, client);
         scene.sql(&format!("UPDATE teams SET id = -id WHERE id = 100 - {id}")).await;
         scene.sql(&format!("DELETE FROM twin WHERE id = {id}")).await;
         let delete_parent = format!("DELETE FROM teams WHERE id = {id}");

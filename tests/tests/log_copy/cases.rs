@@ -198,6 +198,23 @@ async fn a_rollback_changes_no_value_and_leaves_a_usable_counter_on_mariadb_or_m
     }
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn transactions_on_different_rows_do_not_wait_during_a_copy_on_mariadb_or_mysql() {
+    let mut scene = Scene::start().await;
+    scene.sql("CREATE TABLE t (id int PRIMARY KEY, k int UNIQUE, v int); INSERT INTO t VALUES (1, 1, 0), (2, 2, 0), (3, 3, 0)").await;
+    let steps = scene.plan("ALTER TABLE t MODIFY id bigint NOT NULL").await;
+    scene.forward(&steps[..1]).await;
+
+    let other = scene.shards.connect(PRIMARY).await;
+    other.batch("SET innodb_lock_wait_timeout = 1; BEGIN; UPDATE t SET v = 1 WHERE id = 1").await.unwrap();
+    scene.sql("BEGIN; DELETE FROM t WHERE id = 2; INSERT INTO t VALUES (4, 2, 0)").await;
+    other.batch("UPDATE t SET v = 1 WHERE id = 3; COMMIT").await.unwrap();
+    scene.sql("UPDATE t SET v = 2 WHERE id = 1; COMMIT").await;
+    let rows = scene.rows("SELECT * FROM t").await;
+    scene.forward(&steps[1..]).await;
+    assert_eq!(scene.rows("SELECT * FROM t").await, rows);
+}
+
 #[test]
 fn the_patch_level_decides_whether_a_drop_is_instant() {
     for (version, patch, expected) in [

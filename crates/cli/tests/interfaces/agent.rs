@@ -1,6 +1,8 @@
 //! A cluster of one agent on SQLite, and the real program to command it.
 
 use lockstep_agent::{Agent, Config};
+use lockstep_core::Engine;
+use lockstep_database::plain;
 use std::path::Path;
 use std::process::{Command, Output};
 use std::time::{Duration, Instant};
@@ -29,11 +31,21 @@ pub(crate) struct Cluster {
 impl Cluster {
     /// `settings` are more lines for `agent.toml`.
     pub(crate) fn start(settings: &str) -> Self {
+        Self::with_databases(&[("shard", "")], settings)
+    }
+
+    /// Each database has a name and a schema.
+    pub(crate) fn with_databases(databases: &[(&str, &str)], settings: &str) -> Self {
         let (folder, runtime) = (tempfile::tempdir().unwrap(), Runtime::new().unwrap());
-        let (file, database) = (folder.path().join("agent.toml"), folder.path().join("shard.db"));
-        let database_settings = format!("database = {{ engine = 'sqlite', dsn = '{}' }}", database.display());
-        std::fs::write(&database, "").unwrap();
-        std::fs::write(&file, format!("{SETTINGS}{database_settings}\n{settings}")).unwrap();
+        let tables = databases.iter().map(|(name, schema)| {
+            let dsn = folder.path().join(format!("{name}.db")).display().to_string();
+            std::fs::write(&dsn, "").unwrap();
+            let connection = runtime.block_on(plain::connect(Engine::Sqlite, &dsn)).unwrap();
+            runtime.block_on(connection.batch(schema)).unwrap();
+            format!("{{ name = '{name}', engine = 'sqlite', dsn = '{dsn}' }}")
+        });
+        let (file, tables) = (folder.path().join("agent.toml"), Vec::from_iter(tables).join(", "));
+        std::fs::write(&file, format!("{SETTINGS}database = [{tables}]\n{settings}")).unwrap();
 
         let agent = runtime.block_on(Agent::start(Config::load(Some(&file), [], []).unwrap().config)).unwrap();
         let (endpoint, management) = (agent.client_address().to_string(), agent.management_address().to_string());

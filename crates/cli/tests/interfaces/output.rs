@@ -1,6 +1,6 @@
 //! What each command prints with `--output json`. The facts come from the types; real output shows that these are the right types.
 
-use crate::agent::Cluster;
+use crate::agent::{Cluster, until};
 use crate::released::{self, Facts};
 use crate::shape::Shape;
 use crate::source::Source;
@@ -208,6 +208,12 @@ fn real_output_has_the_shape_of_its_type() {
     assert_eq!((refused.status.code(), &refusal["code"]), (Some(2), &"unsupported_statement".into()), "{refusal}");
     assert!(shape_of(&source, "lockstep_rollout::Refusal", Direction::Write).fits(&refusal), "{refusal}");
     seen.insert("lockstep_rollout::Refusal");
+
+    let fleet = Cluster::with_databases(&[("shard", "CREATE TABLE users (id integer)"), ("odd", "")], "");
+    let warning =
+        until("the database is refused", || serde_json::from_slice(&fleet.try_run("node repair odd").stdout).ok());
+    assert!(shape_of(&source, "lockstep_proto::view::Warning", Direction::Write).fits(&warning), "{warning}");
+    seen.insert("lockstep_proto::view::Warning");
 
     let unseen = Vec::from_iter(PRINTED.iter().flat_map(|(_, types)| *types).filter(|name| !seen.contains(*name)));
     assert!(unseen.is_empty(), "`EXAMPLES` in {} has none that prints {unseen:?}", file!());

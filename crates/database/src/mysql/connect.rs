@@ -350,11 +350,13 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &mysql_async::Error) 
         Some(1205 | 1213 | 3572 | 1020) => Error::Busy { database, what, attempts: 1, waited_ms: 0 },
         // Query interrupted.
         Some(1317) => Error::Cancelled { database, what },
-        Some(1044 | 1045 | 1142 | 1143 | 1227 | 1370 | 1419) => Error::NoPermission {
+        Some(code @ (1044 | 1045 | 1142 | 1143 | 1227 | 1370 | 1419)) => Error::NoPermission {
             database,
             reason: format!("{reason}; statement: {what}"),
-            remedy: "grant the agent's user the right on the whole database (the handbook lists what it needs)"
-                .to_owned(),
+            remedy: format!(
+                "grant the agent's user the right {} (docs/grants.md)",
+                if code == 1227 { "ON *.*" } else { "on the whole database" }
+            ),
         },
         // No space left on the device, table full.
         Some(1021 | 1114) => Error::DiskFull { database, statement: what, reason },

@@ -191,7 +191,7 @@ messages! {
          {old_sql} {new_sql} ... COMMENT '...'` with the whole definition";
     ConversionFailsWrites: "a write fails if the directive itself raises an error, as for an invalid date: cover such values with CASE";
     CopyWithParent { name, parent }: "while {name} is copied, the first write of each row also locks its row of {parent} for sharing, \
-         which can deadlock; for a moment after the swap, rows of the old table can still block a delete from {parent}";
+         which can deadlock; a cascade into its primary key can fail the comparison; for a moment after the swap, rows of the old table can still block a delete from {parent}";
     CopyByLog { name }: "a second {name} takes as much room again until the old one is dropped, which ends the way back; readers of the \
          binary log see one event for each row, in tables whose names contain `lockstep_`; a transaction that begins just before the \
          swap can read slightly outdated rows";

@@ -105,8 +105,8 @@ impl Keys {
             revert.insert(0, back);
         }
         let exchange = |from: &ForeignKey, to: &ForeignKey| {
-            let drop = rule.alter(found, from.dropping(), Algorithm::NoCopy);
-            constraint::unchecked(rule, &found.name, &to.adding()).into_iter().chain([drop])
+            // In one statement: while a column has two keys, each rejects what the other cascades.
+            constraint::unchecked(rule, &found.name, &format!("{}, {}", from.dropping(), to.adding()))
         };
         for (twin, key) in twins.foreign.iter().zip(&self.foreign) {
             forward.extend(exchange(twin, key));

@@ -9,7 +9,7 @@ use crate::rules::mysql::schema;
 use crate::rules::mysql::syntax::clause::Clause;
 use crate::rules::mysql::syntax::text::quote;
 use crate::rules::mysql::table::copy::Copy;
-use crate::rules::mysql::table::rebuild;
+use crate::rules::mysql::table::definition;
 use crate::rules::rule::on;
 use crate::rules::strategy::unknown_objects::KnownObjects;
 use crate::rules::strategy::{guard, shadow_column};
@@ -65,11 +65,11 @@ pub(super) fn plan(
     key: &[String],
 ) -> Result<Option<Drafts>, Refused> {
     let (name, names) = (&found.name, Names::of(rule, &found.name));
-    let (becomes, form) = rebuild::form(rule.target.engine, found, clauses, &names.copy)?;
+    let (becomes, form) = definition::form(rule.target.engine, found, clauses, &names.copy)?;
     if !suits(rule, found) || !key.iter().all(|column| can_identify(found, &becomes, column)) {
         return Ok(None);
     }
-    rebuild::refuse_keys(found, &becomes, key)?;
+    definition::refuse_keys(found, &becomes, key)?;
     conversion::check_copy(found, &becomes)?;
     let after = TableInfo { table: becomes.clone(), ..found.clone() };
     let forth = Copy {
@@ -90,12 +90,12 @@ pub(super) fn plan(
         is_rollback: true,
         ..forth
     };
-    rebuild::refuse_computed_in_utc(&forth)?;
+    definition::refuse_computed_in_utc(&forth)?;
 
     let mut steps = build(&forth, &names);
-    steps[0].require(rebuild::conditions(found, clauses).chain(rebuild::collisions(found, &becomes)));
+    steps[0].require(definition::conditions(found, clauses).chain(definition::collisions(found, &becomes)));
     let (changed, is_needed) =
-        (rebuild::changed_types(found, &becomes), rebuild::is_needed(found, &becomes, clauses));
+        (definition::changed_types(found, &becomes), definition::is_needed(found, &becomes, clauses));
     if changed.is_empty() {
         steps.push(swap(rule, &forth, &back, &names, Phase::Validate));
     } else {
@@ -109,7 +109,7 @@ pub(super) fn plan(
 
     let mut hazards = vec![hazard!(CopyByLog { name })];
     hazards.extend(changed.iter().map(|what| hazard!(CopyHasOtherType { what })));
-    hazards.extend(rebuild::merging_keys(found, &becomes));
+    hazards.extend(definition::merging_keys(found, &becomes));
     let adds_key = clauses.iter().any(|clause| matches!(clause, Clause::AddKey(key) if key.is_unique()));
     *rule.table_mut(name) = becomes;
     rule.catalog.log_copies.push(name.clone());

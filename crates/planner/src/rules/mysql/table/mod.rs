@@ -6,6 +6,7 @@ pub(crate) mod charset;
 pub(crate) mod consecutive;
 pub(crate) mod copy;
 pub(crate) mod create_table;
+mod definition;
 pub(crate) mod drop_table;
 mod log_copy;
 pub(super) mod one_copy;
