@@ -103,9 +103,6 @@ async fn a_copy_by_the_log_of_mariadb_or_mysql_is_rehearsed_replicated_and_rolle
     )
     .await;
     cluster.shards.let_agent_read_log(&node(1)).await;
-    if lockstep_database::local_mysql::chosen() == Engine::Mariadb {
-        cluster.sql(&node(1), "GRANT REPLICA MONITOR ON *.* TO lockstep@'127.0.0.1'").await;
-    }
     let traffic = cluster.traffic("new", Release::New);
     cluster.join_replica(REPLICA, &node(1)).await;
     cluster.wait_active(3).await;

@@ -59,7 +59,10 @@ async fn ask(database: &Mysql) -> Result<Health, Error> {
     let (lag_ms, replication_problem) = replication(&database.server, &mut connection).await;
     let volume = volume(database, &mut connection).await;
     let writer = optional(connection.query_first(WRITER).await);
-    *kept = Some(connection);
+    // A global grant reaches new connections only.
+    if grants(&mut connection).await == *database.reader_grants.lock().await {
+        *kept = Some(connection);
+    }
     Ok(Health {
         volume,
         reachable: true,
@@ -73,6 +76,10 @@ async fn ask(database: &Mysql) -> Result<Health, Error> {
         oldest_transaction_ms: oldest.flatten(),
         ..Health::default()
     })
+}
+
+pub(super) async fn grants(connection: &mut Conn) -> Vec<String> {
+    connection.query("SHOW GRANTS").await.unwrap_or_default()
 }
 
 /// What the agent's user may not see is not told.

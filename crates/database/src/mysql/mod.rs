@@ -86,6 +86,8 @@ pub(crate) struct Mysql {
     claim: Mutex<Option<claim::Claim>>,
     /// For short reads. `None` while one is going on, after one that was dropped half-way, and after one that failed.
     reader: Mutex<Option<Conn>>,
+    /// The agent's grants when the reader was opened.
+    reader_grants: Mutex<Vec<String>>,
     readers_opened: AtomicU64,
     /// For the probe. `None` after one that was not answered in time.
     prober: Mutex<Option<Conn>>,
@@ -108,6 +110,7 @@ impl Mysql {
             server,
             claim: Mutex::new(None),
             reader: Mutex::new(None),
+            reader_grants: Mutex::default(),
             readers_opened: AtomicU64::new(0),
             prober: Mutex::new(None),
         })
@@ -121,7 +124,8 @@ impl Mysql {
         {
             return Ok(connection);
         }
-        let (connection, _) = self.server.connect().await?;
+        let (mut connection, _) = self.server.connect().await?;
+        *self.reader_grants.lock().await = health::grants(&mut connection).await;
         self.readers_opened.fetch_add(1, Ordering::Relaxed);
         Ok(connection)
     }

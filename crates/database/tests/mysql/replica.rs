@@ -69,3 +69,16 @@ async fn events_are_the_same_on_each_server_and_a_stopped_replica_says_so() {
     let problem = health.replication_problem.unwrap();
     assert!(health.replication_lag_ms.is_none() && problem.contains("replication is stopped"), "{problem}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_global_grant_needs_no_restart_of_the_agent() {
+    let (primary, _) = tokio::task::spawn_blocking(start).await.unwrap();
+    let stand = crate::stand_on(&primary, "one").await;
+    let database = lockstep_database::connect(chosen(), &as_user(&primary.dsn("one"), AGENT)).unwrap();
+    let problem = database.health().await.replication_problem.unwrap();
+
+    let grant = format!("{}@'127.0.0.1'", problem.split_once(" run ").unwrap().1);
+    stand.administrator().await.batch(&grant).await.unwrap();
+    database.health().await;
+    assert_eq!(database.health().await.replication_problem, None);
+}
