@@ -50,7 +50,16 @@ const ICU: &str = "keys_under_a_collation_that_is_not_by_bytes";
 /// No plan has such a backfill before PostgreSQL 14.
 const KEYLESS: &str = "a_table_without_a_key_is_gone_through";
 
-/// The name to ask for, the server, its release, and the tests of the adapter that it cannot run.
+/// MariaDB 11 has another default collation, prints binary defaults differently, copies tables without blocking writes, and always has TLS.
+const NOT_ON_MARIADB_11: [&str; 5] = [
+    "equal_schemas_have_equal_fingerprints",
+    "each_object_keeps_its_fingerprint",
+    "a_statement_gives_way_to_those_who_wait_behind_it",
+    "a_server_without_tls",
+    "mysql_shows_generated_keys",
+];
+
+/// The name to ask for, the server, its release, and the tests that it cannot run.
 const RELEASES: [(&str, Server, &str, &[&str]); 10] = [
     ("13", POSTGRES, "13", &[ICU, KEYLESS]),
     ("14", POSTGRES, "14", &[ICU]),
@@ -61,7 +70,7 @@ const RELEASES: [(&str, Server, &str, &[&str]); 10] = [
     ("mysql-8.0", MYSQL, "8.0", &[]),
     ("mysql", MYSQL, "8.4", &[]),
     ("mysql-9", MYSQL, "9", &[]),
-    ("mariadb-11", MARIADB, "trixie", &[]),
+    ("mariadb-11", MARIADB, "trixie", &NOT_ON_MARIADB_11),
 ];
 
 /// Runs what depends on the release on each of the named ones, or on all.
@@ -78,9 +87,9 @@ pub(crate) fn compatibility(names: &[String]) -> Result<()> {
         run(Command::new(bin.join(server.program)).arg("--version"))?;
         let mut shared: Vec<&str> = server.suites.iter().flat_map(|suite| ["--test", suite]).collect();
         shared.extend(["--", server.test]);
-        let mut adapter = vec!["--test", server.adapter, "--", "--include-ignored"];
-        adapter.extend(skipped.iter().flat_map(|test| ["--skip", test]));
-        for suites in [shared, adapter] {
+        let adapter = vec!["--test", server.adapter, "--", "--include-ignored"];
+        for mut suites in [shared, adapter] {
+            suites.extend(skipped.iter().flat_map(|test| ["--skip", test]));
             let mut tests = command("cargo", &["test", "--workspace", "--no-fail-fast"], &TEST_FEATURES);
             tests.envs(memory.as_ref().map(|folder| ("TMPDIR", folder.path())));
             let outcome = run(tests.args(suites).env(server.variable, &bin));

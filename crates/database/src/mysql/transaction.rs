@@ -22,6 +22,9 @@ use std::pin::pin;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+/// With snapshot isolation, the default since MariaDB 11.6, a batch also waits for locked rows that it does not change.
+const NO_SNAPSHOT_ISOLATION: &str = "/*M!110602 , innodb_snapshot_isolation = OFF */";
+
 /// What one job works with.
 pub(super) struct Run<'a> {
     pub(super) server: &'a Server,
@@ -299,7 +302,7 @@ fn settings(job: &Job, locks_gaps: bool) -> String {
         _ => String::new(),
     };
     format!(
-        "SET SESSION lock_wait_timeout = {seconds}, innodb_lock_wait_timeout = {seconds};
+        "SET SESSION lock_wait_timeout = {seconds}, innodb_lock_wait_timeout = {seconds} {NO_SNAPSHOT_ISOLATION};
          SET SESSION TRANSACTION ISOLATION LEVEL {isolation}{mode}{dates}"
     )
 }
