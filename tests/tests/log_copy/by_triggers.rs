@@ -31,6 +31,7 @@ async fn no_columns_exchange_names_under_a_reader_of_the_log_of_mariadb_or_mysql
         ("int UNIQUE", "bigint", "#"),
         ("int NOT NULL DEFAULT 1", "bigint NOT NULL DEFAULT 2", "#"),
         ("int", "bigint AFTER last", "#"),
+        ("enum('a', 'b') NOT NULL", "enum('c', 'b', 'a') NOT NULL, MODIFY last bigint", "'a'"),
         ("varchar(50)", "varchar(9000)", "'ü#'"),
         ("timestamp NULL", "timestamp(3) NULL", "FROM_UNIXTIME(#)"),
     ] {

@@ -85,7 +85,7 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     let fits = is_misfit.map(|is_misfit| shadow_column::fits(found, &there.name, &there.data_type, &is_misfit));
     let came_back = |column| came_back(change, &quote(column), is_set_by_server);
     steps.push(came_back(&coming));
-    steps.extend(hold);
+    steps.extend(hold.map(|draft| rule.with_room_for_versions(draft, &found.name)));
     match misfits::around_swap(found, there, &other).filter(|_| !is_set_by_server) {
         // A rollback that cannot go on must stop before it makes writes fail.
         Some([seal, open]) => steps.extend([seal, swap, came_back(&other), open]),
