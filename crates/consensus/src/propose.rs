@@ -180,6 +180,10 @@ async fn dispatch(inner: &Arc<Inner>, mut batch: Vec<Queued>) {
 
 /// Commits on this agent, if it leads, what node `sender` forwarded and may forward.
 pub(crate) async fn commit_forwarded(inner: &Inner, sender: AgentId, proposals: Vec<Proposal>) -> Vec<Outcome> {
+    // Before an agent leads, its state may be behind its log, and lack the caller's token.
+    if inner.leadership.borrow().is_none() {
+        return vec![not_leading(); proposals.len()];
+    }
     let is_voter = inner.running().is_ok_and(|running| running.is_voter(sender.0));
     let objections: Vec<Option<String>> = inner.replica.with_state(|state| {
         proposals.iter().map(|proposal| proposal.objection(state, sender, is_voter)).collect()
@@ -208,8 +212,7 @@ async fn commit(inner: &Inner, raft: &Raft, proposals: Vec<Proposal>, waiting: V
     let waiting = waiting.into_iter();
     if inner.leadership.borrow().is_none() {
         // A new leader learns the clocks of a majority, and the newest stamp, before its first entry is applied.
-        let outcome = Outcome::NotProposed("this agent does not lead (yet)".to_owned());
-        return waiting.for_each(|done| drop(done.send(outcome.clone())));
+        return waiting.for_each(|done| drop(done.send(not_leading())));
     }
     // Nobody stamps anything by the old time between a repair and its effect.
     let repairs = proposals.iter().any(|proposal| matches!(proposal.command, Command::RepairClock { .. }));
@@ -236,6 +239,10 @@ async fn commit(inner: &Inner, raft: &Raft, proposals: Vec<Proposal>, waiting: V
             }
         }
     }
+}
+
+fn not_leading() -> Outcome {
+    Outcome::NotProposed("this agent does not lead (yet)".to_owned())
 }
 
 fn not_written(error: &ClientWriteError<crate::raft::TypeConfig>) -> Outcome {

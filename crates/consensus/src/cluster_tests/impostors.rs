@@ -124,3 +124,20 @@ async fn only_voters_are_believed_that_somebody_showed_a_certificate() {
         assert_eq!(is_denied, status.learners.contains(&id), "{outcome}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_the_leader_calls_a_token_unknown() {
+    let cluster = Cluster::of(3).await;
+    let [leader, follower] = [cluster.leader().await, cluster.follower().await].map(|at| &cluster.agents[at]);
+    let proposal = Proposal { proof: Proof::Secret("unknown".to_owned()), ..admin(Command::Wake {}) };
+    for (caller, called, expected) in [(leader, follower, "does not lead"), (follower, leader, "has not proved")] {
+        let request = v1::ForwardProposalsRequest {
+            header: header(called.id().expect("a member").0),
+            proposals: vec![json(&proposal)],
+        };
+        let answer =
+            caller.calls(&called.address).forward_proposals(request).await.expect("an answer").into_inner();
+        let outcome = String::from_utf8_lossy(&answer.outcomes[0]);
+        assert!(outcome.contains(expected), "{outcome}");
+    }
+}
