@@ -26,10 +26,18 @@ async fn check(stand: Stand, is_seen_idle: bool) {
     }
     let waiting =
         "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE DB = DATABASE() AND STATE = 'User lock'";
+    // The server answers a statement before it shows the connection as idle.
+    let until_idle = async |user: &str| {
+        let busy = format!(
+            "SELECT COUNT(*) FROM information_schema.PROCESSLIST WHERE USER = '{user}' AND COMMAND <> 'Sleep' AND STATE <> 'User lock'"
+        );
+        while one_integer(&administrator, &busy).await > 0 {}
+    };
     let lock = format!("DO GET_LOCK('{name}', 600)");
     for sql in ["CALL report()", "INSERT INTO users VALUES (1)"] {
         let application = plain::connect(chosen(), &as_user(&stand.administrator_dsn, APPLICATION)).await.unwrap();
         if is_seen_idle {
+            until_idle(APPLICATION).await;
             assert_eq!(users(&database).await, [APPLICATION]);
         }
         administrator.batch(&lock).await.unwrap();
@@ -46,6 +54,7 @@ async fn check(stand: Stand, is_seen_idle: bool) {
     while one_integer(&administrator, waiting).await == 0 {}
     assert!(!users(&database).await.contains(&"shop_owner".to_owned()), "an event is no connection");
     let _owner = stand.plain().await;
+    until_idle("shop_owner").await;
     assert!(users(&database).await.contains(&"shop_owner".to_owned()));
 }
 
