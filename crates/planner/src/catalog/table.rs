@@ -32,6 +32,8 @@ pub(crate) struct Options<'a> {
     pub(crate) collation: Option<&'a str>,
     /// MariaDB: it keeps a history of its rows.
     pub(crate) is_versioned: bool,
+    /// MariaDB and MySQL: `ROW_FORMAT=COMPRESSED`.
+    pub(crate) is_compressed: bool,
     /// SQLite.
     pub(crate) is_virtual: bool,
 }
@@ -79,6 +81,8 @@ impl<'a> Options<'a> {
             },
             engine: option(ENGINE),
             collation: option(COLLATION),
+            is_compressed: option("options")
+                .is_some_and(|text| text.to_lowercase().contains("row_format=compressed")),
             is_versioned: option("versioning").is_some(),
             is_virtual: option("virtual").is_some(),
         }

@@ -1,6 +1,7 @@
 //! How an ALTER TABLE is to be done, so that the server refuses instead of copying.
 
 use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
 use crate::draft::{Draft, catalog_assertion};
 use crate::rules::mysql::column::types;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
@@ -85,7 +86,8 @@ impl RuleContext<'_> {
 
     /// The statement that drops a column without an index. It rewrites the table wherever adding one in the middle does.
     pub(crate) fn drop_column(&self, found: &TableInfo, column: &str) -> String {
-        let algorithm = if is_compressed(found) { Algorithm::Inplace } else { self.adding_column(true) };
+        let algorithm =
+            if Options::of(&found.table).is_compressed { Algorithm::Inplace } else { self.adding_column(true) };
         self.alter(found, format!("DROP COLUMN {}", quote(column)), algorithm)
     }
 
@@ -122,7 +124,7 @@ impl RuleContext<'_> {
     pub(crate) fn refuse_unless_instant(&self, found: &TableInfo) -> Result<(), Refused> {
         if schema::keys(&found.table).any(|key| key.kind == KeyKind::Fulltext) {
             Err(refusal!(ColumnNeedsRebuild { table: found, cause: "has a full-text index" }))
-        } else if is_compressed(found) {
+        } else if Options::of(&found.table).is_compressed {
             Err(refusal!(ColumnNeedsRebuild { table: found, cause: "is compressed" }))
         } else {
             self.refuse_beside_virtual_index(found)
@@ -150,12 +152,4 @@ impl RuleContext<'_> {
         self.is_old_mysql()
             .then(|| hazard!(RowVersions { table: found, most: ROW_VERSIONS_MAX, table_sql: found.sql() }))
     }
-}
-
-pub(crate) fn is_compressed(found: &TableInfo) -> bool {
-    found
-        .table
-        .options
-        .get("options")
-        .is_some_and(|options| options.to_lowercase().contains("row_format=compressed"))
 }

@@ -1,9 +1,9 @@
 //! DROP COLUMN: first nobody must need it, then it is hidden, then it goes.
 
 use crate::catalog::column::Attributes;
+use crate::catalog::table::Options;
 use crate::draft::Draft;
 use crate::name;
-use crate::rules::mysql::algorithm::is_compressed;
 use crate::rules::mysql::column::{self, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::Algorithm;
@@ -86,7 +86,8 @@ fn steps(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<V
     let is_indexed = !without_indexes.is_empty() || !drop.is_empty();
     // Nothing goes with such a column, and it can be added again at once.
     let stands_alone = is_plain && !needs_value && !is_indexed && types::is_stable(column.default.as_deref());
-    let add = revert_clause::back(&with_hidden, &hidden).filter(|_| stands_alone && !is_compressed(found));
+    let add = revert_clause::back(&with_hidden, &hidden)
+        .filter(|_| stands_alone && !Options::of(&found.table).is_compressed);
     let add_again = add.map(|add| rule.alter(found, add, rule.adding_column(true)));
     drop.push(rule.drop_column(found, &hidden));
     let [hide, show] = rule.rename(found, "COLUMN", &column.name, &hidden);
