@@ -11,7 +11,8 @@ use lockstep_planner::{plan_file, script};
 fn directives_only_grow() {
     let parse = |directive: &str| {
         let statement = "ALTER TABLE users ADD COLUMN mail text;";
-        script::parse(Engine::Mysql, &format!("-- lockstep: {}\n{statement}", directive.replace("COLUMN", "mail")))
+        let engine = if directive == "copy" { Engine::Mysql } else { Engine::Sqlite };
+        script::parse(engine, &format!("-- lockstep: {}\n{statement}", directive.replace("COLUMN", "mail")))
     };
     // The error for an unknown directive lists the known ones. Each is tried, with its placeholders as names.
     let error = parse("?").expect_err("it is no directive").to_string();
