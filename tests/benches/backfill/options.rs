@@ -110,7 +110,7 @@ fn way(name: &str) -> Result<Way> {
     match name {
         "lockstep" => Ok(Way::Lockstep),
         "triggers" => Ok(Way::Triggers),
-"paused" => Ok(Way::Paused),
+        "paused" => Ok(Way::Paused),
         "loop" => Ok(Way::ByHand),
         "retry" => Ok(Way::Retry),
         "plain" => Ok(Way::Plain),
