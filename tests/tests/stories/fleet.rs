@@ -28,6 +28,12 @@ pub(super) async fn run(cluster: &Cluster, line: &str, expected: i32) -> String 
     said
 }
 
+/// Holds back the steps that take an old name away.
+async fn deploy_old_release(cluster: &Cluster) {
+    run(cluster, "release add shop 1", 0).await;
+    run(cluster, "release deployed shop 1", 0).await;
+}
+
 pub(super) fn has(status: &ClusterStatus, name: &str, holds: impl Fn(&Node) -> bool) -> bool {
     status.members.iter().any(|member| member.node.name == name && holds(&member.node))
 }
@@ -163,6 +169,7 @@ async fn a_tenant_is_created_in_the_middle_of_a_change_in_waves() {
     cluster.wait_status("a sign-up does not prolong the soak", soaks_without_it).await;
     run(&cluster, "change cancel 2_phone --reason enough", 0).await;
 
+    deploy_old_release(&cluster).await;
     let flags = ["--waves", "canary,25%", "--canary-soak", "0s", "--until-usable"];
     cluster.apply("3_email", "ALTER TABLE users RENAME COLUMN mail TO email", &flags).await;
     cluster.sql(&node(1), "DROP DATABASE tenant_b").await;
@@ -319,6 +326,7 @@ async fn a_tenant_of_mariadb_or_mysql_is_created_in_the_middle_of_a_rename() {
         "CREATE TABLE plans (id int PRIMARY KEY, twice int AS (id * 2)); INSERT INTO plans (id) VALUES (1);
         CREATE VIEW b AS SELECT twice FROM plans; CREATE VIEW a AS SELECT twice FROM b";
     cluster.apply("1_plans", plans, &[]).await;
+    deploy_old_release(&cluster).await;
     cluster.apply("2_email", "ALTER TABLE users RENAME COLUMN mail TO email", &["--until-usable"]).await;
     assert!(run(&cluster, "node create tenant_a", 1).await.contains("GRANT ALL ON `tenant_a`.*"));
 
