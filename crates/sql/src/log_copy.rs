@@ -49,9 +49,9 @@ pub struct LogCopy {
     pub columns: Vec<String>,
     /// All other columns of `table`.
     pub skipped: Vec<String>,
-    /// An aggregate that is equal for equal rows of either table.
+    /// A sum over rows, whose terms are equal for equal rows of either table. A swap and its revert have the same one.
     pub checksum: String,
-    /// A condition that two rows are equal, with the tables' names before the columns. Empty if the checksum covers all values.
+    /// A condition that two rows are equal, with the tables' names before the columns. Empty if the copy cannot round a value.
     pub is_same: String,
     /// An optimizer hint for each statement that reads values. May be empty.
     pub hint: String,
@@ -71,7 +71,7 @@ impl LogCopy {
     #[must_use]
     pub fn create_checkpoints(&self) -> String {
         format!(
-            "CREATE TABLE {} (follower varbinary(256) PRIMARY KEY, checkpoint longblob, writes bigint NOT NULL) ENGINE=InnoDB",
+            "CREATE TABLE {} (follower varbinary(256) PRIMARY KEY, checkpoint longblob, checksum decimal(38), writes bigint NOT NULL) ENGINE=InnoDB",
             quote(Mysql, &self.checkpoints)
         )
     }

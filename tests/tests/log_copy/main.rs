@@ -1,5 +1,6 @@
 //! Table copies that follow the binary log, on MariaDB or MySQL. The agent has the documented grants, and may not create triggers.
 
+mod audit;
 mod by_triggers;
 mod cases;
 mod debezium;

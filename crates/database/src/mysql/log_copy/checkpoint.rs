@@ -1,6 +1,7 @@
 //! How far a copy is. It is kept in the database, so it is replicated, backed up and restored with the copy.
 
 use super::reader::Position;
+use super::scan::Scan;
 use crate::batches::Key;
 use crate::error::Error;
 use crate::mysql::ledger;
@@ -9,51 +10,58 @@ use crate::mysql::transaction::{Here, Run, Work};
 use lockstep_sql::log_copy::LogCopy;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-use std::time::SystemTime;
 
-/// The default knows nothing, and is always safe. So is an older one.
+/// The default knows nothing, and is safe at any time before the swap.
 #[derive(Default, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
     pub(super) position: Position,
     /// Rows that have changed before the position, and are not copied yet.
     pub(super) dirty: BTreeSet<Key>,
-    /// The last key that is compared. Empty: none is.
-    pub(super) compared_until: Key,
-    /// When the comparison reached the table's end.
-    pub(super) compared_at: Option<SystemTime>,
+    pub(super) compared: Scan,
+    /// Of the retired table, after the swap.
+    pub(super) audited: Scan,
+    /// That of the copy's compared rows, less that of the audited rows. It has its own column, which changes with the copy's rows.
+    #[serde(skip)]
+    pub(super) checksum: i128,
 }
 
 impl Checkpoint {
     pub(super) async fn load(run: &mut Run<'_>, spec: &LogCopy) -> Result<Self, Error> {
-        let sql = format!(
-            "SELECT checkpoint FROM {} WHERE follower = {}",
-            quote(&spec.checkpoints),
-            literal(&spec.copy)
-        );
-        let stored = run.first_row(&sql).await?.and_then(|row| row.get_opt::<Vec<u8>, _>(0)?.ok());
+        let sql = format!("SELECT checkpoint, checksum FROM {} WHERE {}", quote(&spec.checkpoints), is_own(spec));
+        let stored = run.first_row(&sql).await?.and_then(|row| {
+            let (json, checksum): (Vec<u8>, i128) = mysql_async::from_row_opt(row).ok()?;
+            Some(Self { checksum, ..serde_json::from_slice(&json).ok()? })
+        });
         let fits = |stored: &Self| {
-            let mut keys = stored.dirty.iter().chain(Some(&stored.compared_until).filter(|key| !key.is_empty()));
+            let mut keys = stored.dirty.iter().chain(stored.compared.last_key()).chain(stored.audited.last_key());
             keys.all(|key| key.len() == spec.key.len())
         };
-        Ok(stored.and_then(|json| serde_json::from_slice(&json).ok()).filter(fits).unwrap_or_default())
+        Ok(stored.filter(fits).unwrap_or_default())
     }
 
     pub(super) async fn save(&self, run: &mut Run<'_>, spec: &LogCopy, follower: &str) -> Result<(), Error> {
-        let json = serde_json::to_string(self).unwrap_or_default();
-        run.write(&Store { spec, follower, json: literal(&json) }).await
+        run.write(&Store { spec, follower, checkpoint: self }).await
     }
 }
 
-/// A transaction reaches the log a moment before others see its rows. Commits keep the log's order, so all are visible after one of ours.
-pub(super) async fn await_logged_commits(run: &mut Run<'_>, spec: &LogCopy) -> Result<(), Error> {
-    run.write(&Store { spec, follower: "", json: "NULL".to_owned() }).await
+/// The statement that stores [`Checkpoint::checksum`].
+pub(super) fn checksum_update(spec: &LogCopy, checksum: i128) -> String {
+    format!("UPDATE {} SET checksum = {checksum} WHERE {}", quote(&spec.checkpoints), is_own(spec))
+}
+
+/// The statement that forgets the checkpoint.
+pub(super) fn deletion(spec: &LogCopy) -> String {
+    format!("DELETE FROM {} WHERE {}", quote(&spec.checkpoints), is_own(spec))
+}
+
+fn is_own(spec: &LogCopy) -> String {
+    format!("follower = {}", literal(&spec.copy))
 }
 
 struct Store<'a> {
     spec: &'a LogCopy,
     follower: &'a str,
-    /// As SQL.
-    json: String,
+    checkpoint: &'a Checkpoint,
 }
 
 #[async_trait::async_trait]
@@ -68,10 +76,12 @@ impl Work for Store<'_> {
     async fn run(&self, here: &mut Here<'_>) -> Result<(), Error> {
         ledger::check_fence(here).await?;
         let sql = format!(
-            "INSERT INTO {} VALUES ({}, {}, 1) ON DUPLICATE KEY UPDATE checkpoint = VALUES(checkpoint), writes = writes + 1",
+            "INSERT INTO {} VALUES ({}, {}, {}, 1)
+             ON DUPLICATE KEY UPDATE checkpoint = VALUES(checkpoint), checksum = VALUES(checksum), writes = writes + 1",
             quote(&self.spec.checkpoints),
             literal(self.follower),
-            self.json
+            literal(&serde_json::to_string(self.checkpoint).unwrap_or_default()),
+self.checkpoint.checksum
         );
         here.run(&sql).await.map(drop)
     }

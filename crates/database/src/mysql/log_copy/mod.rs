@@ -3,11 +3,13 @@
 //! Only the keys of changed rows come from the binary log. The rows themselves are copied again from the table, which is safe to repeat.
 //! Nothing runs between two steps: the next one goes on from the [`checkpoint`]. Whenever the log cannot be trusted, the tables are compared.
 
+mod audit;
 mod checkpoint;
 mod compare;
 mod logged_key;
 mod reader;
 mod refresh;
+mod scan;
 pub(super) mod support;
 mod swap;
 
@@ -31,16 +33,18 @@ const GAPS_MAX: u32 = 3;
 
 /// Carries out a call, which is safe to repeat. `guard` runs before each attempt to swap.
 pub(super) async fn run(run: &mut Run<'_>, call: &Call, guard: Option<&String>) -> Result<(), Error> {
-    if let Task::Swap { retired } = &call.task
-        && swap::is_done(run, &call.copy, retired).await?
-    {
-        return Ok(());
-    }
-    let mut follower = Follower::resume(run, &call.copy).await?;
+    let spec = &call.copy;
     match &call.task {
-        Task::Start => follower.start_over().await,
-        Task::Compare => follower.compare().await,
-        Task::Swap { retired } => follower.swap(retired, guard).await,
+        Task::Start => Follower::resume(run, spec).await?.start_over().await,
+        Task::Compare => Follower::resume(run, spec).await?.compare().await,
+        Task::Swap { retired } => {
+            if !swap::is_done(run, spec, retired).await? {
+                // This swap overwrites the table that a swap in the other direction has retired.
+                audit::finish(run, &LogCopy { copy: retired.clone(), ..spec.clone() }, &spec.copy).await?;
+                Follower::resume(run, spec).await?.swap(retired, guard).await?;
+            }
+            audit::finish(run, spec, retired).await
+        }
     }
 }
 

@@ -1,5 +1,6 @@
 //! Copies dirty rows again.
 
+use super::scan::checksum_query;
 use super::{Follower, checkpoint, without_keys};
 use crate::batches::Key;
 use crate::error::Error;
@@ -22,25 +23,45 @@ const REMEDY: &str = "change or delete that row";
 /// Replaces some rows of the copy. It names each table once in a statement, as `LOCK TABLES` demands.
 /// [`Error::Blocked`]: a value does not fit. [`Error::Statement`]: a concurrent write may be the cause.
 pub(super) struct Replace<'a> {
-    pub(super) spec: &'a LogCopy,
+    spec: &'a LogCopy,
     /// A condition on the key.
-    pub(super) rows: String,
-}
-
-impl Replace<'_> {
-    fn delete(&self) -> String {
-        format!("DELETE FROM {} WHERE {}", quote(&self.spec.copy), self.rows)
-    }
+    rows: String,
+    /// A condition for the rows that `checksum` covers.
+    compared: Option<String>,
+    checksum: i128,
+    only_deletes: bool,
 }
 
 #[async_trait::async_trait]
 impl Work for Replace<'_> {
-    type Output = ();
+    /// The checkpoint's checksum afterwards.
+    type Output = i128;
 
-    async fn run(&self, here: &mut Here<'_>) -> Result<(), Error> {
+    async fn run(&self, here: &mut Here<'_>) -> Result<i128, Error> {
+        let mut checksum = self.checksum - self.share_of_checksum(here).await?;
+        here.run(&format!("DELETE FROM {} WHERE {}", quote(&self.spec.copy), self.rows)).await?;
+        if !self.only_deletes {
+            self.insert(here).await?;
+            checksum += self.share_of_checksum(here).await?;
+        }
+        if checksum != self.checksum {
+            here.run(&checkpoint::checksum_update(self.spec, checksum)).await?;
+        }
+        Ok(checksum)
+    }
+}
+
+impl Replace<'_> {
+    async fn share_of_checksum(&self, here: &mut Here<'_>) -> Result<i128, Error> {
+        let Some(compared) = &self.compared else { return Ok(0) };
+        let sql = checksum_query(self.spec, &self.spec.copy, &format!("{} AND {compared}", self.rows));
+        let share = here.connection.query_first(&sql).await.map_err(|error| meaning(here.place, &sql, &error))?;
+        Ok(share.unwrap_or(0))
+    }
+
+    async fn insert(&self, here: &mut Here<'_>) -> Result<(), Error> {
         let LogCopy { table, copy, columns, .. } = self.spec;
         let columns = Vec::from_iter(columns.iter().map(|name| quote(name))).join(", ");
-        here.run(&self.delete()).await?;
         let insert = format!(
             "INSERT {} INTO {} ({columns}) SELECT {columns} FROM {} WHERE {}",
             self.spec.hint,
@@ -73,22 +94,38 @@ pub(super) fn unequal_row(LogCopy { table, copy, is_same, hint, .. }: &LogCopy, 
     (!is_same.is_empty()).then(|| format!("SELECT {hint} 1 FROM {table} WHERE {rows} AND NOT EXISTS (SELECT 1 FROM {copy} WHERE {is_same}) LIMIT 1"))
 }
 
-impl Follower<'_, '_> {
+impl<'r> Follower<'r, '_> {
+    /// The checkpoint must be saved before this runs.
+    pub(super) fn replacement(&self, keys: &[Key]) -> Replace<'r> {
+        Replace {
+            spec: self.spec,
+            rows: one_of(&self.key, keys),
+            compared: self.checkpoint.compared.passed(&self.key),
+            checksum: self.checkpoint.checksum,
+            only_deletes: false,
+        }
+    }
+
     /// A row that the copy rejects stays dirty. Saves the checkpoint.
     pub(super) async fn refresh(&mut self) -> Result<(), Error> {
         let dirty = Vec::from_iter(self.checkpoint.dirty.iter().cloned());
         if !dirty.is_empty() {
-            checkpoint::await_logged_commits(self.run, self.spec).await?;
+            // A transaction reaches the log a moment before others see its rows. Commits keep the log's order, so all are visible after ours.
+            self.save().await?;
         }
         let mut batches = Vec::from_iter(dirty.chunks(ROWS_MAX).rev());
         while let Some(keys) = batches.pop() {
             self.run.attempts.next_transaction();
-            let replace = Replace { spec: self.spec, rows: one_of(&self.key, keys) };
+            let replace = self.replacement(keys);
             match (self.run.write(&replace).await, keys) {
-                (Ok(()), _) => keys.iter().for_each(|key| self.mark_clean(key)),
+                (Ok(checksum), _) => {
+                    self.checkpoint.checksum = checksum;
+                    keys.iter().for_each(|key| self.mark_clean(key));
+                }
                 (Err(Error::Statement { message, .. }), [key]) => {
                     // Its outdated form may be in the way of another row.
-                    self.texts(&replace.delete()).await?;
+                    let delete = Replace { only_deletes: true, ..replace };
+                    self.checkpoint.checksum = self.run.write(&delete).await.map_err(without_keys)?;
                     self.count_failure(key, &message)?;
                 }
                 (Err(Error::Blocked { problem, .. }), [key]) => return Err(self.misfit(key, &problem)),

@@ -6,12 +6,12 @@
 
 use super::checkpoint::Checkpoint;
 use super::reader::Outcome;
-use super::refresh::{ROWS_MAX, Replace};
+use super::refresh::ROWS_MAX;
+use super::scan::Scan;
 use super::{Follower, without_keys};
 use crate::error::Error;
 use crate::mysql::backfill::is_table;
 use crate::mysql::connect::meaning;
-use crate::mysql::key::one_of;
 use crate::mysql::open_transactions::{self, AGE_MS};
 use crate::mysql::sql::{literal, quote};
 use crate::mysql::transaction::{self, Here, Run, Work as _};
@@ -23,7 +23,7 @@ use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 use std::time::{Duration, Instant};
 
-/// An older comparison is repeated: only a comparison finds writes that were kept out of the log.
+/// An older comparison is repeated: only a comparison copies writes that were kept out of the log.
 const COMPARISON_AGE_MAX: Duration = Duration::from_secs(600);
 
 /// The longest wait for transactions that are older than the copy's rows, before the step names one.
@@ -66,7 +66,10 @@ async fn remove_gate(run: &mut Run<'_>, spec: &LogCopy) -> Result<(), Error> {
 
 impl Follower<'_, '_> {
     pub(super) async fn swap(&mut self, retired: &str, guard: Option<&String>) -> Result<(), Error> {
-        self.checkpoint.compared_at.take_if(|at| !at.elapsed().is_ok_and(|age| age < COMPARISON_AGE_MAX));
+        if matches!(self.checkpoint.compared, Scan::EndedAt(at) if !at.elapsed().is_ok_and(|age| age < COMPARISON_AGE_MAX))
+        {
+            (self.checkpoint.compared, self.checkpoint.checksum) = (Scan::NotBegun, 0);
+        }
         Checkpoint::default().save(self.run, self.spec, retired).await?;
         loop {
             self.compare().await?;
@@ -130,7 +133,9 @@ impl Follower<'_, '_> {
     }
 
     async fn attempt(&mut self, retired: &str) -> Result<(), Error> {
-        let mut lock = format!("LOCK TABLES {} WRITE, {} WRITE", quote(&self.spec.table), quote(&self.spec.copy));
+        let [table, copy, checkpoints] =
+            [&self.spec.table, &self.spec.copy, &self.spec.checkpoints].map(|name| quote(name));
+        let mut lock = format!("LOCK TABLES {table} WRITE, {copy} WRITE, {checkpoints} WRITE");
         while self.catch_up().await? > ROWS_MAX + self.failures.len() {}
         self.run.attempts.begin();
         self.run.alone(AFTER_BACKUP).await?;
@@ -153,22 +158,25 @@ impl Follower<'_, '_> {
     /// Afterwards both tables are locked and equal. The server ends the session of an agent that hangs with the lock.
     async fn lock_and_drain(&mut self, lock: &str) -> Result<(), Error> {
         gap::run_or_queue(self.run, &format!("{lock}; SET SESSION wait_timeout = 3")).await?;
-        let is_complete = self.read_log().await? == Outcome::AtEnd && self.checkpoint.compared_at.is_some();
+        let is_complete = self.read_log().await? == Outcome::AtEnd && self.checkpoint.compared.has_ended();
         let dirty = Vec::from_iter(self.checkpoint.dirty.iter().cloned());
         if !is_complete || dirty.len() > 4 * ROWS_MAX {
             return Err(self.busy());
         }
+        let replace = self.replacement(&dirty);
         let Run { server, connection, job, .. } = &mut *self.run;
         // `START TRANSACTION` would release the lock.
         let mut here = Here { place: &server.place, connection, job, rows_at_begin: 0 };
         if !dirty.is_empty() {
             here.run("SET autocommit = 0").await?;
-            let replaced = Replace { spec: self.spec, rows: one_of(&self.key, &dirty) }.run(&mut here).await;
+            let replaced = replace.run(&mut here).await;
             here.run(if replaced.is_ok() { "COMMIT; SET autocommit = 1" } else { "ROLLBACK; SET autocommit = 1" })
                 .await?;
-            if let Err(error) = replaced {
+            match replaced {
+                Ok(checksum) => self.checkpoint.checksum = checksum,
                 // The next round finds the row.
-                return Err(if matches!(error, Error::Statement { .. }) { self.busy() } else { error });
+                Err(Error::Statement { .. }) => return Err(self.busy()),
+                Err(error) => return Err(error),
             }
         }
         match counter::raising(self.run, &quote(&self.spec.table), &quote(&self.spec.copy)).await? {

@@ -16,6 +16,7 @@ use crate::rules::mysql::object::trigger;
 use crate::rules::mysql::schema::collation;
 use crate::rules::mysql::syntax::column::NewColumn;
 use crate::rules::mysql::syntax::text::{includes, literal, quote, quoted_list};
+use crate::rules::mysql::table::checksum;
 use crate::rules::mysql::{schema, sync};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::table_copy::TableCopy;
@@ -44,10 +45,8 @@ pub(crate) struct Copy<'a> {
 const EVENTS: [&str; 3] = ["DELETE", "UPDATE", "INSERT"];
 
 impl Copy<'_> {
-    /// Columns that are written in both, as each has them.
     fn shared(&self) -> Vec<(&Column, &Column)> {
-        let written = self.becomes.columns.iter().filter(|column| column.generated.is_none());
-        written.filter_map(|to| Some((schema::column(&self.from.table, &to.name)?, to))).collect()
+        checksum::copied_columns(&self.from.table, self.becomes).collect()
     }
 
     /// What the second table takes for a column of a row of the first, to compare it with.
@@ -268,23 +267,16 @@ impl Copy<'_> {
 
     /// A checksum of all rows of either table; `None` where equal values need not be equal as texts.
     fn checksum(&self) -> Option<String> {
-        let is_integer = |of: &Column| types::is_integer(&of.data_type) && !of.data_type.contains("zerofill");
-        let is_exact = |(from, to): (&Column, &Column)| {
-            let is_alike =
-                from.data_type == to.data_type && collation(&self.from.table, from) == collation(self.becomes, to);
-            (is_integer(from) && is_integer(to)) || (is_alike && !types::is_float(&from.data_type))
-        };
-        let values = self.list(|(from, to)| {
-            let value = if is_integer(from) { quote(&from.name) } else { format!("CRC32({})", quote(&from.name)) };
-            if from.nullable || to.nullable { format!("IFNULL({value}, '')") } else { value }
-        });
-        let sum = format!("CONCAT_WS(' ', COUNT(*), SUM(CRC32(CONCAT_WS(' ', {values}))))");
-        self.shared().into_iter().all(is_exact).then_some(sum)
+        let (table, copy) = (&self.from.table, self.becomes);
+        checksum::is_exact(table, copy)
+            .then(|| format!("CONCAT_WS(' ', COUNT(*), {})", checksum::sum(table, copy)))
     }
 
     /// What the agent needs to keep the two equal without triggers.
     pub(super) fn by_log(&self, checkpoints: &str) -> LogCopy {
-        let (from, to, checksum) = (self.from.sql(), quote(&self.to), self.checksum());
+        let (from, to) = (self.from.sql(), quote(&self.to));
+        let (old, new) =
+            if self.is_rollback { (self.becomes, &self.from.table) } else { (&self.from.table, self.becomes) };
         let columns = Vec::from_iter(self.shared().iter().map(|(column, _)| column.name.clone()));
         let all = self.from.table.columns.iter().map(|column| column.name.clone());
         let values = joined(self.shared(), " AND ", |pair| self.equal(pair, &from, &to));
@@ -295,12 +287,11 @@ impl Copy<'_> {
             key: self.key.clone(),
             skipped: all.filter(|name| !columns.contains(name)).collect(),
             columns,
-            is_same: if checksum.is_some() {
-                String::new()
-            } else {
-                format!("{} AND {values}", self.is_row(&format!("{to}."), &from))
+            is_same: match self.is_rollback && !checksum::is_exact(old, new) {
+                true => format!("{} AND {values}", self.is_row(&format!("{to}."), &from)),
+                false => String::new(),
             },
-            checksum: checksum.unwrap_or_else(|| "COUNT(*)".to_owned()),
+            checksum: checksum::sum(old, new),
             hint: self.hint(None).trim_start().to_owned(),
         }
     }

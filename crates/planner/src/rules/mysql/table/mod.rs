@@ -3,6 +3,7 @@
 pub(crate) mod alter_table;
 mod cascades;
 pub(crate) mod charset;
+mod checksum;
 pub(crate) mod consecutive;
 pub(crate) mod copy;
 pub(crate) mod create_table;
