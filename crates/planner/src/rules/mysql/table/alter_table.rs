@@ -16,7 +16,7 @@ use crate::rules::mysql::table::one_copy::{self, Copying};
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option};
 use crate::rules::mysql::{apply_clause, constraint, index, refused, revert_clause, schema};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Notice, hazard, notice, refusal};
+use crate::wording::{Notice, Refused, hazard, notice, refusal};
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::{Action, Phase};
 
@@ -214,14 +214,14 @@ fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, copy
         copying >= Copying::Heavy && !is_for_copy && pass(clause, &clauses) > pass(&Clause::DropPrimaryKey, &[])
     };
     order.sort_by_key(|clause| (follows_copy(clause), pass(clause, &clauses)));
-    let mut copied = Vec::new();
+    let (mut copied, mut cause) = (Vec::new(), None);
     // New columns keep their order: once one has to wait for other steps, so do those after it.
     let returns =
         |clause: &Clause| matches!(clause, Clause::DropColumn { name, .. } if clause::adds(&clauses, name));
     let mut is_beside = !clauses.iter().any(returns);
     for clause in order {
         if follows_copy(clause) && !copied.is_empty() {
-            all.append(rebuild::plan(rule, &rule.found(name)?, &std::mem::take(&mut copied))?);
+            all.append(by_copy(rule, name, &std::mem::take(&mut copied), cause.take())?);
         }
         let at = all.steps.len();
         let found = rule.found(name)?;
@@ -233,6 +233,7 @@ fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, copy
         if is_copied && !has_backfill(rule, clause) {
             *rule.table_mut(name) = found.table;
             copied.push(clause.clone());
+            cause = cause.or(in_place.err());
         } else {
             all.append(in_place?);
         }
@@ -246,9 +247,18 @@ fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, copy
         }
     }
     if !copied.is_empty() {
-        all.append(rebuild::plan(rule, &rule.found(name)?, &copied)?);
+        all.append(by_copy(rule, name, &copied, cause)?);
     }
     Ok(all)
+}
+
+/// The first step names the `cause` that rules out a change in place.
+fn by_copy(rule: &mut RuleContext<'_>, name: &str, clauses: &[Clause], cause: Option<Refused>) -> Planned {
+    let mut drafts = rebuild::plan(rule, &rule.found(name)?, clauses)?;
+    if let (Some(first), Some([cause, _])) = (drafts.steps.first_mut(), cause.map(|cause| cause.sentences())) {
+        first.why = format!("It is not changed in place, because {cause}. {}", first.why);
+    }
+    Ok(drafts)
 }
 
 /// True for a column that a directive fills. A copy of the table would leave it empty.
