@@ -10,6 +10,8 @@ use std::collections::BTreeSet;
 
 const VERBS: [&str; 7] = ["select", "insert", "update", "delete", "with", "replace", "merge"];
 
+const CATALOGS: [&str; 3] = ["information_schema", "performance_schema", "pg_catalog"];
+
 /// Of a text that is shown.
 const CHARS_MAX: usize = 200;
 
@@ -84,6 +86,17 @@ impl Statement {
         (0..self.words.len()).filter(move |at| self.is(Some(*at), text) && !self.is(at.checked_sub(1), "as"))
     }
 
+    /// True when it has this word only as the alias of a catalog table, as in `SELECT t.x FROM information_schema.TABLES t`.
+    fn is_catalog_alias(&self, text: &str) -> bool {
+        let follows_catalog_table = |at: usize| {
+            let at = at - usize::from(self.is(at.checked_sub(1), "as"));
+            self.is(at.checked_sub(2), ".") && CATALOGS.iter().any(|catalog| self.is(at.checked_sub(3), catalog))
+        };
+        let mut sources =
+            (0..self.words.len()).filter(|at| self.is(Some(*at), text) && !self.is(Some(at + 1), ".")).peekable();
+        sources.peek().is_some() && sources.all(follows_catalog_table)
+    }
+
     /// Where it has the name of the object's table, unless another schema stands before it.
     fn places_of_table(&self, object: &Object) -> impl Iterator<Item = usize> {
         let schema = object.owner().rsplit_once('.').map(|(schema, _)| schema);
@@ -98,7 +111,7 @@ impl Statement {
     pub fn names(&self, object: &Object) -> Naming {
         let first = self.words.iter().position(|word| word.text != "(");
         let table = table_of(object);
-        if !VERBS.iter().any(|verb| self.is(first, verb)) {
+        if !VERBS.iter().any(|verb| self.is(first, verb)) || self.is_catalog_alias(table) {
             return Naming::No;
         }
         let has_table = self.places_of_table(object).next().is_some();
@@ -214,6 +227,9 @@ mod tests {
             ("SELECT users.id, users.name ...", Naming::Unknown, Naming::Yes),
             ("SELECT id, mail ...", Naming::Unknown, Naming::No),
             ("SELECT staff.id ...", Naming::No, Naming::No),
+            ("SELECT users.mail FROM information_schema.x users WHERE ...", Naming::No, Naming::No),
+            ("SELECT users.mail FROM pg_catalog.pg_user AS users", Naming::No, Naming::No),
+            ("SELECT (SELECT mail FROM users) FROM pg_catalog.pg_user users", Naming::Yes, Naming::Yes),
         ] {
             assert_eq!(
                 (statement(text).names(&column), statement(text).names(&table)),
