@@ -335,6 +335,9 @@ impl Error {
 }
 
 fn listed(differences: &[Difference], left_out: u32) -> String {
+    if differences.is_empty() && left_out == 0 {
+        return "no difference, so that node may have drift; see lockstep cluster status".to_owned();
+    }
     let more = (left_out > 0).then(|| format!("and {left_out} more"));
     differences.iter().map(ToString::to_string).chain(more).collect::<Vec<_>>().join("; ")
 }

@@ -8,6 +8,7 @@ use lockstep_core::tenant_schema::Part;
 use lockstep_database::plain::connect;
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::fleet::TEMPLATE;
+use lockstep_tests::wait;
 
 const SCHEMA: &str = "
     CREATE TYPE mood AS ENUM ('ok');
@@ -88,7 +89,10 @@ async fn tenants_differ_catch_up_and_leave() {
     cluster.sql(&node(1), "INSERT INTO acme.users SELECT generate_series(2, 500); ANALYZE acme.users").await;
     assert!(cluster.client().await.catalog().await.unwrap().sizes["tenant_template.users"].rows >= 500);
     cluster.sql(&node(1), "ALTER TABLE public.users ADD by_hand int").await;
-    cluster.accept_schema().await;
+    let client = cluster.client().await;
+    let accept = async || client.accept_drift(&node(1), "by hand").await.unwrap().1.unwrap();
+    wait::until("the drift is accepted", async || accept().await.then_some(()).ok_or("none is known")).await;
+    assert!(!accept().await);
 
     cluster.sql(&node(1), "ALTER TABLE acme.users ADD stray int").await;
     cluster

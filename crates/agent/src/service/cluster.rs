@@ -5,6 +5,7 @@ use super::watch::{Look, PARTS_OF_A_NODE, Streamed, Watch};
 use super::{Context, catalog, check_secret, pages, tenant};
 use crate::view;
 use lockstep_consensus::JoinToken;
+use lockstep_core::command::Reply;
 use lockstep_core::{Command, LogIndex, Refusal, State, Timestamp};
 use lockstep_proto::v1::cluster_service_server::ClusterService;
 use lockstep_proto::view::{ClusterStatus, Member, Warning};
@@ -164,7 +165,8 @@ impl ClusterService for Clusters {
         let v1::AcceptNodeRequest { request_id, name, reason } = request.into_inner();
         let command = Command::AcceptNode { node: name, reason };
         let committed = self.context.propose(request_id, caller, command).await?;
-        Ok(Response::new(v1::AcceptNodeResponse { revision: committed.index.0 }))
+        let had_drift = Some(!matches!(committed.result, Ok(Reply::Unchanged { .. })));
+        Ok(Response::new(v1::AcceptNodeResponse { revision: committed.index.0, had_drift }))
     }
 
     async fn repair_clock(

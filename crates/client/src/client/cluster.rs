@@ -102,10 +102,20 @@ impl Client {
     ///
     /// [`crate::Kind::Denied`] without the role operator; [`crate::Kind::NotNow`] while the members do not agree.
     pub async fn accept_node(&self, name: &str, reason: &str) -> Result<LogIndex, Error> {
+        Ok(self.accept_drift(name, reason).await?.0)
+    }
+
+    /// As [`Self::accept_node`], and tells whether there was drift to accept. Older agents do not tell.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`Self::accept_node`].
+    pub async fn accept_drift(&self, name: &str, reason: &str) -> Result<(LogIndex, Option<bool>), Error> {
         let request_id = self.next_request_id();
         let call = self.writing("accept node", &request_id);
         let message = v1::AcceptNodeRequest { request_id, name: name.to_owned(), reason: reason.to_owned() };
-        Ok(LogIndex(self.call(call, message, send!(cluster, accept_node)).await?.message.revision))
+        let answer = self.call(call, message, send!(cluster, accept_node)).await?.message;
+        Ok((LogIndex(answer.revision), answer.had_drift))
     }
 
     /// Sets the cluster's time back to the median clock of the voters, after wrong clocks moved it ahead. Returns the log index

@@ -18,9 +18,9 @@ pub(crate) struct Arguments {
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     let Arguments { name, reason } = arguments;
     let client = context.client().await?;
-    let has_drift = client.node(name).await?.node.drift.is_some();
-    let revision = client.accept_node(name, reason).await?;
-    if !has_drift {
+    let showed_drift = client.node(name).await?.node.drift.is_some();
+    let (revision, had_drift) = client.accept_drift(name, reason).await?;
+    if !had_drift.unwrap_or(showed_drift) {
         let next =
             "the agents compare their schemas now; if you have just changed one by hand, repeat this command";
         return took_effect(context, "had no known drift", name, revision, next);
