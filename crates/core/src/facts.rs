@@ -107,4 +107,6 @@ pub struct MysqlServer {
     pub has_log_readers: bool,
     /// The setting `copy.always`.
     pub always_copies: bool,
+    /// True: its binary log holds rows, so a consumer may read them now or later.
+    pub has_row_log: bool,
 }

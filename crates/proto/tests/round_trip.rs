@@ -574,6 +574,7 @@ fn catalogs() {
             patch: 29,
             copies_by_log: true,
             has_log_readers: false,
+            has_row_log: true,
             always_copies: true,
         },
         ignored: vec!["events_p*".into()],

@@ -1,8 +1,9 @@
 //! Changes that need triggers although the server has a binary log.
 
 use crate::scene::Scene;
-use lockstep_core::Step;
 use lockstep_core::step::Action;
+use lockstep_core::{Engine, Step};
+use lockstep_database::local_mysql::chosen;
 use std::cell::Cell;
 
 /// Forward as far as there is a way back, back, and forward to the end.
@@ -38,7 +39,9 @@ async fn no_columns_exchange_names_under_a_reader_of_the_log_of_mariadb_or_mysql
         scene.sql(&format!("CREATE TABLE t (id int PRIMARY KEY, x {old}, last int) CHARSET = utf8mb4; CREATE TABLE twin LIKE t")).await;
         let steps = scene
             .plan_with(&format!("ALTER TABLE t MODIFY x {new}"), |catalog| {
-                (catalog.mysql.copies_by_log, catalog.mysql.has_log_readers) = (false, true);
+                // The others need no consumer to be connected.
+                let costs_rebuild = chosen() == Engine::Mysql && !old.contains("NOT NULL");
+                (catalog.mysql.copies_by_log, catalog.mysql.has_log_readers) = (false, costs_rebuild);
             })
             .await;
         let swap = steps.iter().find(|step| step.name.starts_with("swap")).unwrap();

@@ -19,6 +19,8 @@ const LOCK_WAIT_TIMEOUT: &str = "SET SESSION lock_wait_timeout = 1";
 /// MySQL keeps yesterday's figures otherwise.
 const FRESH: &str = "SET SESSION information_schema_stats_expiry = 0";
 
+const ROW_LOG: &str = "SELECT 1 FROM DUAL WHERE @@log_bin AND @@global.binlog_format = 'ROW'";
+
 const LOG_READERS: &str = "SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%' AND USER <> SUBSTRING_INDEX(USER(), '@', 1)";
 
 pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
@@ -39,6 +41,7 @@ pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
                 checked => checked.map(|()| true)?,
             },
         has_log_readers: connection.query_first::<u8, _>(LOG_READERS).await.map_err(failed)?.is_some(),
+        has_row_log: connection.query_first::<u8, _>(ROW_LOG).await.map_err(failed)?.is_some(),
         always_copies: server.options.always_copies,
     };
     let mut sizes = Sizes { mysql, engine_version: release.version, ..Sizes::default() };

@@ -10,14 +10,18 @@ use std::collections::BTreeMap;
 same_variants!(v1::ConstraintKind, ConstraintKind, PrimaryKey, Unique, ForeignKey, Check, Exclusion);
 
 impl From<MysqlServer> for v1::MysqlServer {
-    fn from(MysqlServer { patch, copies_by_log, has_log_readers, always_copies }: MysqlServer) -> Self {
-        Self { patch, copies_by_log, has_log_readers, always_copies }
+    fn from(
+        MysqlServer { patch, copies_by_log, has_log_readers, always_copies, has_row_log }: MysqlServer,
+    ) -> Self {
+        Self { patch, copies_by_log, has_log_readers, always_copies, has_row_log }
     }
 }
 
 impl From<v1::MysqlServer> for MysqlServer {
-    fn from(v1::MysqlServer { patch, copies_by_log, has_log_readers, always_copies }: v1::MysqlServer) -> Self {
-        Self { patch, copies_by_log, has_log_readers, always_copies }
+    fn from(
+        v1::MysqlServer { patch, copies_by_log, has_log_readers, always_copies, has_row_log }: v1::MysqlServer,
+    ) -> Self {
+        Self { patch, copies_by_log, has_log_readers, always_copies, has_row_log }
     }
 }
 

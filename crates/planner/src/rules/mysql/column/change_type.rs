@@ -1,7 +1,7 @@
 //! A column in a form that the server would copy the table for: a second column, kept in step, that takes the name over.
 //!
 //! Debezium applies the clauses of an `ALTER` one after the other, and loses a column when two exchange their names. So where the binary log
-//! has readers, the new column starts under a third name. A placeholder keeps whichever name is free, because triggers write to both.
+//! may have readers, the new column starts under a third name. A placeholder keeps whichever name is free, because triggers write to both.
 
 use crate::draft::Draft;
 use crate::name::own;
@@ -28,8 +28,8 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     let &Redefinition { rule, found, there, new, ref made, ref shown } = change;
     refuse(change)?;
     let (other, is_hidden) = (own("other", &[&found.name, &there.name]), rule.can_hide_columns());
-    let has_log_readers = rule.catalog.mysql.has_log_readers;
-    let (coming, purpose) = match has_log_readers {
+    let has_placeholder = needs_placeholder(change);
+    let (coming, purpose) = match has_placeholder {
         true => (own("next", &[&found.name, &there.name]), "next"),
         false => (other.clone(), "follow"),
     };
@@ -67,13 +67,13 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
     let all_known = shadow::all_known(change, &there.name);
     let mut swap = swap(change, &come.new, &go.new);
     guard::protect::<Mysql>(&mut swap, &found.name, all_known.clone());
-    if has_log_readers {
+    if has_placeholder {
         guard::prepend(&mut swap, vec![is_placeholder(&found.name, &other)]);
         guard::protect_revert(&mut swap, is_placeholder(&found.name, &coming));
     }
     let compare = shadow_column::compare(shown, are_equal(change, &quote(&coming))).goes_through(found.rows);
     let (hold, free) =
-        has_log_readers.then(|| (hold_name(change, &go), hold_name(change, &come).reversed())).unzip();
+        has_placeholder.then(|| (hold_name(change, &go), hold_name(change, &come).reversed())).unzip();
     let mut built = come.build(rule, found)?;
     built.add.require([all_known]);
     second_key::await_decision(&mut built, &keys, shown);
@@ -122,12 +122,27 @@ pub(crate) fn swapped(change: &Redefinition<'_>) -> Planned {
         .of_columns(&[&there.name]))
 }
 
+/// A consumer may be offline, or read another node. Only where a placeholder costs a rebuild must one be connected.
+fn needs_placeholder(change: &Redefinition<'_>) -> bool {
+    let server = change.rule.catalog.mysql;
+    let is_cheap = allows_placeholder(change) && (swaps_placeholder_instantly(change) || !change.there.nullable);
+    server.has_log_readers || (server.has_row_log && is_cheap)
+}
+
+/// MySQL rejects a statement that defines a column with a computed default and adds another one: error 1674.
+fn allows_placeholder(Redefinition { rule, there, new, .. }: &Redefinition<'_>) -> bool {
+    !rule.is_mysql() || [&NewColumn::of(there), new].iter().all(|form| types::is_stable(form.default.as_deref()))
+}
+
+/// MySQL moves no column instantly, and 8.0 is not trusted with a drop, renames and a new column in one statement.
+fn swaps_placeholder_instantly(Redefinition { rule, new, .. }: &Redefinition<'_>) -> bool {
+    !rule.is_mysql() || (rule.target.version >= 804 && new.position.is_none())
+}
+
 fn refuse(change: &Redefinition<'_>) -> Result<(), Refused> {
     let Redefinition { rule, found, there, new, made, shown } = change;
     shadow::check(change)?;
-    // MySQL rejects a statement that defines such a column and adds another one: error 1674.
-    let is_stable = [&NewColumn::of(there), new].iter().all(|form| types::is_stable(form.default.as_deref()));
-    if rule.is_mysql() && rule.catalog.mysql.has_log_readers && !is_stable {
+    if needs_placeholder(change) && !allows_placeholder(change) {
         return Err(refusal!(ColumnNeedsRebuild {
             table: found,
             cause: format!("computes the default of {}", there.name)
@@ -207,9 +222,8 @@ fn swap(change: &Redefinition<'_>, coming: &NewColumn, going: &NewColumn) -> Dra
             false => renames,
         }
     });
-    // MySQL moves no column instantly, and 8.0 is not trusted with all of that in one statement.
-    let is_instant = !rule.is_mysql() || (rule.target.version >= 804 && new.position.is_none());
-    let is_catalog_only = !old.not_null && !new.not_null && (is_instant || !has_placeholder);
+    let is_catalog_only =
+        !old.not_null && !new.not_null && (swaps_placeholder_instantly(change) || !has_placeholder);
     let algorithm = match (is_catalog_only, has_placeholder) {
         (true, true) => Algorithm::Instant,
         (true, false) => rule.catalog_only(),
