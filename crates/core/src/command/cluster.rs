@@ -208,13 +208,7 @@ impl State {
         if !self.agents.contains_key(&agent) || self.is_left_behind(agent) {
             return Err(Refusal::UnknownAgent { name: candidate.agent.clone() });
         }
-        let nodes_max = if self.follows(RuleChange::LargestAgents) {
-            NODES_PER_AGENT_MAX
-        } else if self.follows(RuleChange::LargerAgents) {
-            2_500
-        } else {
-            1_000
-        };
+        let nodes_max = if self.follows(RuleChange::LargerAgents) { NODES_PER_AGENT_MAX } else { 1_000 };
         if self.nodes_of(agent).count() >= nodes_max {
             return Err(refuse(candidate, JoinProblem::AgentFull));
         }

@@ -36,8 +36,6 @@ pub(crate) enum RuleChange {
     LargerAgents,
     /// A candidate may send a summary of its objects.
     LargeSchemas,
-    /// An agent may have more than 2,500 nodes.
-    LargestAgents,
 }
 
 impl RuleChange {
@@ -45,7 +43,6 @@ impl RuleChange {
         match self {
             Self::NewerAgentsMayJoin => 11,
             Self::LargerAgents | Self::LargeSchemas => FLEETS_FORMAT,
-            Self::LargestAgents => 15,
         }
     }
 }
