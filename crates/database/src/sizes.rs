@@ -16,3 +16,15 @@ pub struct Sizes {
     /// By table, named as in the schema. Tables of which the engine knows nothing are left out.
     pub tables: BTreeMap<String, Size>,
 }
+
+impl Sizes {
+    /// Takes each table to be at least as large as in another database, and notes the readers of that one's binary log.
+    pub fn raise_to(&mut self, other: &Self) {
+        for (table, size) in &mut self.tables {
+            if let Some(larger) = other.tables.get(table).filter(|other| other.rows > size.rows) {
+                *size = *larger;
+            }
+        }
+        self.mysql.has_log_readers |= other.mysql.has_log_readers;
+    }
+}

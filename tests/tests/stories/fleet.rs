@@ -103,6 +103,9 @@ async fn tenants_join_as_they_are_and_leave_when_dropped(engine: Engine) {
     cluster.reload_with(toml::toml! { tenants = "tenant_*" });
     let status = cluster.wait_active(3).await;
     assert!(has(&status, "tenant_today", |node| node.own_indexes.contains("their_own") && node.drift.is_none()));
+    cluster.sql("tenant_today", "INSERT INTO calls VALUES (1, 1)").await;
+    let sizes = cluster.client().await.catalog().await.unwrap().sizes;
+    assert!(sizes.iter().any(|(table, size)| table.ends_with("calls") && size.rows > 0), "{sizes:?}");
     wait_warning(&cluster, "users.mail is missing").await;
     for statement in run(&cluster, "node repair tenant_odd", 4).await.lines().filter(|line| line.ends_with(';')) {
         cluster.sql("tenant_odd", statement).await;

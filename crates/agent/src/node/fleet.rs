@@ -7,7 +7,7 @@ use crate::{Config, config};
 use futures_util::future::join_all;
 use lockstep_core::tenant_schema::TenantSchema;
 use lockstep_core::{AgentId, Command, NodeId};
-use lockstep_database::Host;
+use lockstep_database::{Database, Host};
 pub(crate) use server::Server;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -102,6 +102,17 @@ impl Fleet {
         self.around.databases.store(listing.wanted.len(), Ordering::Relaxed);
         self.listing.send_if_modified(|known| std::mem::replace(known, listing) != *known);
         configured.servers.clone()
+    }
+
+    /// The tenants that the settings do not name. None connects before it is used.
+    pub(crate) fn found_tenants(&self) -> Vec<(String, Arc<dyn Database>)> {
+        let listing = self.listing.borrow();
+        let found = listing.wanted.iter().filter(|(_, wanted)| wanted.is_found);
+        found
+            .filter_map(|(name, wanted)| {
+                Some((name.clone(), wanted.server.as_ref()?.host.tenant_named(name).ok()?))
+            })
+            .collect()
     }
 
     async fn remove_dropped(&self, servers: &[Arc<Server>], listing: &Listing) {

@@ -1,11 +1,19 @@
 //! The schema of this agent's own database, for whoever plans a change.
 
 use super::{Context, rails};
-use lockstep_database::Error;
+use futures_util::{StreamExt as _, stream};
+use lockstep_database::{Error, Sizes};
 use lockstep_proto::limits::{self, RESPONSE_BYTES_MAX};
 use lockstep_proto::view::Catalog;
 use lockstep_proto::{status, v1};
+use std::collections::BTreeSet;
+use std::time::Duration;
 use tonic::Status;
+
+/// Of the agent's other databases, so many are asked for their sizes: the first one may be an empty host or template.
+const SAMPLES_MAX: usize = 16;
+const SAMPLES_AT_ONCE: usize = 4;
+const SAMPLING_TIME_MAX: Duration = Duration::from_secs(5);
 
 /// Reads it now. One caller after the other: it is work for the database.
 pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
@@ -13,7 +21,8 @@ pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
     let (node_name, database) = context.planning_node();
     let version = database.ledger().await.map_err(|error| status_of(&error))?.head;
     let (schema, facts) = database.schema_with_facts().await.map_err(|error| status_of(&error))?;
-    let sizes = database.sizes().await.map_err(|error| status_of(&error))?;
+    let mut sizes = database.sizes().await.map_err(|error| status_of(&error))?;
+    sizes_of_others(context, &node_name).await.iter().for_each(|other| sizes.raise_to(other));
     let rails_selects_all = rails::tables_selected_whole(context, &schema).await;
     Ok(Catalog {
         node_name,
@@ -28,6 +37,22 @@ pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
         facts,
         rails_selects_all,
     })
+}
+
+/// A database that does not answer is left out. Tenants' schemas are covered by the sizes of their database.
+async fn sizes_of_others(context: &Context, planning_node: &str) -> Vec<Sizes> {
+    let mut others = context.own.databases.borrow().clone();
+    others.extend(context.fleet.found_tenants());
+    context.consensus.with_state(|state| {
+        let nodes = state.nodes().values().filter(|node| node.counts() && node.tenant_schema.is_none());
+        let names = BTreeSet::from_iter(nodes.map(|node| &node.name));
+        others.retain(|(name, _)| name != planning_node && names.contains(name));
+    });
+    let stride = others.len().div_ceil(SAMPLES_MAX).max(1);
+    let reads = Vec::from_iter(others.iter().step_by(stride).map(|(_, database)| database.sizes()));
+    let answers =
+        stream::iter(reads).buffer_unordered(SAMPLES_AT_ONCE).take_until(tokio::time::sleep(SAMPLING_TIME_MAX));
+    answers.collect::<Vec<_>>().await.into_iter().flatten().collect()
 }
 
 /// As a message, if it is not too large for one. Facts that do not fit are left out: the planner can derive them.
