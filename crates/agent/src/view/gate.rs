@@ -184,7 +184,9 @@ fn facts(blocker: &Blocker, work: &Progress) -> Vec<String> {
     let is_new = |text: &String| !said.contains(&without_numbers(text));
     // That it has done its part and says so takes a moment only.
     let is_shown = work.version.is_some() && !matches!(work.activity, Activity::Reporting | Activity::Soaking);
-    let doing = is_shown.then(|| NodeProgress { work: work.clone(), ..NodeProgress::default() });
+    // A node that is not ready repeats its preflight.
+    let is_repeat = work.activity == Activity::Preflight && blocker.cause == Some(CauseKind::NotReady);
+    let doing = (is_shown && !is_repeat).then(|| NodeProgress { work: work.clone(), ..NodeProgress::default() });
     let doing = doing.map(|progress| progress.to_string()).filter(is_new);
     let failed = work.last_error.clone().filter(is_new).map(|error| format!("last error: {error}"));
     doing.into_iter().chain(failed).collect()

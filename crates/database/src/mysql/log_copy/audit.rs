@@ -34,7 +34,7 @@ impl Follower<'_, '_> {
         }
         let table = &self.spec.table;
         Err(self.blocked(
-            format!("{retired} has a write that {table} lacks: it bypassed the binary log (sql_log_bin = 0) before the swap"),
+            format!("the copy is in use, but {retired} has a write that {table} lacks: it bypassed the binary log (sql_log_bin = 0)"),
             &format!("repeat that write on {table}, then run: {}", checkpoint::deletion(self.spec)),
         ))
     }
