@@ -325,6 +325,9 @@ pub(super) fn describe(error: &mysql_async::Error) -> String {
     }
 }
 
+/// MySQL 9 fails every read of `PROCESSLIST` and `INNODB_TRX` with this error while some session's statement contains an emoji.
+pub(super) const CANNOT_CONVERT: u16 = 3854;
+
 /// True when the connection is gone.
 pub(crate) fn is_lost(error: &mysql_async::Error) -> bool {
     use mysql_async::DriverError::{ConnectionClosed, PacketOutOfOrder, UnexpectedPacket};
@@ -348,6 +351,9 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &mysql_async::Error) 
     match code(error) {
         // Lock wait timeout, deadlock, NOWAIT, record changed since it was read.
         Some(1205 | 1213 | 3572 | 1020) => Error::Busy { database, what, attempts: 1, waited_ms: 0 },
+        Some(CANNOT_CONVERT) if statement.contains("information_schema.PROCESSLIST") => {
+            Error::Busy { database, what, attempts: 1, waited_ms: 0 }
+        }
         // Query interrupted.
         Some(1317) => Error::Cancelled { database, what },
         Some(code @ (1044 | 1045 | 1142 | 1143 | 1227 | 1370 | 1419)) => Error::NoPermission {

@@ -42,6 +42,7 @@ mod probe;
 mod proxy;
 mod rights;
 mod sample;
+mod sessions;
 mod sizes;
 mod sql;
 mod statement;

@@ -156,7 +156,7 @@ async fn are_all_young(server: &Server, connection: &mut Conn, age: Duration) ->
 }
 
 pub(super) fn not_seen(server: &Server, error: &mysql_async::Error) -> Error {
-    match meaning(&server.place, "looking for old transactions", error) {
+    match meaning(&server.place, "looking for old transactions in information_schema.PROCESSLIST", error) {
         Error::NoPermission { database, reason, .. } => {
             let remedy = format!("GRANT PROCESS ON *.* TO the agent's user {}", server.user());
             Error::NoPermission { database, reason, remedy }

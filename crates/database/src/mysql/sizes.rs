@@ -2,8 +2,8 @@
 
 use super::connect::{Server, meaning};
 use super::ledger::OBJECTS;
-use super::log_copy;
 use super::sql::quote;
+use super::{log_copy, sessions};
 use crate::error::Error;
 use crate::sizes::Sizes;
 use crate::volume::Volume;
@@ -21,8 +21,6 @@ const FRESH: &str = "SET SESSION information_schema_stats_expiry = 0";
 
 const ROW_LOG: &str = "SELECT 1 FROM DUAL WHERE @@log_bin AND @@global.binlog_format = 'ROW'";
 
-const LOG_READERS: &str = "SELECT 1 FROM information_schema.PROCESSLIST WHERE COMMAND LIKE 'Binlog Dump%' AND USER <> SUBSTRING_INDEX(USER(), '@', 1)";
-
 pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
     let (mut connection, release) = server.connect().await?;
     let failed = |error: mysql_async::Error| meaning(&server.place, "sizes", &error);
@@ -33,6 +31,7 @@ pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
     let sql = "SELECT TABLE_NAME, TABLE_ROWS, DATA_LENGTH FROM information_schema.TABLES
                WHERE TABLE_SCHEMA = DATABASE() AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')";
     let rows: Vec<(String, Option<u64>, Option<u64>)> = connection.query(sql).await.map_err(failed)?;
+    let sessions = sessions::list(&mut connection).await.map_err(failed)?;
     let mysql = MysqlServer {
         patch: connection.server_version().2.into(),
         copies_by_log: !server.options.copies_by_triggers
@@ -40,7 +39,9 @@ pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
                 Err(Error::Blocked { .. }) => false,
                 checked => checked.map(|()| true)?,
             },
-        has_log_readers: connection.query_first::<u8, _>(LOG_READERS).await.map_err(failed)?.is_some(),
+        has_log_readers: sessions
+            .iter()
+            .any(|session| session.command.starts_with("Binlog Dump") && session.user != server.user()),
         has_row_log: connection.query_first::<u8, _>(ROW_LOG).await.map_err(failed)?.is_some(),
         always_copies: server.options.always_copies,
     };

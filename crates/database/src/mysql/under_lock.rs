@@ -9,6 +9,7 @@
 use super::connect::{code, meaning};
 use super::definer::{self, Statement};
 use super::lookout::GONE_ALREADY;
+use super::sessions;
 use super::sql::{Token, literal, tokens};
 use super::statement::is_session_setting;
 use super::transaction::{self, Run};
@@ -183,15 +184,12 @@ impl Deputy {
 
     /// Returns when it waits for the lock.
     async fn is_next(&self, run: &mut Run<'_>) -> Result<(), Error> {
-        let sql = format!(
-            "SELECT 1 FROM information_schema.PROCESSLIST WHERE ID = {} AND STATE LIKE 'Waiting for table%lock'",
-            self.id
-        );
         let (place, began) = (&run.server.place, Instant::now());
         while !self.waiting.is_finished() && began.elapsed() < DEPUTY_WAIT_MAX {
-            let found: Option<u8> =
-                run.connection.query_first(&sql).await.map_err(|error| meaning(place, &sql, &error))?;
-            if found.is_some() {
+            let sessions = sessions::list(&mut run.connection)
+                .await
+                .map_err(|error| meaning(place, "listing sessions", &error))?;
+            if sessions.iter().any(|session| session.id == u64::from(self.id) && session.waits_for_table()) {
                 return Ok(());
             }
         }

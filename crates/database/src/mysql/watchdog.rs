@@ -4,9 +4,9 @@
 //! statement is watched, and interrupted once it has waited for a lock as long as it may. Dropping a future of the driver does not
 //! stop its statement either: interrupting it is the only way.
 
-use super::connect::{Server, is_lost};
+use super::connect::{CANNOT_CONVERT, Server, code, is_lost};
 use super::open_transactions::{self, UNREAD};
-use super::under_lock;
+use super::{sessions, under_lock};
 use crate::error::Error;
 use crate::job::Patience;
 use crate::queue::Queue;
@@ -236,7 +236,14 @@ async fn look(shared: &Shared, connection: &mut Conn) -> Result<Waiting, mysql_a
             DB = DATABASE() AND INFO NOT REGEXP '^[[:space:]]*(alter|create|drop|rename|truncate|optimize|analyze)')",
         id = shared.id
     );
-    let mut others: Vec<u64> = connection.query(sql).await?;
+    let mut others: Vec<u64> = match connection.query(sql).await {
+        Err(error) if code(&error) == Some(CANNOT_CONVERT) => {
+            let mut sessions = sessions::list(connection).await?;
+            sessions.retain(|session| session.database == shared.server.database() && session.waits_for_table());
+            sessions.iter().map(|session| session.id).collect()
+        }
+        sessions => sessions?,
+    };
     let all = others.len();
     others.retain(|session| *session != u64::from(shared.id));
     Ok(Waiting { watched: others.len() < all, others })

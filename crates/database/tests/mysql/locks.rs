@@ -26,6 +26,25 @@ async fn nobody_waits_long_behind_a_step_that_waits() {
     running.result.await.unwrap().unwrap();
 }
 
+/// MySQL 9 cannot list such a statement in `information_schema`. That would disturb the other tests of a shared server.
+#[tokio::test]
+async fn a_client_that_waits_with_an_emoji_is_seen() {
+    let server = tokio::task::spawn_blocking(|| start_server(chosen())).await.unwrap();
+    let stand = stand_on(&server, "emoji").await;
+    let (plain, holder) = (stand.users(1).await, stand.plain().await);
+    let database = stand.claimed().await;
+    holder.batch(stand.hold_users).await.unwrap();
+    let job = Job { targets: vec![], ..forward(1, statements(&["ALTER TABLE users ADD email text"])) };
+    let running = Running::start(&database, &job);
+    while running.progress.borrow().lock_timeouts < 4 && !running.result.is_finished() {
+        plain.batch("SELECT '😀' FROM users").await.unwrap();
+    }
+    holder.batch("COMMIT").await.unwrap();
+    let measurement = running.result.await.unwrap().unwrap();
+    // MariaDB's statement need not queue.
+    assert!(measurement.blocked_sessions_max == 1 || stand.engine == Engine::Mariadb, "{measurement:?}");
+}
+
 #[tokio::test]
 async fn transactions_that_read_and_then_write_are_not_rolled_back() {
     let stand = stand().await;

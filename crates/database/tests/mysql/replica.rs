@@ -63,6 +63,17 @@ async fn events_are_the_same_on_each_server_and_a_stopped_replica_says_so() {
 
     let database = lockstep_database::connect(chosen(), &as_user(&replica.dsn("one"), AGENT)).unwrap();
     assert_eq!(database.health().await.replication_problem, None);
+    let [add_channel, remove_channel] = match chosen() {
+        Engine::Mysql => [
+            "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'localhost' FOR CHANNEL 'z'",
+            "RESET REPLICA ALL FOR CHANNEL 'z'",
+        ],
+        _ => ["CHANGE MASTER 'z' TO MASTER_HOST = 'localhost'", "RESET SLAVE 'z' ALL"],
+    };
+    there.batch(add_channel).await.unwrap();
+    assert!(database.health().await.replication_problem.is_some(), "the second channel was never started");
+    there.batch(remove_channel).await.unwrap();
+
     let stop = if chosen() == Engine::Mysql { "STOP REPLICA" } else { "STOP SLAVE" };
     there.batch(stop).await.unwrap();
     let health = database.health().await;
