@@ -50,6 +50,9 @@ async fn one_copy_takes_all_that_goes_through_the_rows_on_mariadb_or_mysql() {
         assert_eq!(planned.diff(&scene.database.schema().await.unwrap()), [""; 0], "{change}");
     }
 
+    scene.sql("CREATE TABLE no_rows (id int PRIMARY KEY, a int)").await;
+    assert!(scene.plan("-- lockstep: copy\nALTER TABLE no_rows MODIFY a bigint").await.iter().any(is_swap));
+
     scene.sql(TABLE).await;
     let followed = scene.plan("ALTER TABLE t MODIFY a bigint; ALTER TABLE t ADD n int").await;
     assert_eq!(Spec::new("a", chosen(), followed).step_between_releases(), None);
@@ -226,5 +229,24 @@ fn the_patch_level_decides_whether_a_drop_is_instant() {
         catalog.mysql.patch = patch;
         let plan = lockstep_planner::plan(target, "a.sql", "a", "ALTER TABLE t ADD n int", &mut catalog).unwrap();
         assert!(format!("{:?}", plan.change.steps).contains(expected), "{expected}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_table_of_myisam_is_refused_by_its_engine_on_mariadb_or_mysql() {
+    let scene = Scene::start().await;
+    scene.sql("CREATE TABLE t (id int NOT NULL, a int) ENGINE = MyISAM").await;
+    let catalog = Catalog::of(scene.database.schema().await.unwrap(), Default::default());
+    let target = Target { engine: chosen(), version: scene.database.sizes().await.unwrap().engine_version };
+    for change in [
+        "ALTER TABLE t ADD PRIMARY KEY (id)",
+        "ALTER TABLE t ADD n int",
+        "ALTER TABLE t DROP a",
+        "ALTER TABLE t MODIFY a bigint",
+        "CREATE INDEX i ON t (a)",
+    ] {
+        let refusal =
+            lockstep_planner::plan(target, "a.sql", "a", change, &mut catalog.clone()).expect_err(change);
+        assert!(refusal.to_string().contains("is not an InnoDB table"), "{change}: {refusal}");
     }
 }

@@ -341,7 +341,7 @@ messages! {
         "keep that key in this statement, and drop it in one after it";
     CopyMergesKeys { column }: "{column} identifies the rows, and other texts would be the same in the new form",
         "name a collation with the same rules, such as utf8mb4_general_ci for utf8mb3_general_ci";
-    CopyOfOtherEngine { name }: "{name} is not of InnoDB, and has no transactions in which a copy could be kept equal",
+    CopyOfOtherEngine { name }: "{name} is not an InnoDB table, so it can neither be rebuilt nor copied online",
         "do it {IN_A_WINDOW}";
     CopyOfVersioned { name }: "{name} is system-versioned, and a copy would have no history", "do it {IN_A_WINDOW}";
     CopyWithCascade { name, key }:

@@ -16,9 +16,13 @@ use crate::rules::mysql::table::one_copy::{self, Copying};
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option};
 use crate::rules::mysql::{apply_clause, constraint, index, refused, revert_clause, schema};
 use crate::rules::rule::{Planned, nothing, on};
+use crate::script::Directive;
 use crate::wording::{Notice, Refused, hazard, notice, refusal};
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::{Action, Phase};
+
+/// Storage engines that copy a table under a lock for a new or dropped column, and for a new index.
+const LOCKING_ENGINES: [&str; 3] = ["MyISAM", "Aria", "MEMORY"];
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: AlterTable) -> Planned {
     let AlterTable { ref name, if_exists, ignores_errors, mut clauses } = alter;
@@ -82,7 +86,7 @@ fn by_state(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> Pla
         }
     }
     let is_empty = found.is_empty_here() && clauses.iter().all(asks_nothing_of_clients);
-    if !is_empty {
+    if !is_empty || rule.statement.says(&Directive::Copy) {
         return one_copy::plan(rule, &found, |rule, copying| in_use(rule, name, clauses.clone(), copying));
     }
     let before = rule.catalog.clone();
@@ -225,7 +229,8 @@ fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, copy
         }
         let at = all.steps.len();
         let found = rule.found(name)?;
-        let in_place = one(rule, &found, clause, is_key_replaced);
+        let in_place = one(rule, &found, clause, is_key_replaced)
+            .and_then(|drafts| refuse_locking_engine(&found, clause, drafts));
         let is_copied = match &in_place {
             Ok(drafts) => copying.prefers(&found, clause, drafts),
             Err(_) => copying != Copying::None && rebuild::can(&found, &copied, clause),
@@ -250,6 +255,19 @@ fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, copy
         all.append(by_copy(rule, name, &copied, cause)?);
     }
     Ok(all)
+}
+
+fn refuse_locking_engine(found: &TableInfo, clause: &Clause, in_place: Drafts) -> Planned {
+    let engine = Options::of(&found.table).engine.unwrap_or_default();
+    let rebuilds = one_copy::fills(&in_place)
+        || matches!(
+            clause,
+            Clause::AddColumn { .. } | Clause::DropColumn { .. } | Clause::AddKey(_) | Clause::Force
+        );
+    if rebuilds && !in_place.steps.is_empty() && LOCKING_ENGINES.iter().any(|known| same(engine, known)) {
+        return Err(refusal!(CopyOfOtherEngine { name: found.name }));
+    }
+    Ok(in_place)
 }
 
 /// The first step names the `cause` that rules out a change in place.

@@ -44,7 +44,7 @@ fn is_heavy(drafts: &Drafts) -> bool {
     fills(drafts) || drafts.steps.iter().any(|draft| draft.impact.rows_estimate.is_some())
 }
 
-fn fills(drafts: &Drafts) -> bool {
+pub(super) fn fills(drafts: &Drafts) -> bool {
     drafts.steps.iter().any(|draft| matches!(draft.step.forward, Action::Backfill(_)))
 }
 

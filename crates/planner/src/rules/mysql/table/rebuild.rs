@@ -61,8 +61,8 @@ pub(crate) fn can(found: &TableInfo, others: &[Clause], clause: &Clause) -> bool
 }
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Clause]) -> Planned {
-    let key = found.batch_key()?;
     refuse(rule, found)?;
+    let key = found.batch_key()?;
     if let Some(planned) = log_copy::plan(rule, found, clauses, &key)? {
         return Ok(planned);
     }
