@@ -56,7 +56,9 @@ async fn debezium_follows_every_step() {
     let dsn = scene.shards.dsn(PRIMARY);
     let page = std::fs::read_to_string("../docs/cdc.md").unwrap();
     let mut debezium = Command::new(std::env::var("LOCKSTEP_DEBEZIUM_PYTHON").unwrap())
-        .arg("debezium/consume.py")
+        .arg(std::path::absolute("debezium/consume.py").unwrap())
+        // It writes its log there.
+        .current_dir(scene.shards.directory())
         .args(PROPERTIES.split_whitespace().chain(page.lines().filter(|line| line.contains(".exclude.list="))))
         .arg(format!("database.port={}", dsn.rsplit([':', '/']).nth(1).unwrap()))
         .stdout(Stdio::piped())
