@@ -51,7 +51,7 @@ pub struct LogCopy {
     pub skipped: Vec<String>,
     /// A sum over rows, whose terms are equal for equal rows of either table. A swap and its revert have the same one.
     pub checksum: String,
-    /// A condition that two rows are equal, with the tables' names before the columns. Empty if the copy cannot round a value.
+    /// A condition that two rows are equal, with the tables' names before the columns. Empty if the checksum converts no value.
     pub is_same: String,
     /// An optimizer hint for each statement that reads values. May be empty.
     pub hint: String,

@@ -80,3 +80,29 @@ async fn the_checksum_covers_every_conversion_on_mariadb_or_mysql() {
         scene.sql("DROP TABLE t").await;
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rollback_notices_digits_that_only_the_new_type_has_on_mariadb_or_mysql() {
+    let mut scene = Scene::start().await;
+    for (old, new, value, finer) in [
+        ("decimal(5, 1)", "decimal(9, 3)", "1.5", "1.501"),
+        ("date", "datetime(3)", "'2020-01-02'", "'2020-01-02 00:00:00.001'"),
+    ] {
+        scene
+            .sql(&format!("CREATE TABLE t (id int PRIMARY KEY, x {old}); INSERT INTO t VALUES (1, {value})"))
+            .await;
+        let steps = scene.plan(&format!("ALTER TABLE t MODIFY x {new}")).await;
+        let at = steps.iter().position(is_swap).unwrap();
+        scene.forward(&steps[..=at]).await;
+
+        // An unknown index stops the rollback after its comparison.
+        let job = scene.job(&steps[at], steps[at].revert.as_ref().unwrap());
+        write_unlogged(&scene, "CREATE INDEX stray ON t (x)").await;
+        assert!(scene.execute(&job).await.unwrap_err().to_string().contains("index stray"));
+        write_unlogged(&scene, &format!("DROP INDEX stray ON t; UPDATE t SET x = {finer}")).await;
+        scene.sql(&assert_noticed(&scene, &job, new).await).await;
+        scene.execute(&job).await.unwrap();
+        scene.back(&steps[..at]).await;
+        scene.sql("DROP TABLE t").await;
+    }
+}

@@ -123,7 +123,7 @@ async fn a_copy_ends_with_the_rows_of_its_twin_on_mariadb_or_mysql() {
     let seed = std::env::var("LOCKSTEP_SEED").map_or(0, |seed| seed.parse().unwrap());
     let (mut scene, mut node) = (Scene::start().await, PRIMARY);
     for (number, key) in KEYS.into_iter().enumerate() {
-        // With floating point numbers, a rollback also compares row by row.
+        // With floating point numbers, the tables are also compared row by row.
         let values = &VALUES[..VALUES.len() - number % 2 * 2];
         let mut writer = Writer { key, values, random: StdRng::seed_from_u64(seed + number as u64) };
         let columns = [("k", key), ("v", values)]

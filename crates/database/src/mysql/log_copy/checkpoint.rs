@@ -81,7 +81,7 @@ impl Work for Store<'_> {
             quote(&self.spec.checkpoints),
             literal(self.follower),
             literal(&serde_json::to_string(self.checkpoint).unwrap_or_default()),
-self.checkpoint.checksum
+            self.checkpoint.checksum
         );
         here.run(&sql).await.map(drop)
     }

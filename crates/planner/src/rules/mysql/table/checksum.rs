@@ -3,6 +3,7 @@
 use crate::name::joined;
 use crate::rules::mysql::column::types;
 use crate::rules::mysql::schema::{self, collation};
+use crate::rules::mysql::syntax::column::NewColumn;
 use crate::rules::mysql::syntax::text::quote;
 use lockstep_core::schema::{Column, Table};
 
@@ -15,7 +16,7 @@ pub(super) fn sum(table: &Table, copy: &Table) -> String {
         } else if prints_alike((table, old), (copy, new)) {
             format!("CRC32({name})")
         } else {
-            format!("CRC32({})", common_form(&name, &old.data_type, &new.data_type))
+            format!("CRC32({})", common_form(&name, old, new))
         };
         if old.nullable || new.nullable { format!("IFNULL({term}, '')") } else { term }
     });
@@ -48,15 +49,17 @@ fn prints_alike((table, old): (&Table, &Column), (copy, new): (&Table, &Column))
         && !types::is_float(&old.data_type)
 }
 
-/// The column's value in a form that prints alike in both types, with the precision of the old one.
-fn common_form(column: &str, old: &str, new: &str) -> String {
-    let ((kind, arguments, _), (new_kind, labels, _)) = (types::parts(old), types::parts(new));
+/// The column's value in a form that prints alike in both types. It has the precision of the new one, unless a rollback may round it.
+fn common_form(column: &str, old: &Column, new: &Column) -> String {
+    let (kind, arguments, _) = types::parts(if is_set_by_server(new) { &old.data_type } else { &new.data_type });
+    let (old, new) = (&old.data_type, &new.data_type);
     let digits = if arguments.is_empty() { "0" } else { arguments };
     match kind {
         // A set lists its members in the order of its type.
-        "set" if new_kind == kind && old != new => {
-            let members =
-                joined(&types::enum_values(labels), ", ", |label| format!("FIND_IN_SET({label}, {column}) > 0"));
+        "set" if old != new => {
+            let members = joined(&types::enum_values(arguments), ", ", |label| {
+                format!("FIND_IN_SET({label}, {column}) > 0")
+            });
             format!("CONCAT({members})")
         }
         _ if types::is_text(new) => format!("CONVERT({column} USING utf8mb4)"),
@@ -70,4 +73,9 @@ fn common_form(column: &str, old: &str, new: &str) -> String {
         "time" => format!("CAST({column} AS TIME({digits}))"),
         _ => column.to_owned(),
     }
+}
+
+/// Nobody wrote the fractions of a second that the server itself puts in.
+pub(super) fn is_set_by_server(column: &Column) -> bool {
+    NewColumn::of(column).on_update.is_some() || column.default.as_deref().is_some_and(types::is_now)
 }

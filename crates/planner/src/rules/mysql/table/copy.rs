@@ -14,9 +14,8 @@ use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::dialect::TableInfo;
 use crate::rules::mysql::object::trigger;
 use crate::rules::mysql::schema::collation;
-use crate::rules::mysql::syntax::column::NewColumn;
 use crate::rules::mysql::syntax::text::{includes, literal, quote, quoted_list};
-use crate::rules::mysql::table::checksum;
+use crate::rules::mysql::table::checksum::{self, is_set_by_server};
 use crate::rules::mysql::{schema, sync};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::table_copy::TableCopy;
@@ -287,11 +286,11 @@ impl Copy<'_> {
             key: self.key.clone(),
             skipped: all.filter(|name| !columns.contains(name)).collect(),
             columns,
-            is_same: match self.is_rollback && !checksum::is_exact(old, new) {
-                true => format!("{} AND {values}", self.is_row(&format!("{to}."), &from)),
-                false => String::new(),
+            is_same: match checksum::is_exact(old, new) {
+                false => format!("{} AND {values}", self.is_row(&format!("{to}."), &from)),
+                true => String::new(),
             },
-            checksum: checksum::sum(old, new),
+            checksum: format!("COUNT(*) + {}", checksum::sum(old, new)),
             hint: self.hint(None).trim_start().to_owned(),
         }
     }
@@ -326,9 +325,4 @@ impl Copy<'_> {
             format!("({other} IS NULL) = ({one} IS NULL)")
         }
     }
-}
-
-/// Nobody wrote the fractions of a second that the server itself puts in.
-fn is_set_by_server(column: &Column) -> bool {
-    NewColumn::of(column).on_update.is_some() || column.default.as_deref().is_some_and(types::is_now)
 }
