@@ -68,7 +68,8 @@ impl Trial {
     /// True once all its nodes have executed the step.
     #[must_use]
     pub fn is_soaking(&self, executed: &BTreeMap<NodeId, Measurement>) -> bool {
-        self.nodes().all(|node| executed.contains_key(node))
+        // Each node asks, and the newest ones tend to execute last.
+        self.others.iter().rev().chain([&self.node]).all(|node| executed.contains_key(node))
     }
 
     /// True for a node whose observation is missing. Those of earlier waves are no control group.

@@ -29,6 +29,7 @@ mod large_schema;
 pub mod limits;
 pub mod message;
 pub mod node;
+mod nodes;
 pub mod notice;
 pub mod objects;
 pub mod own_indexes;

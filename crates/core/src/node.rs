@@ -68,7 +68,7 @@ pub struct Addresses {
 }
 
 /// How many nodes one agent may look after.
-pub const NODES_PER_AGENT_MAX: usize = 2_500;
+pub const NODES_PER_AGENT_MAX: usize = 12_000;
 
 /// A member of the Raft group. It joins with its first node, and leaves with its last.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

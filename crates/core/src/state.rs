@@ -13,6 +13,7 @@ use crate::ids::{AgentId, ChangeId, LogIndex, NodeId, RequestId, SessionId, Time
 use crate::in_flight::{InFlight, Stage};
 use crate::message::{Action, Objection, Reason, Refusal, Situation, Verb};
 use crate::node::{Agent, Node};
+use crate::nodes::Nodes;
 use crate::notice::{self, Channel, Noticed, Outbox};
 use crate::objects::{Adoption, Objects, Patch};
 use crate::release::Release;
@@ -52,7 +53,7 @@ pub struct State {
     /// Changes that have an unfinished step: all others need not be looked at to find whose turn it is.
     pub(crate) open_changes: BTreeSet<ChangeId>,
     pub(crate) agents: BTreeMap<AgentId, Agent>,
-    pub(crate) nodes: BTreeMap<NodeId, Node>,
+    pub(crate) nodes: Nodes,
     pub(crate) sessions: BTreeMap<SessionId, Session>,
     /// By owner; none without sessions.
     pub(crate) session_usage: BTreeMap<String, Usage>,
@@ -318,7 +319,12 @@ impl State {
 
     /// The nodes that an agent looks after, oldest first.
     pub fn nodes_of(&self, agent: AgentId) -> impl Iterator<Item = &Node> {
-        self.nodes.values().filter(move |node| node.agent_id == agent)
+        self.nodes.of_agent(agent)
+    }
+
+    /// The primary with this database id and its replicas, oldest first.
+    pub fn nodes_of_database<'a>(&'a self, database_id: &str) -> impl Iterator<Item = &'a Node> + use<'a> {
+        self.nodes.of_database(database_id)
     }
 
     /// All nodes.
@@ -421,7 +427,7 @@ impl State {
     /// The node with this name.
     #[must_use]
     pub fn node_named(&self, name: &str) -> Option<&Node> {
-        self.nodes.values().find(|node| node.name == name)
+        self.nodes.named(name)
     }
 
     /// The version log's entry for `version`; `None` for the baseline and for versions that are not there yet.

@@ -179,7 +179,7 @@ fn add(
         own_indexes: BTreeSet::new(),
         tenant_schema: None,
     };
-    state.nodes.insert(id, node);
+    state.nodes.insert(node);
     context.events.push(Event::NodeJoined { node: id });
 }
 
@@ -208,8 +208,14 @@ impl State {
         if !self.agents.contains_key(&agent) || self.is_left_behind(agent) {
             return Err(Refusal::UnknownAgent { name: candidate.agent.clone() });
         }
-        let nodes_max = if self.follows(RuleChange::LargerAgents) { NODES_PER_AGENT_MAX } else { 1_000 };
-        if self.nodes_of(agent).count() >= nodes_max {
+        let nodes_max = if self.follows(RuleChange::LargestAgents) {
+            NODES_PER_AGENT_MAX
+        } else if self.follows(RuleChange::LargerAgents) {
+            2_500
+        } else {
+            1_000
+        };
+        if self.nodes.of_agent(agent).len() >= nodes_max {
             return Err(refuse(candidate, JoinProblem::AgentFull));
         }
         require_name(candidate)?;
@@ -268,9 +274,9 @@ fn require_free_name<'a>(
 }
 
 fn require_own_database(state: &State, candidate: &Candidate, replaced: Option<NodeId>) -> Result<(), Refusal> {
-    let is_its = |node: &&Node| node.database_id == candidate.database_id && Some(node.id) != replaced;
+    let is_its = |node: &&Node| node.is_primary() && Some(node.id) != replaced;
     // Replicas have the ledger of their primary, and its id with it.
-    let primary = state.nodes.values().filter(|node| node.role == Role::Primary).find(is_its);
+    let primary = state.nodes_of_database(&candidate.database_id).find(is_its);
     match (candidate.role, primary) {
         (Role::Primary, None) | (Role::Replica, Some(_)) => Ok(()),
         (Role::Replica, None) => Err(refuse(candidate, JoinProblem::PrimaryUnknown)),

@@ -19,10 +19,13 @@ use crate::state::{Context, State};
 use std::collections::BTreeSet;
 
 /// The newest format that this program reads, and that of the clusters that it bootstraps.
-pub const FORMAT: u32 = 15;
+pub const FORMAT: u32 = 16;
 
 /// The first format that has parking, labels, waves, own indexes, tenants' schemas and batches of reports.
 pub const FLEETS_FORMAT: u32 = 14;
+
+/// The first format in which an agent has more than 2,500 nodes, and compresses its soft state.
+pub const LARGE_FLEETS_FORMAT: u32 = 16;
 
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
@@ -36,6 +39,8 @@ pub(crate) enum RuleChange {
     LargerAgents,
     /// A candidate may send a summary of its objects.
     LargeSchemas,
+    /// An agent may have more than 2,500 nodes.
+    LargestAgents,
 }
 
 impl RuleChange {
@@ -43,6 +48,7 @@ impl RuleChange {
         match self {
             Self::NewerAgentsMayJoin => 11,
             Self::LargerAgents | Self::LargeSchemas => FLEETS_FORMAT,
+            Self::LargestAgents => LARGE_FLEETS_FORMAT,
         }
     }
 }

@@ -138,7 +138,7 @@ fn take_leave(
 
 /// Takes a node out of the cluster, and its agent if it has no other.
 pub(super) fn forget(state: &mut State, context: &mut Context<'_>, id: NodeId) {
-    if let Some(node) = state.nodes.remove(&id)
+    if let Some(node) = state.nodes.remove(id)
         && state.nodes_of(node.agent_id).next().is_none()
     {
         state.agents.remove(&node.agent_id);
@@ -157,7 +157,7 @@ pub(super) fn hand_over(state: &mut State, context: &Context<'_>, from: AgentId,
         forget_reports(state, node.id);
         state.forget_job_runs_of(node.id);
         let status = Status::CatchingUp { since: context.at, holds_gates: node.counts() };
-        state.nodes.insert(node.id, Node { agent_id: to, status, ..node });
+        state.nodes.insert(Node { agent_id: to, status, ..node });
     }
 }
 

@@ -73,7 +73,7 @@ pub(super) fn unpark(state: &mut State, context: &mut Context<'_>, name: &str) -
 }
 
 fn with_replicas(state: &State, node: &Node) -> BTreeSet<NodeId> {
-    let replicas = state.nodes.values().filter(|other| node.is_primary() && other.database_id == node.database_id);
+    let replicas = state.nodes_of_database(&node.database_id).filter(|_| node.is_primary());
     replicas.map(|replica| replica.id).chain([node.id]).collect()
 }
 

@@ -42,8 +42,7 @@ impl State {
     /// The node that a replica follows.
     #[must_use]
     pub fn primary_of(&self, replica: &Node) -> Option<&Node> {
-        let is_followed = |node: &&Node| node.is_primary() && node.database_id == replica.database_id;
-        if replica.is_primary() { None } else { self.nodes.values().find(is_followed) }
+        self.nodes_of_database(&replica.database_id).find(|node| node.is_primary() && !replica.is_primary())
     }
 
     /// The primary whose place a replica may take. A replica that is parked alone may be a former primary that has come back.

@@ -271,3 +271,23 @@ fn a_promoted_replica_holds_the_gates_and_its_former_primary_cannot_take_its_pla
     assert!(world.state.node_named("copy").unwrap().is_primary());
     assert!(!world.state.node_named("shard-1").unwrap().is_primary());
 }
+
+#[test]
+fn the_format_decides_how_many_nodes_an_agent_may_have() {
+    for (format, nodes, is_full) in [(13, 1_000, true), (15, 2_500, true), (16, 10_000, false), (16, 12_000, true)]
+    {
+        let mut world = World::default();
+        world.run(&format!("bootstrap shard-1 format {format} | ok"));
+        let first = world.state.node_named("shard-1").unwrap().clone();
+        let mut snapshot = serde_json::to_value(&world.state).unwrap();
+        for id in (1..nodes).map(|number| NodeId(100 + number)) {
+            let node = lockstep_core::node::Node { id, name: format!("tenant_{id}"), ..first.clone() };
+            snapshot["nodes"][id.to_string()] = serde_json::to_value(node).unwrap();
+        }
+        let mut state: State = serde_json::from_value(snapshot).unwrap();
+        let candidate = Candidate { agent: "shard-1".to_owned(), ..make::candidate("last") };
+        let command = Command::AddNode { agent: first.agent_id, candidate };
+        state.apply(LogIndex(20_000), &Stamped { command, ..world.commands[0].1.clone() });
+        assert_eq!(state.node_named("last").is_none(), is_full, "format {format}, {nodes} nodes");
+    }
+}
