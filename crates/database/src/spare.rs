@@ -1,6 +1,7 @@
 //! A connection that is kept for a moment, because the next step of a change will need one.
 
 use std::collections::VecDeque;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 use tokio::task::AbortHandle;
@@ -10,6 +11,10 @@ const IDLE_MAX: Duration = Duration::from_secs(5);
 
 /// Spare connections of this process: its databases may all be on one server.
 const SPARES_MAX: usize = 16;
+
+/// A pool closes one of so many connections that it is given. A server process caches every table that it has seen, so it grows and
+/// slows down with each tenant.
+const RENEWAL_INTERVAL: usize = 2_000;
 
 /// The tasks that hold them, oldest first. The oldest gives way: in a fleet, its database is done.
 static KEEPERS: Mutex<VecDeque<Weak<Keeper>>> = Mutex::new(VecDeque::new());
@@ -32,17 +37,18 @@ struct Kept<T> {
 pub(crate) struct Spare<T> {
     kept: Arc<Mutex<VecDeque<Kept<T>>>>,
     capacity: usize,
+    given: Arc<AtomicUsize>,
 }
 
 impl<T> Default for Spare<T> {
     fn default() -> Self {
-        Self { kept: Arc::default(), capacity: 1 }
+        Self { kept: Arc::default(), capacity: 1, given: Arc::default() }
     }
 }
 
 impl<T> Clone for Spare<T> {
     fn clone(&self) -> Self {
-        Self { kept: Arc::clone(&self.kept), ..*self }
+        Self { kept: Arc::clone(&self.kept), given: Arc::clone(&self.given), ..*self }
     }
 }
 
@@ -59,6 +65,9 @@ impl<T: Send + 'static> Spare<T> {
     }
 
     pub(crate) fn keep(&self, connection: T) {
+        if self.capacity > 1 && (self.given.fetch_add(1, Ordering::Relaxed) + 1).is_multiple_of(RENEWAL_INTERVAL) {
+            return;
+        }
         let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
         let held = Arc::new(Mutex::new(Some(connection)));
         let connection = Arc::downgrade(&held);
@@ -88,7 +97,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 #[cfg(test)]
 mod tests {
-    use super::{IDLE_MAX, SPARES_MAX, Spare};
+    use super::{IDLE_MAX, RENEWAL_INTERVAL, SPARES_MAX, Spare};
 
     #[tokio::test(start_paused = true)]
     async fn the_newest_connections_are_kept_for_a_moment() {
@@ -99,5 +108,12 @@ mod tests {
 
         tokio::time::sleep(IDLE_MAX).await;
         assert_eq!(spares[SPARES_MAX - 1].take(), None);
+
+        let pool = Spare::default().pool();
+        let is_closed = |_: &usize| {
+            pool.keep(());
+            pool.take().is_none()
+        };
+        assert_eq!((0..2 * RENEWAL_INTERVAL).filter(is_closed).count(), 2, "a pool renews its connections");
     }
 }

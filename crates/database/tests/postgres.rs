@@ -518,3 +518,22 @@ async fn an_assertion_with_a_side_effect_is_refused() {
     assert!(matches!(error, Error::ReadOnly { .. } | Error::Statement { .. }), "{error}");
     assert_eq!(one_integer(&plain, "SELECT nextval('numbers')").await, 1);
 }
+
+#[tokio::test]
+async fn no_dump_fills_the_lock_table() {
+    let directory = tempfile::tempdir().unwrap().keep();
+    let more = vec!["max_locks_per_transaction=10".to_owned()];
+    let settings = Settings { fsync: false, connections_max: 20, temporary: true, more, ..Settings::default() };
+    let server = LocalPostgres::start(&directory, &settings).unwrap();
+    let stand = stand_on(&server, "crowded").await;
+    give_rights(&stand).await;
+    let (database, owner) = (stand.claimed().await, stand.plain().await);
+    for number in 0..200 {
+        owner.batch(&format!("CREATE TABLE t{number} ()")).await.unwrap();
+    }
+    database.blueprint().await.unwrap();
+
+    owner.batch("CREATE TABLE one_more ()").await.unwrap();
+    let refusal = database.blueprint().await.map(drop).unwrap_err().to_string();
+    assert!(refusal.contains("raise max_locks_per_transaction to 20"), "{refusal}");
+}

@@ -9,7 +9,9 @@ use crate::error::Error;
 use crate::local_postgres;
 use crate::statement::{literal, quote};
 use crate::tls::Roots;
+use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
+use tokio_postgres::Client;
 use tokio_postgres::config::Host;
 
 /// Whoever makes the objects and rows of a copy. It belongs to every role, so that it can give each object to its owner, and is no superuser:
@@ -77,6 +79,8 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
         return Err(Error::Engine { database: server.place.clone(), reason });
     }
 
+    require_room_for_locks(server, &client).await?;
+
     let mut roles = pairs(ROLES).await?;
     roles.retain(|(name, _)| is_ordinary(name));
     let mut members = pairs(MEMBERS).await?;
@@ -97,10 +101,13 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
         .to_vec();
     if let Some(sql) = schemas::tenants_query(server) {
         // With `--schema`, the dump would lack the extensions. Each pattern costs a query.
-        let others = pairs(&format!("SELECT nspname, '' FROM ({sql}) others")).await?;
-        let others = Vec::from_iter(others.iter().map(|(name, _)| quote(name)));
+        let tenants = pairs(&format!("SELECT nspname, '' FROM ({sql}) tenants")).await?;
+        let kept = pairs(&format!("{SCHEMAS} WHERE oid NOT IN (SELECT oid FROM ({sql}) tenants)")).await?;
+        let kept = Vec::from_iter(kept.iter().map(|(name, _)| name.as_str()));
+        let patterns =
+            Vec::from_iter(BTreeSet::from_iter(tenants.iter().map(|(name, _)| widest_pattern(name, &kept))));
         arguments
-            .extend(others.chunks(NAMES_PER_PATTERN).map(|names| format!("--exclude-schema={}", names.join("|"))));
+            .extend(patterns.chunks(NAMES_PER_PATTERN).map(|some| format!("--exclude-schema={}", some.join("|"))));
     }
     for (name, _) in &schemas {
         let name = quote(name);
@@ -127,6 +134,33 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
         },
         objects: objects(&dump(server, release, &arguments).await?),
     })
+}
+
+/// `pg_dump` locks all tables at once. If that fills the server's lock table, statements of applications fail.
+async fn require_room_for_locks(server: &Server, client: &Client) -> Result<(), Error> {
+    let sql = format!(
+        "SELECT count(*), current_setting('max_locks_per_transaction')::bigint,
+            current_setting('max_connections')::bigint + current_setting('max_prepared_transactions')::bigint FROM {}",
+        introspect::classes(&Visible::to(server), "")
+    );
+    let row = client.query_one(&sql, &[]).await.map_err(|error| meaning(&server.place, &sql, &error))?;
+    let (tables, locks_each, sessions): (i64, i64, i64) = (row.get(0), row.get(1), row.get(2));
+    if tables <= locks_each * sessions {
+        return Ok(());
+    }
+    let reason = format!(
+        "pg_dump would lock {tables} tables, and the server has room for {} locks; raise max_locks_per_transaction to {}",
+        locks_each * sessions,
+        locks_each + tables / sessions
+    );
+    Err(Error::Engine { database: server.place.clone(), reason })
+}
+
+/// A pattern of `pg_dump` that fits this name and as many others as possible, but none of `kept`.
+fn widest_pattern(name: &str, kept: &[&str]) -> String {
+    let mut prefixes = name.char_indices().map(|(at, letter)| &name[..at + letter.len_utf8()]);
+    let free = prefixes.find(|prefix| !kept.iter().any(|other| other.starts_with(prefix)));
+    free.map_or_else(|| quote(name), |prefix| format!("{}*", quote(prefix)))
 }
 
 /// What `pg_dump` says.
@@ -205,7 +239,14 @@ fn objects(dump: &str) -> Vec<Object> {
 
 #[cfg(test)]
 mod tests {
-    use super::objects;
+    use super::{objects, widest_pattern};
+
+    #[test]
+    fn a_pattern_for_tenants_spares_the_other_schemas() {
+        let patterns = ["tenant_17", "tenant_two", "pub", "public2", "Ärzte"]
+            .map(|name| widest_pattern(name, &["public", "tenant_template"]));
+        assert_eq!(patterns.join(" "), r#""tenant_1"* "tenant_tw"* "pub" "public2"* "Ä"*"#);
+    }
 
     #[test]
     fn each_object_of_a_dump_has_its_name() {

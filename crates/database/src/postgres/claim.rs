@@ -2,6 +2,7 @@
 
 use super::Postgres;
 use super::connect::{Server, meaning};
+use super::introspect::Session;
 use super::ledger;
 use super::pooler;
 use crate::error::Error;
@@ -29,7 +30,10 @@ pub(super) struct Claim {
 
 pub(super) async fn claim(database: &Postgres, owner: &Owner) -> Result<Ledger, Error> {
     if database.server.tenant.is_some() {
-        return ledger::take(&database.server, &mut database.server.connect_for_own().await?, owner).await;
+        let mut session = Session::acquire(&database.server, &database.introspection).await?;
+        let ledger = ledger::take(&database.server, &mut session.client, owner).await?;
+        database.introspection.keep(session);
+        return Ok(ledger);
     }
     let mut kept = database.claim.lock().await;
     let mut client = locked(database, &mut kept).await?;

@@ -139,7 +139,7 @@ impl Server {
     /// of a function or an operator in them.
     pub(super) async fn connect_for_own(&self) -> Result<Client, Error> {
         let client = self.connect().await?;
-        let sql = "SET search_path = pg_catalog, pg_temp";
+        let sql = "SET search_path = pg_catalog, pg_temp; SET jit = off";
         client.batch_execute(sql).await.map_err(|error| meaning(&self.place, sql, &error))?;
         Ok(client)
     }

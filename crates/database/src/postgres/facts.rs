@@ -28,30 +28,56 @@ impl Address {
     }
 }
 
-pub(super) async fn read(catalogue: &mut Catalogue<'_>) -> Result<Facts, Error> {
+/// The server's answers. Joining them can take longer than a transaction may be idle.
+#[derive(Default)]
+pub(super) struct Rows {
+    objects: Vec<Row>,
+    dependencies: Vec<Row>,
+    domains: Vec<Row>,
+}
+
+pub(super) async fn read(catalogue: &mut Catalogue<'_>) -> Result<Rows, Error> {
     let schemas = catalogue.visible.schemas();
     let objects = catalogue.rows(&objects_query(&schemas)).await?;
-    let objects: HashMap<Address, ObjectRef> =
-        objects.iter().filter_map(|row| Some((Address::read(row, 0), object(row)?))).collect();
-
-    let mut uses: BTreeMap<ObjectRef, BTreeSet<ObjectRef>> = BTreeMap::new();
-    for row in catalogue.rows(DEPENDENCIES).await? {
-        let (user, used) = (Address::read(&row, 0), Address::read(&row, 3));
-        // A system column counts as its table.
-        let used = objects.get(&Address { column: used.column.max(0), ..used });
-        let Some((user, used)) = objects.get(&user).zip(used).filter(|(user, used)| user != used) else {
-            continue;
+    let mut dependencies = DEPENDENCIES.to_owned();
+    if catalogue.visible.hides_tenants() {
+        let list = |column: usize| {
+            let ids = BTreeSet::from_iter(objects.iter().map(|row| row.get::<_, u32>(column).to_string()));
+            Vec::from_iter(ids).join(",")
         };
-        // Older servers record the expression of a generated column for the column itself.
-        let is_expression = user.kind == ObjectKind::Column && used.kind != ObjectKind::Type;
-        let kind = if is_expression { ObjectKind::Default } else { user.kind };
-        uses.entry(ObjectRef { kind, ..user.clone() }).or_default().insert(used.clone());
+        dependencies += &format!(" AND classid = ANY ('{{{}}}') AND objid = ANY ('{{{}}}')", list(0), list(1));
     }
-
-    Ok(Facts {
-        dependents: uses.into_iter().map(|(object, uses)| Dependent { object, uses }).collect(),
-        domains: catalogue.rows(&domains_query(&schemas)).await?.iter().filter_map(domain).collect(),
+    Ok(Rows {
+        objects,
+        dependencies: catalogue.rows(&dependencies).await?,
+        domains: catalogue.rows(&domains_query(&schemas)).await?,
     })
+}
+
+impl Rows {
+    pub(super) fn into_facts(self) -> Facts {
+        let objects: HashMap<Address, ObjectRef> =
+            self.objects.iter().filter_map(|row| Some((Address::read(row, 0), object(row)?))).collect();
+
+        let mut uses: BTreeMap<ObjectRef, BTreeSet<ObjectRef>> = BTreeMap::new();
+        for row in self.dependencies {
+            let (user, used) = (Address::read(&row, 0), Address::read(&row, 3));
+            // A system column counts as its table.
+            let used = objects.get(&Address { column: used.column.max(0), ..used });
+            let Some((user, used)) = objects.get(&user).zip(used).filter(|(user, used)| user != used) else {
+                continue;
+            };
+            // Older servers record the expression of a generated column for the column itself.
+            let is_expression = user.kind == ObjectKind::Column && used.kind != ObjectKind::Type;
+            let kind = if is_expression { ObjectKind::Default } else { user.kind };
+            uses.entry(ObjectRef { kind, ..user.clone() }).or_default().insert(used.clone());
+        }
+
+        Facts {
+            dependents: uses.into_iter().map(|(object, uses)| Dependent { object, uses }).collect(),
+            domains: self.domains.iter().filter_map(domain).collect(),
+        }
+    }
 }
 
 /// The address, kind, relation and name of each object. The query of a view counts as the view, and the checks of a domain and

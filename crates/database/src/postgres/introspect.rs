@@ -3,7 +3,7 @@
 mod part;
 
 use self::part::Part;
-use super::connect::{Reusable, Server, meaning};
+use super::connect::{Server, meaning};
 use super::facts;
 use super::printed::{in_order, settled};
 use super::schemas::{Renaming, Visible};
@@ -15,16 +15,27 @@ use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, T
 use std::collections::HashMap;
 use tokio_postgres::{Client, IsolationLevel, Row, Statement, Transaction};
 
-/// With an empty search path the server prints every name with its schema, so that no session's setting shows.
-pub(super) const SESSION_SETTINGS: &str = "SET search_path = ''; SET lock_timeout = '2s'";
+/// With an empty search path the server prints every name with its schema, so that no session's setting shows. With a large
+/// catalog it would compile queries, which takes longer than they run.
+pub(super) const SESSION_SETTINGS: &str = "SET search_path = ''; SET lock_timeout = '2s'; SET jit = off";
 
 /// As [`SESSION_SETTINGS`], for one transaction.
-const SETTINGS: &str = "SET LOCAL search_path = ''; SET LOCAL lock_timeout = '2s'";
+const SETTINGS: &str = "SET LOCAL search_path = ''; SET LOCAL lock_timeout = '2s'; SET LOCAL jit = off";
 
 /// A connection with its prepared queries. Connecting and planning cost several times more than reading a small schema.
 pub(super) struct Session {
-    client: Client,
+    pub(super) client: Client,
     prepared: HashMap<String, Statement>,
+}
+
+impl Session {
+    /// The spare one if it still answers, or else a new one.
+    pub(super) async fn acquire(server: &Server, spare: &Spare<Self>) -> Result<Self, Error> {
+        match spare.take() {
+            Some(session) if session.client.check_connection().await.is_ok() => Ok(session),
+            _ => Ok(Self { client: server.connect_for_own().await?, prepared: HashMap::new() }),
+        }
+    }
 }
 
 pub(super) async fn schema(server: &Server, spare: &Spare<Session>) -> Result<Schema, Error> {
@@ -35,13 +46,19 @@ pub(super) async fn schema_with_facts(server: &Server, spare: &Spare<Session>) -
     introspect(server, spare, Extent::SchemaAndFacts).await
 }
 
-/// On the connection of the step, whose caches it warms.
-pub(super) async fn schema_within(server: &Server, scope: &Scope) -> Result<Schema, Error> {
+/// A database uses the connection of the step, whose caches it warms. Tenants' schemas share their prepared queries.
+pub(super) async fn schema_within(
+    server: &Server,
+    spare: &Spare<Session>,
+    scope: &Scope,
+) -> Result<Schema, Error> {
+    if server.tenant.is_some() {
+        return Ok(introspect(server, spare, Extent::Within(scope)).await?.0);
+    }
     crate::retry::introspection(|| async {
-        let Reusable { client, login } = server.acquire().await?;
-        let mut session = Session { client, prepared: HashMap::new() };
-        let (schema, _) = read(server, &mut session, Extent::Within(scope)).await?;
-        server.release_unchanged(Reusable { client: session.client, login });
+        let mut connection = server.acquire().await?;
+        let (schema, _) = read(server, &mut connection.client, None, Extent::Within(scope)).await?;
+        server.release_unchanged(connection);
         Ok(schema)
     })
     .await
@@ -62,11 +79,8 @@ async fn introspect(
     extent: Extent<'_>,
 ) -> Result<(Schema, Facts), Error> {
     crate::retry::introspection(|| async {
-        let mut session = match spare.take() {
-            Some(session) if session.client.check_connection().await.is_ok() => session,
-            _ => Session { client: server.connect().await?, prepared: HashMap::new() },
-        };
-        let found = read(server, &mut session, extent).await?;
+        let mut session = Session::acquire(server, spare).await?;
+        let found = read(server, &mut session.client, Some(&mut session.prepared), extent).await?;
         spare.keep(session);
         Ok(found)
     })
@@ -80,7 +94,8 @@ fn printed(row: &Row, column: usize) -> String {
 
 async fn read(
     server: &Server,
-    Session { client, prepared }: &mut Session,
+    client: &mut Client,
+    prepared: Option<&mut HashMap<String, Statement>>,
     extent: Extent<'_>,
 ) -> Result<(Schema, Facts), Error> {
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "introspection", &error);
@@ -91,17 +106,11 @@ async fn read(
         .start()
         .await
         .map_err(failed)?;
-    snapshot.batch_execute(SETTINGS).await.map_err(failed)?;
-    let prepared = (!matches!(extent, Extent::Within(_))).then_some(prepared);
+    let (visible, select_tenant) = Visible::by_setting(server);
+    snapshot.batch_execute(&format!("{SETTINGS}; {select_tenant}")).await.map_err(failed)?;
     let renaming = server.options.host_schemas.as_ref().map(|host| Renaming::of(server, &host.template));
-    let mut catalogue = Catalogue {
-        place: &server.place,
-        snapshot,
-        prepared,
-        part: Part::everything(),
-        visible: Visible::to(server),
-        renaming,
-    };
+    let mut catalogue =
+        Catalogue { place: &server.place, snapshot, prepared, part: Part::everything(), visible, renaming };
     if let Extent::Within(scope) = extent {
         catalogue.part = Part::of(&mut catalogue, scope).await?;
     }
@@ -122,7 +131,7 @@ async fn read(
         }
     }
     let facts = match extent {
-        Extent::Within(_) | Extent::Schema => Facts::default(),
+        Extent::Within(_) | Extent::Schema => facts::Rows::default(),
         Extent::SchemaAndFacts => facts::read(&mut catalogue).await?,
     };
     catalogue.snapshot.rollback().await.map_err(failed)?;
@@ -135,7 +144,7 @@ async fn read(
             reason: format!("schema {} does not exist", renaming.tenant),
         })?;
     }
-    Ok((schema, facts))
+    Ok((schema, facts.into_facts()))
 }
 
 /// The system catalogues, within one snapshot.

@@ -206,8 +206,8 @@ pub(super) async fn read(server: &Server, client: &impl GenericClient) -> Result
     check_format(server, client).await?;
     let sql = &format!(
         "SELECT m.format, m.database_id, m.cluster_id, m.owner_node_id, m.owner_name,
-                   (SELECT coalesce(max(fence), 0) FROM {prefix}ledger), h.version, h.hash,
-                   (SELECT min(version) FROM {prefix}ledger WHERE state = 'claimed'), m.incarnation
+                   coalesce((SELECT fence FROM {prefix}ledger ORDER BY fence DESC LIMIT 1), 0), h.version, h.hash,
+                   (SELECT version FROM {prefix}ledger WHERE state = 'claimed' ORDER BY version LIMIT 1), m.incarnation
                FROM {prefix}meta m LEFT JOIN LATERAL (
                    SELECT version, hash FROM {prefix}ledger WHERE state = 'executed' ORDER BY version DESC LIMIT 1
                ) h ON true",
@@ -252,7 +252,10 @@ impl OpenLedger for &Here<'_> {
 /// What [`crate::decision::decide`] needs to know. Locks the job's version until the transaction ends.
 pub(super) async fn found(here: &Here<'_>) -> Result<Found, Error> {
     let (sql, Here { server, transaction, job, .. }) = (format!("SELECT {}", lock(here.server)), here);
-    transaction.execute(&sql, &[&signed(job.version.0)]).await.map_err(|error| here.meaning(&sql, &error))?;
+    transaction
+        .execute_typed(&sql, &[(&signed(job.version.0), Type::INT8)])
+        .await
+        .map_err(|error| here.meaning(&sql, &error))?;
     Ok(Found {
         base: one_row(server, *transaction, job.base).await?,
         row: one_row(server, *transaction, job.version).await?,

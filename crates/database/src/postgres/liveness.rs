@@ -6,6 +6,7 @@ use crate::error::Error;
 use lockstep_core::Version;
 use std::time::Duration;
 use tokio_postgres::Client;
+use tokio_postgres::types::Type;
 
 /// The sessions of a job share an advisory lock on this key (`work` in ASCII) and its version. It blocks nobody, and only names them.
 const JOB_KEY: i32 = 0x776f_726b;
@@ -30,7 +31,8 @@ SELECT EXISTS (
 pub(super) async fn mark(place: &str, session: &Client, version: Version) -> Result<i32, Error> {
     let sql =
         "SELECT pg_catalog.pg_backend_pid(), pg_catalog.pg_try_advisory_lock_shared($1, $2::bigint::integer)";
-    let row = session.query_one(sql, &[&JOB_KEY, &version.0.cast_signed()]).await;
+    let row =
+        session.query_typed_one(sql, &[(&JOB_KEY, Type::INT4), (&version.0.cast_signed(), Type::INT8)]).await;
     Ok(row.map_err(|error| meaning(place, sql, &error))?.get(0))
 }
 

@@ -30,6 +30,22 @@ pub(super) const IS_ANY_HELD: &str =
     "EXISTS (SELECT FROM pg_lock_status() WHERE pid IS DISTINCT FROM pg_backend_pid()
     AND relation = ANY (ARRAY(SELECT to_regclass(unnest($1))::oid)))";
 
+/// As [`SQL`], for the transactions that process `$1` waits for. The agent's other builds end by themselves.
+const AWAITED: &str = "
+SELECT a.pid, '', coalesce(a.usename::text, ''), coalesce(a.application_name, ''), coalesce(a.query, ''), NULL::text,
+    (extract(epoch FROM clock_timestamp() - a.xact_start) * 1000)::bigint, 'an older transaction open'
+FROM unnest(pg_blocking_pids($1)) blocking (pid) LEFT JOIN pg_stat_activity a USING (pid)
+WHERE (a.usename, a.application_name) IS DISTINCT FROM (session_user, current_setting('application_name'))
+    AND (blocking.pid = 0 OR a.xact_start < clock_timestamp() - interval '1 s')
+ORDER BY 7 DESC";
+
+/// Whom a concurrent statement waits for: any older transaction of the database, whichever tables it uses.
+pub(super) async fn awaited_by(watcher: &Client, process: i32) -> Vec<LockHolder> {
+    // The statement does not depend on the answer.
+    let rows = watcher.query_typed(AWAITED, &[(&process, Type::INT4)]).await.unwrap_or_default();
+    rows.iter().map(|row| holder(row).blocker).collect()
+}
+
 /// An automatic vacuum is asked to give way when it is still there at so many looks.
 const LOOKS_BEFORE_ASKING: u32 = 3;
 

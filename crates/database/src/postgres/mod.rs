@@ -163,14 +163,11 @@ impl Database for Postgres {
     }
 
     async fn schema(&self) -> Result<Schema, Error> {
-        if self.server.tenant.is_some() {
-            return self.schema_within(&Scope::default()).await;
-        }
         introspect::schema(&self.server, &self.introspection).await
     }
 
     async fn schema_within(&self, scope: &Scope) -> Result<Schema, Error> {
-        introspect::schema_within(&self.server, scope).await
+        introspect::schema_within(&self.server, &self.introspection, scope).await
     }
 
     async fn schema_with_facts(&self) -> Result<(Schema, Facts), Error> {

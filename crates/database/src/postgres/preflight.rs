@@ -31,9 +31,12 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
         let checked = commits::check(&server.place, client, &step.name, statements).await;
         obstacles.extend(checked.err().map(|error| failed_look(&error)));
     }
-    let Glance { is_read_only, is_any_held, has_prepared } = glance(server, client, &step.targets).await?;
+    let Glance { is_read_only, is_any_held, has_prepared, may_lack_rights } =
+        glance(server, client, &step.targets).await?;
     obstacles.extend(is_read_only.then(|| read_only(server)));
-    obstacles.extend(rights::missing(server, client, Some(&step.targets)).await?);
+    if may_lack_rights {
+        obstacles.extend(rights::missing(server, client, Some(&step.targets)).await?);
+    }
     obstacles.extend(columns::full_tables(server, client, &step.forward).await?);
     if is_any_held {
         obstacles.extend(old_transactions(server, client, &step.targets, limits).await?);
@@ -56,15 +59,22 @@ struct Glance {
     is_read_only: bool,
     is_any_held: bool,
     has_prepared: bool,
+    may_lack_rights: bool,
 }
 
 async fn glance(server: &Server, client: &Client, targets: &[String]) -> Result<Glance, Error> {
     let sql = format!(
-        "SELECT pg_is_in_recovery() OR current_setting('default_transaction_read_only')::boolean, {IS_ANY_HELD}, EXISTS (SELECT FROM pg_prepared_xact())"
+        "SELECT pg_is_in_recovery() OR current_setting('default_transaction_read_only')::boolean, {IS_ANY_HELD}, EXISTS (SELECT FROM pg_prepared_xact()), {}",
+        rights::MAY_LACK_ANY
     );
     let row = client.query_typed_one(&sql, &[(&targets, Type::TEXT_ARRAY)]).await;
     let row = row.map_err(|error| meaning(&server.place, "looking for locks", &error))?;
-    Ok(Glance { is_read_only: row.get(0), is_any_held: row.get(1), has_prepared: row.get(2) })
+    Ok(Glance {
+        is_read_only: row.get(0),
+        is_any_held: row.get(1),
+        has_prepared: row.get(2),
+        may_lack_rights: row.get(3),
+    })
 }
 
 fn read_only(server: &Server) -> Obstacle {

@@ -17,9 +17,8 @@ fn sql(server: &Server) -> String {
         "WITH RECURSIVE tree AS (
             SELECT c.oid AS root, c.oid AS part FROM {}
             UNION SELECT tree.root, i.inhrelid FROM tree JOIN pg_inherits i ON i.inhparent = tree.part
-        ), parts AS (
+        ), parts AS MATERIALIZED (
             SELECT tree.root, c.relkind, pg_relation_size(c.oid) AS bytes,
-                pg_relation_size(c.oid) / current_setting('block_size')::bigint AS pages,
                 c.relpages, c.reltuples, pg_stat_get_live_tuples(c.oid) AS live
             FROM tree JOIN pg_class c ON c.oid = tree.part
         )
@@ -28,7 +27,8 @@ fn sql(server: &Server) -> String {
                 WHEN reltuples >= 0 AND relpages > 0 THEN greatest(ceil(reltuples / relpages * pages)::bigint, 1)
                 ELSE greatest(live, 1) END)::bigint,
             sum(bytes)::bigint, current_setting('server_version_num')::integer / 10000
-        FROM parts GROUP BY root HAVING bool_and(relkind <> 'f' AND bytes IS NOT NULL)",
+        FROM parts, LATERAL (SELECT bytes / current_setting('block_size')::bigint) counted (pages)
+        GROUP BY root HAVING bool_and(relkind <> 'f' AND bytes IS NOT NULL)",
         introspect::classes(&Visible::to(server), "")
     )
 }

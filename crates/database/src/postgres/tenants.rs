@@ -58,10 +58,14 @@ impl Adapter for Postgres {
     }
 
     fn tenant_schema(&self, name: &str) -> Option<Arc<dyn Adapter>> {
-        Some(Arc::new(Self::on(self.server.for_tenant(name))))
+        Some(Arc::new(Self { introspection: self.introspection.pool(), ..Self::on(self.server.for_tenant(name)) }))
     }
 
     fn close_idle(&self) {
+        // Connections do not keep a schema from being dropped, and other tenants need them.
+        if self.server.tenant.is_some() {
+            return;
+        }
         self.reader.discard();
         self.introspection.take();
         self.server.close_spares();

@@ -3,7 +3,7 @@
 use super::connect::{LoginState, Reusable, Server, commit_meaning, meaning};
 use super::ledger;
 use super::lock_mode::LockMode;
-use super::lookout::TableHolders;
+use super::lookout::{self, TableHolders};
 use super::schemas::shared_writes;
 use super::watchdog::{Alarm, Watchdog};
 use crate::batches::Around;
@@ -29,6 +29,9 @@ use tokio_util::sync::CancellationToken;
 
 /// A cancellation that comes between two statements has no effect, so it is repeated at this rhythm until the work ends.
 const CANCEL_RHYTHM: Duration = Duration::from_millis(20);
+
+/// Between two looks at whom a running statement waits for.
+const BLOCKERS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// What one job works with.
 pub(super) struct Run<'a> {
@@ -174,9 +177,21 @@ impl<'a> Run<'a> {
         cancellable(stop, attempt(&mut self.client, self.server, self.job, &self.prepared, work)).await
     }
 
-    /// Work outside of a transaction; cancelled on request.
+    /// Work outside of a transaction; cancelled on request. It may wait long for others, who are shown.
     pub(super) async fn alone<T>(&self, work: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
-        cancellable(self.stop(), work).await
+        let (watcher, process) = self.watchdog.watching();
+        let show_blockers = async {
+            loop {
+                tokio::time::sleep(BLOCKERS_INTERVAL).await;
+                self.attempts.show_blockers(lookout::awaited_by(&watcher, process).await);
+            }
+        };
+        let result = tokio::select! {
+            result = cancellable(self.stop(), work) => result,
+            never = show_blockers => never,
+        };
+        self.attempts.show_blockers(Vec::new());
+        result
     }
 
     fn stop(&self) -> Stop<'a> {

@@ -112,6 +112,8 @@ struct Watched {
 }
 
 async fn watch(mut watched: Watched, mut queue: Queue<i32>, ring: watch::Sender<()>) {
+    // Most executions end before anybody can have waited for long.
+    tokio::time::sleep(RHYTHM).await;
     // Without readings the lock timeout still holds: the execution does not depend on them.
     let Ok(who_waits) = watched.client.prepare(SQL).await else { return };
     while watched.running.wait_for(|running| *running).await.is_ok() {

@@ -8,9 +8,13 @@ use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::Action;
 use std::collections::BTreeMap;
 use tokio_postgres::Client;
-use tokio_postgres::types::Type;
+use tokio_postgres::types::{ToSql, Type};
 
 const COLUMNS_MAX: i64 = 1_600;
+
+/// Has a row if [`FULL_TABLES`], which is costly to plan, may have one.
+const MAY_BE_FULL: &str = "SELECT FROM pg_catalog.pg_class
+    WHERE oid = pg_catalog.to_regclass($1) AND (relhassubclass OR relnatts + cardinality($2) > $3)";
 
 /// The table and those that inherit from it, if the columns in `$2` do not fit.
 const FULL_TABLES: &str = "
@@ -40,15 +44,13 @@ pub(super) async fn full_tables(
     }
     let mut obstacles = Vec::new();
     for (table, columns) in &added {
-        let full = client
-            .query_typed_opt(
-                FULL_TABLES,
-                &[(table, Type::TEXT), (columns, Type::TEXT_ARRAY), (&COLUMNS_MAX, Type::INT8)],
-            )
-            .await;
-        let Some(full) = full.map_err(|error| meaning(&server.place, "counting columns", &error))? else {
+        let values: [(&(dyn ToSql + Sync), Type); 3] =
+            [(table, Type::TEXT), (columns, Type::TEXT_ARRAY), (&COLUMNS_MAX, Type::INT8)];
+        let failed = |error| meaning(&server.place, "counting columns", &error);
+        if client.query_typed(MAY_BE_FULL, &values).await.map_err(failed)?.is_empty() {
             continue;
-        };
+        }
+        let Some(full) = client.query_typed_opt(FULL_TABLES, &values).await.map_err(failed)? else { continue };
         let (name, used, dropped, added): (&str, i64, i64, i64) =
             (full.get("name"), full.get("used"), full.get("dropped"), full.get("added"));
         let remedy = if used - dropped + added > COLUMNS_MAX {

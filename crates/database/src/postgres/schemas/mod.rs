@@ -41,6 +41,19 @@ impl Visible {
         }))
     }
 
+    /// As [`Visible::to`], with conditions that are the same for all tenants, so that a query is planned once. The statement selects
+    /// the tenant until its transaction ends.
+    pub(super) fn by_setting(server: &Server) -> (Self, String) {
+        let Some(schema) = &server.tenant else { return (Self::to(server), String::new()) };
+        let ids = "ARRAY(SELECT oid FROM pg_namespace WHERE nspname = current_setting('lockstep.tenant')::name)";
+        (Self(Some(ids.to_owned())), format!("SET LOCAL lockstep.tenant = {}", literal(schema)))
+    }
+
+    /// True where most of the catalog belongs to other nodes.
+    pub(super) fn hides_tenants(&self) -> bool {
+        self.0.is_some()
+    }
+
     /// A condition for the schema `n`.
     pub(super) fn schemas(&self) -> String {
         self.0.as_ref().map_or_else(|| OF_APPLICATION.to_owned(), |ids| format!("n.oid = ANY ({ids})"))
