@@ -1,21 +1,24 @@
 //! Soft state: what an agent tells the others about itself without agreement. Lost with the process, and that is all right.
 
+mod payload;
+
 use crate::Config;
 use lockstep_consensus::Consensus;
-use lockstep_core::AgentId;
 use lockstep_core::limits::Kind;
 use lockstep_core::notice::Channel;
 use lockstep_core::progress::Progress;
+use lockstep_core::{AgentId, State};
 use lockstep_database::Health;
 use lockstep_database::health::Writes;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::watch;
 
 /// Between two reports, for every 50 nodes: those of all nodes are serialised together.
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(100);
+const PUBLISH_INTERVAL_MAX: Duration = Duration::from_secs(5);
 /// Nothing signals a new clock warning or new readings.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -33,6 +36,8 @@ pub(crate) struct AgentReport {
     pub(crate) delivery_problems: BTreeMap<Channel, String>,
     /// Every database in its configuration, by name.
     pub(crate) nodes: BTreeMap<String, NodeReport>,
+    /// True while `nodes` lacks the tenants of some server.
+    pub(crate) is_partial: bool,
 }
 
 /// What an agent tells of one database.
@@ -63,13 +68,23 @@ pub(crate) const CHARTED: [Kind; 3] = [Kind::LockWaiters, Kind::ReplicationLag, 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Heard {
     pub(crate) age: Duration,
-    pub(crate) told: AgentReport,
+    pub(crate) told: Arc<AgentReport>,
+}
+
+/// Why an agent reports nothing of one of its nodes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Absence {
+    #[error("it is missing from its agent's configuration")]
+    NotConfigured,
+    #[error("its agent has not listed the tenants of its servers yet")]
+    NotListedYet,
 }
 
 impl Heard {
-    /// True when the agent lists its databases, and this one is not among them.
-    pub(crate) fn lacks(&self, node: &str) -> bool {
-        !self.told.nodes.is_empty() && !self.told.nodes.contains_key(node)
+    /// Set when the agent lists its databases, and this one is not among them.
+    pub(crate) fn absence(&self, node: &str) -> Option<Absence> {
+        let is_absent = !self.told.nodes.is_empty() && !self.told.nodes.contains_key(node);
+        is_absent.then_some(if self.told.is_partial { Absence::NotListedYet } else { Absence::NotConfigured })
     }
 }
 
@@ -77,33 +92,14 @@ impl Heard {
 pub(crate) fn heard(consensus: &Consensus) -> BTreeMap<AgentId, Heard> {
     let known = consensus.soft_state().into_iter();
     known
-        .map(|(agent, (at, value))| {
-            // What another release tells and this one cannot read counts as a sign of life all the same.
-            let told = serde_json::from_slice(&value).unwrap_or_default();
-            (agent, Heard { age: at.elapsed(), told })
-        })
+        .map(|(agent, (at, bytes))| (agent, Heard { age: at.elapsed(), told: payload::decoded(agent, bytes) }))
         .collect()
 }
 
-/// Decoded reports, for callers that ask about one node at a time.
-#[derive(Default)]
-pub(crate) struct Reports(Mutex<BTreeMap<AgentId, (Instant, AgentReport)>>);
-
-impl Reports {
-    /// The newest that an agent told of one node, and its age.
-    pub(crate) fn of_node(
-        &self,
-        consensus: &Consensus,
-        agent: AgentId,
-        node: &str,
-    ) -> Option<(Duration, NodeReport)> {
-        let (at, bytes) = consensus.soft_state().remove(&agent)?;
-        let mut decoded = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if decoded.get(&agent).is_none_or(|(known, _)| *known != at) {
-            decoded.insert(agent, (at, serde_json::from_slice(&bytes).ok()?));
-        }
-        Some((at.elapsed(), decoded[&agent].1.nodes.get(node)?.clone()))
-    }
+/// The newest that an agent told of one node, and its age.
+pub(crate) fn of_node(consensus: &Consensus, agent: AgentId, node: &str) -> Option<(Duration, NodeReport)> {
+    let (at, bytes) = consensus.soft_state().remove(&agent)?;
+    Some((at.elapsed(), payload::decoded(agent, bytes).nodes.get(node)?.clone()))
 }
 
 /// Gathers what this agent tells.
@@ -120,12 +116,14 @@ impl Teller {
             channels: crate::notify::channels(config),
             delivery_problems: BTreeMap::new(),
             nodes: names.map(|name| (name, NodeReport::default())).collect(),
+            is_partial: config.database.iter().any(|database| database.finds_tenants()),
         }))
     }
 
     /// Lists exactly these databases from now on.
-    pub(crate) fn list<'a>(&self, names: impl Iterator<Item = &'a String>) {
+    pub(crate) fn list<'a>(&self, names: impl Iterator<Item = &'a String>, is_partial: bool) {
         self.0.send_modify(|report| {
+            report.is_partial = is_partial;
             let mut known = std::mem::take(&mut report.nodes);
             report.nodes = names.map(|name| (name.clone(), known.remove(name).unwrap_or_default())).collect();
         });
@@ -150,8 +148,9 @@ impl Teller {
         loop {
             let report =
                 AgentReport { clock_warning: consensus.clock_warning(), ..reports.borrow_and_update().clone() };
-            consensus.publish_soft(serde_json::to_vec(&report).expect("texts and numbers always serialise"));
-            tokio::time::sleep(PUBLISH_INTERVAL * (1 + report.nodes.len() as u32 / 50)).await;
+            consensus.publish_soft(payload::encode(&report, consensus.with_state(State::format)));
+            tokio::time::sleep(PUBLISH_INTERVAL_MAX.min(PUBLISH_INTERVAL * (1 + report.nodes.len() as u32 / 50)))
+                .await;
             let _ = tokio::time::timeout(CLOCK_INTERVAL, reports.changed()).await;
         }
     }

@@ -78,7 +78,12 @@ impl Reconciler {
     ///
     /// The returned future may be dropped at any time, as if the process had crashed.
     pub async fn run(self, shutdown: CancellationToken) -> Ended {
-        let shared = Arc::new(Shared::new(before_any_reading(&self.settings), self.memory.recall()));
+        let recall = || Arc::new(self.memory.recall().into());
+        let definitions = match self.settings.is_tenant {
+            true => Arc::clone(self.slots.tenants_definitions.get_or_init(recall)),
+            false => recall(),
+        };
+        let shared = Arc::new(Shared::new(before_any_reading(&self.settings), definitions));
         let parts = Arc::new(self);
         let monitor = Monitor { parts: Arc::clone(&parts), shared: Arc::clone(&shared) };
         tokio::select! {

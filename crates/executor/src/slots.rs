@@ -1,10 +1,11 @@
 //! An agent works on only so many of its databases at a time: they may share one server, and they share the agent's machine.
 
 use crate::duty::Lane;
+use crate::surroundings::Definitions;
 use lockstep_core::Version;
 use lockstep_core::node::Fingerprint;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use tokio::sync::Semaphore;
 
 /// Shared by the reconcilers of one agent, or of the tenants on one server. Each lane has its own slots, so that a backfill holds up no other step.
@@ -13,6 +14,8 @@ pub struct Slots {
     queues: Mutex<BTreeMap<Queue, Arc<Semaphore>>>,
     /// For some versions, the expected schema for which a node has found that their plan is not outdated.
     current_plans: Mutex<BTreeMap<Version, Fingerprint>>,
+    /// Tenants have the same schema, and share one copy of it.
+    pub(crate) tenants_definitions: OnceLock<Arc<Mutex<Definitions>>>,
 }
 
 /// Entries of [`Slots::current_plans`].
@@ -35,7 +38,12 @@ impl Slots {
     /// Lets so many databases work on the same thing at once. At least 1.
     #[must_use]
     pub fn new(databases_max: usize) -> Self {
-        Self { databases_max, queues: Mutex::default(), current_plans: Mutex::default() }
+        Self {
+            databases_max,
+            queues: Mutex::default(),
+            current_plans: Mutex::default(),
+            tenants_definitions: OnceLock::new(),
+        }
     }
 
     pub(crate) fn of(&self, queue: Queue) -> Arc<Semaphore> {

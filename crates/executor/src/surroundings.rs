@@ -17,6 +17,11 @@ pub trait StateSource: Send + Sync + 'static {
     /// Log index of the newest command that is applied here. Changes wake the reconciler.
     fn applied(&self) -> watch::Receiver<LogIndex>;
 
+    /// The same for a job that is about to run, or running. In a fleet, [`StateSource::applied`] may lag by seconds; this never does.
+    fn applied_promptly(&self) -> watch::Receiver<LogIndex> {
+        self.applied()
+    }
+
     /// Shows the state as it is now. `look` is called exactly once, and holds up apply: it copies what it needs.
     fn with_state(&self, look: &mut dyn FnMut(&State));
 

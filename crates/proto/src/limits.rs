@@ -10,8 +10,8 @@ pub const REQUEST_BYTES_MAX: usize = 1024 * 1024;
 /// Largest request of `UpgradeService`, in bytes. It carries all migration files of a release, also the applied ones.
 pub const FOLDER_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Largest response, in bytes. A change whose step waits for ten thousand sessions, each named, is about one megabyte.
-pub const RESPONSE_BYTES_MAX: usize = 16 * 1024 * 1024;
+/// Largest response, in bytes. It has room for the catalog of 100,000 tables.
+pub const RESPONSE_BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// Largest list of headers or trailers, in bytes. Error details travel in a trailer; many HTTP/2 stacks stop at 16 KiB.
 pub const HEADER_LIST_BYTES_MAX: u32 = 64 * 1024;
@@ -34,7 +34,7 @@ pub const RETRY_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a rehearsal may take. Its tables are empty, and steps small: what takes longer waits for something that does not come.
 pub const REHEARSAL_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// How long an agent may take to plan an upgrade, with its waits for the rehearsal server.
+/// How long an agent may take to read its schema, or to plan an upgrade with its waits for the rehearsal server.
 pub const PLANNING_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Rows of each table that a rehearsal copies at most.

@@ -56,7 +56,7 @@ async fn an_upgrade_changes_shared_tables_once_and_each_tenant_also_a_new_one() 
     let said = run(&cluster, &prepare, 8).await;
     let (_, flags) = said.lines().find_map(|line| line.split_once("to accept it, add: ")).expect(&said);
     run(&cluster, &format!("{prepare} {flags}"), 0).await;
-    run(&cluster, "node create c", 0).await;
+    run(&cluster, "node create c --template shard-1", 0).await;
     assert!(run(&cluster, "node create shard-1", 1).await.contains("the database's own node"));
     assert!(run(&cluster, "node create public", 1).await.contains("is no tenant's"));
 
@@ -190,4 +190,56 @@ async fn shared_tables_are_safe_from_tenants_and_keep_what_a_late_one_needs() {
     cluster.create_schema("odd", &format!("{SCHEMA}; RESET ROLE; CREATE EXTENSION citext")).await;
     wait_warning(&cluster, "ALTER EXTENSION citext SET SCHEMA public").await;
     wait_warning(&cluster, "IN SCHEMA \"odd\" GRANT SELECT ON TABLES TO pg_monitor").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn tenants_share_connections_and_each_is_checked_for_itself() {
+    const TENANTS: i64 = 60;
+    const TABLE: &str = "CREATE TABLE notes (id int PRIMARY KEY)";
+    let mut cluster =
+        Cluster::start_configured(Engine::Postgres, 1, 1, toml::toml! { parallel_databases_max = 2 }).await;
+    cluster.create_schema(TEMPLATE, TABLE).await;
+    cluster.find_schemas().await;
+    let sessions = "SELECT sessions FROM pg_stat_database WHERE datname = current_database()";
+    let before = cluster.count(&node(1), sessions).await;
+    let create = |number| format!("CREATE SCHEMA t{number} AUTHORIZATION shop_owner {TABLE};");
+    cluster.sql(&node(1), &String::from_iter((0..TENANTS).map(create))).await;
+    cluster.wait_active(TENANTS as usize + 1).await;
+    cluster.apply("1_title", "ALTER TABLE notes ADD title text", &[]).await;
+    let opened = cluster.count(&node(1), sessions).await - before;
+    assert!(opened < TENANTS, "{opened} connections were opened");
+
+    cluster
+        .sql(&node(1), "CREATE POLICY own ON t37.notes USING (true); ALTER TABLE t52.notes OWNER TO postgres")
+        .await;
+    cluster.apply("2_body", "ALTER TABLE notes ADD body text", &["--detach"]).await;
+    wait_warning(&cluster, "t37 has").await;
+    wait_blocker(&cluster, "belongs to postgres").await;
+    cluster.sql(&node(1), "DROP POLICY own ON t37.notes; ALTER TABLE t52.notes OWNER TO shop_owner").await;
+    run(&cluster, "change wait 2_body", 0).await;
+    assert_eq!(count(&cluster, "pg_attribute WHERE attname = 'body'").await, TENANTS + 1);
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn blockers_name_an_old_snapshot_and_a_server_that_is_down_at_the_start() {
+    let mut cluster = start().await;
+    let report = cluster.shards.connect(&node(1)).await;
+    report.batch("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 'yearly report'").await.unwrap();
+    cluster.apply("1_index", "CREATE INDEX by_mail ON users (mail)", &["--detach"]).await;
+    wait_blocker(&cluster, "yearly report").await;
+
+    cluster.kill(&node(1));
+    cluster.shards.crash();
+    cluster.start_agent(&node(1), &[]);
+    wait_blocker(&cluster, "acme: has not executed yet: its agent has not listed the tenants").await;
+    cluster.shards.server().restart().unwrap();
+    run(&cluster, "change wait 1_index", 0).await;
+
+    let invitation = run(&cluster, "cluster invite other 127.0.0.1", 0).await;
+    for setting in [r#"template_schema = "tenant_template""#, r#"shared_schemas = ["public"]"#, r#"tenants = "*""#]
+    {
+        assert!(invitation.contains(setting), "{invitation}");
+    }
+    cluster.finish().await;
 }

@@ -13,6 +13,9 @@ use lockstep_executor::Probing;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+/// One tenant that was not ready holds up all others until it looks again.
+const TENANT_RECHECK_INTERVAL_MAX: Duration = Duration::from_secs(20);
+
 impl Config {
     /// The addresses at which others reach the agent, given where it really listens (which matters for port 0).
     ///
@@ -60,7 +63,7 @@ impl Config {
             // Tenants that start together must not look together.
             drift_interval: usual.drift_interval.max(each(rand::random_range(2_000..8_000))),
             ready_recheck_interval: usual.ready_recheck_interval.max(each(1_000)),
-            recheck_interval: usual.recheck_interval.max(each(10)),
+            recheck_interval: each(10).clamp(usual.recheck_interval, TENANT_RECHECK_INTERVAL_MAX),
             health_pace_waiting: (tenants / 10).clamp(1, 10) as u32,
             ..usual
         }

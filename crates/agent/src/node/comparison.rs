@@ -6,7 +6,7 @@ use lockstep_core::message::JoinProblem;
 use lockstep_core::{Drift, Refusal, Schema};
 use lockstep_proto::v1::cluster_service_client::ClusterServiceClient;
 use lockstep_proto::view::Catalog;
-use lockstep_proto::{metadata, v1};
+use lockstep_proto::{limits, metadata, v1};
 use lockstep_tls::{Connector, Trust};
 use std::time::Duration;
 use tonic::transport::Endpoint;
@@ -40,7 +40,7 @@ async fn schema_at(address: &str, token: &JoinToken) -> Option<Catalog> {
     let trust = Trust::fingerprint(token.authority).only_cluster(&token.cluster_id);
     let endpoint = Endpoint::from_shared(format!("http://{address}")).ok()?;
     let channel = endpoint.connect_with_connector_lazy(Connector::to_clients_port(trust, None));
-    let mut client = ClusterServiceClient::new(channel);
+    let mut client = ClusterServiceClient::new(channel).max_decoding_message_size(limits::RESPONSE_BYTES_MAX);
     let mut request = tonic::Request::new(v1::GetCatalogRequest {});
     metadata::Caller::new(&token.secret).ok()?.attach(request.metadata_mut());
     client.get_catalog(request).await.ok()?.into_inner().catalog?.try_into().ok()

@@ -112,7 +112,7 @@ impl Databases {
                 );
             }
         }
-        self.teller.list(listed.keys().chain(listing.problems.keys()));
+        self.teller.list(listed.keys().chain(listing.problems.keys()), listing.is_partial);
         for (name, problem) in &listing.problems {
             self.teller.of(name).tell(|told| told.join_problem = Some(problem.clone()));
         }
@@ -137,7 +137,7 @@ impl Databases {
         let watcher = Arc::new(Watcher::new(node, Arc::clone(&database), pooler, around, clients));
         let ended = tokio::select! {
             ended = self.reconciler(node, &wanted, database, Arc::clone(&watcher)).run(stop) => ended,
-            never = watcher.run(), if wanted.settings.engine != Engine::Sqlite => match never {},
+            never = watcher.run(), if wanted.settings.engine != Engine::Sqlite && wanted.tenant_schema().is_none() => match never {},
             error = incarnation.contradicted(), if is_first => return Err(error),
         };
         if ended == Ended::Removed {
@@ -199,12 +199,9 @@ impl Databases {
         clients: Arc<Watcher>,
     ) -> Reconciler {
         let (name, config) = (self.config.node_name(&wanted.settings), self.around.config.borrow().clone());
-        let neighbours =
-            || self.listing.borrow().wanted.values().filter(|other| other.server == wanted.server).count();
-        let mut settings = if wanted.server.is_some() {
-            config.tenant_settings(neighbours())
-        } else {
-            config.executor_settings()
+        let mut settings = match &wanted.server {
+            Some(server) => config.tenant_settings(self.listing.borrow().tenants_on(server)),
+            None => config.executor_settings(),
         };
         // The template has no clients, and cannot be copied while a probe is connected.
         settings.probe.take_if(|_| wanted.settings.tenant_template == wanted.settings.name);

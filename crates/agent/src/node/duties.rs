@@ -6,7 +6,7 @@ use crate::soft;
 use crate::{Config, Error};
 use async_trait::async_trait;
 use lockstep_consensus::{Consensus, Proposal};
-use lockstep_core::node::{self, Addresses, Node};
+use lockstep_core::node::Addresses;
 use lockstep_core::{AgentId, Command, Engine, LogIndex, NodeId, State};
 use lockstep_executor::{Neighbours, Repeated, Replica, ReportError, Reporter, StateSource};
 use std::collections::BTreeMap;
@@ -19,6 +19,8 @@ use tokio::time::Instant;
 /// Between two wake-ups of an agent's reconcilers: for each beyond the first, and in all.
 const WAKE_PAUSE_EACH: Duration = Duration::from_millis(5);
 const WAKE_PAUSE_MAX: Duration = Duration::from_secs(1);
+/// Beyond that limit, the pause still grows so that waking them takes a fixed share of the time.
+const WAKE_PAUSE_EACH_MIN: Duration = Duration::from_micros(500);
 
 /// The reconciler's view of the cluster.
 pub(super) struct Surroundings {
@@ -27,7 +29,6 @@ pub(super) struct Surroundings {
     /// Wakes the reconcilers; see [`Surroundings::wake_reconcilers`].
     pub(super) applied: watch::Sender<LogIndex>,
     pub(super) leases: Leases,
-    pub(super) reports: soft::Reports,
     /// With the databases of the newest reload.
     pub(super) config: watch::Receiver<Arc<Config>>,
     pub(super) started: Instant,
@@ -57,12 +58,15 @@ impl Surroundings {
         Ok(committed.index)
     }
 
-    /// Passes on that the state has moved: at once when a step enters another stage, otherwise less often the more reconcilers there
+    /// Passes on that the state has moved: at once when a step enters another stage or wave, otherwise less often the more reconcilers there
     /// are. Each report of each node would wake them all.
     pub(super) async fn wake_reconcilers(self: Arc<Self>) {
         let stages = || {
             self.consensus.with_state(|state| {
-                Vec::from_iter(state.flights().map(|flight| (flight.version, flight.stage.name())))
+                let wave = |version| state.trial(version).map(|trial| trial.wave);
+                Vec::from_iter(
+                    state.flights().map(|flight| (flight.version, flight.stage.name(), wave(flight.version))),
+                )
             })
         };
         let mut applied = self.consensus.applied();
@@ -71,7 +75,8 @@ impl Surroundings {
             let index = *applied.borrow_and_update();
             let (before, mut meanwhile) = (stages(), applied.clone());
             self.applied.send_replace(index);
-            let pause = WAKE_PAUSE_MAX.min(WAKE_PAUSE_EACH * self.further_databases());
+            let others = self.further_databases();
+            let pause = WAKE_PAUSE_MAX.clamp(WAKE_PAUSE_EACH_MIN * others, WAKE_PAUSE_EACH * others);
             if !pause.is_zero() {
                 let another_stage = async { while meanwhile.changed().await.is_ok() && stages() == before {} };
                 let _ = tokio::time::timeout(pause, another_stage).await;
@@ -84,6 +89,10 @@ impl Surroundings {
 impl StateSource for Surroundings {
     fn applied(&self) -> watch::Receiver<LogIndex> {
         self.applied.subscribe()
+    }
+
+    fn applied_promptly(&self) -> watch::Receiver<LogIndex> {
+        self.consensus.applied()
     }
 
     fn with_state(&self, look: &mut dyn FnMut(&State)) {
@@ -106,15 +115,13 @@ impl Neighbours for Surroundings {
     fn replicas(&self, primary: NodeId) -> Vec<Replica> {
         let names = self.consensus.with_state(|state| {
             // A replica has the database id of its primary: that is replicated with the ledger.
-            let own = state.nodes().get(&primary).map(|node| &state.host_of(node).unwrap_or(node).database_id);
-            let follows = |node: &&Node| {
-                node.role == node::Role::Replica && node.is_active() && Some(&node.database_id) == own
-            };
-            let replicas = state.nodes().values().filter(follows);
+            let own = state.nodes().get(&primary).map(|node| state.host_of(node).unwrap_or(node));
+            let alike = own.into_iter().flat_map(|own| state.nodes_of_database(&own.database_id));
+            let replicas = alike.filter(|node| !node.is_primary() && node.is_active());
             replicas.map(|node| (node.agent_id, node.name.clone())).collect::<Vec<_>>()
         });
         let replica = |(agent, name): (AgentId, String)| {
-            let (age, told) = self.reports.of_node(&self.consensus, agent, &name).unzip();
+            let (age, told) = soft::of_node(&self.consensus, agent, &name).unzip();
             let told = told.unwrap_or_default();
             Replica { name, lag_ms: told.replication_lag_ms, problem: told.replication_problem, age }
         };

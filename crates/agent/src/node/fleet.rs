@@ -45,6 +45,15 @@ pub(super) struct Listing {
     pub(super) wanted: BTreeMap<String, Wanted>,
     /// Why some cannot be looked after, by a description that is no node's name.
     pub(super) problems: BTreeMap<String, String>,
+    /// True until each server has listed its tenants once.
+    pub(super) is_partial: bool,
+    tenant_counts: Vec<(Arc<Server>, usize)>,
+}
+
+impl Listing {
+    pub(super) fn tenants_on(&self, server: &Arc<Server>) -> usize {
+        self.tenant_counts.iter().find(|(known, _)| known == server).map_or(0, |(_, count)| *count)
+    }
 }
 
 /// What follows from the settings alone.
@@ -171,10 +180,11 @@ impl Configured {
     }
 
     fn listing(&self) -> Listing {
-        let mut listing = Listing { wanted: self.wanted.clone(), problems: BTreeMap::new() };
+        let mut listing = Listing { wanted: self.wanted.clone(), ..Listing::default() };
         for server in &self.servers {
             let (address, host) = (server.address(), server.settings.name.as_deref().unwrap_or_default());
             listing.problems.extend(server.problem().map(|problem| (format!("* (tenants of {host})"), problem)));
+            listing.is_partial |= server.has_unknown_tenants();
             for (name, tenant) in server.tenants() {
                 let place = (address.clone(), name);
                 if self.places.contains(&place) {
@@ -194,6 +204,8 @@ impl Configured {
                 };
                 listing.problems.insert(format!("{name:?} (tenant of {host})"), problem);
             }
+            let count = listing.wanted.values().filter(|wanted| wanted.server.as_ref() == Some(server)).count();
+            listing.tenant_counts.push((Arc::clone(server), count));
         }
         listing
     }

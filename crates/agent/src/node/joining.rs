@@ -45,8 +45,8 @@ impl Databases {
     pub(super) async fn try_join(&self, wanted: &Wanted, database: &dyn Database) -> Result<NodeId, Error> {
         let (consensus, agent) = (&self.around.consensus, AgentId(self.identity.node_id));
         let name = self.config.node_name(&wanted.settings);
-        let mut known =
-            consensus.with_state(|state| state.nodes_of(agent).find(|node| node.name == name).map(|node| node.id));
+        let mut known = consensus
+            .with_state(|state| state.node_named(name).filter(|node| node.agent_id == agent).map(|node| node.id));
         if let Some(node) = known.filter(|_| wanted.generation == 0) {
             return Ok(node);
         }

@@ -290,7 +290,6 @@ impl Parts {
             consensus: consensus.clone(),
             agent_name,
             applied: watch::Sender::default(),
-            reports: Default::default(),
             config: reloaded.subscribe(),
             started: tokio::time::Instant::now(),
             databases: config.database.len().into(),

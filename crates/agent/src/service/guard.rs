@@ -22,6 +22,13 @@ const REHEARSALS: [&str; 2] =
 /// It copies a database.
 const CREATE_NODE: &str = "/lockstep.v1.ClusterService/CreateNode";
 
+/// They read the whole schema.
+const SCHEMA_READS: [&str; 2] =
+    ["/lockstep.v1.ClusterService/GetCatalog", "/lockstep.v1.ChangeService/ListToolHistories"];
+
+/// They get this much more time for each object of the schema, and for each node, which may be a schema in the same catalog.
+const READ_TIME_EACH: Duration = Duration::from_millis(5);
+
 /// Its requests carry whole folders, which it plans and rehearses.
 pub(super) const UPGRADE_SERVICE: &str = "/lockstep.v1.UpgradeService/";
 
@@ -69,7 +76,9 @@ where
         let context = Arc::clone(&self.context);
         let path = request.uri().path().to_owned();
         let header = request.headers().get(metadata::AUTHORIZATION).cloned();
-        let call_timeout = time_limit(&path, self.call_timeout);
+        let catalog_size =
+            || context.consensus.with_state(|state| (state.objects().0.len() + state.nodes().len()) as u32);
+        let call_timeout = time_limit(&path, self.call_timeout, catalog_size);
         let answer = async move {
             let header = header.as_ref().and_then(|value| value.to_str().ok());
             let connection = request.extensions().get::<ConnectInfo>();
@@ -100,9 +109,12 @@ where
 }
 
 /// How long a method may take, where others may take `call_timeout`.
-fn time_limit(path: &str, call_timeout: Duration) -> Duration {
+fn time_limit(path: &str, call_timeout: Duration, catalog_size: impl Fn() -> u32) -> Duration {
     match path {
         _ if REHEARSALS.contains(&path) || path == CREATE_NODE => limits::REHEARSAL_TIMEOUT + call_timeout,
+        _ if SCHEMA_READS.contains(&path) => {
+            (call_timeout + READ_TIME_EACH * catalog_size()).min(limits::PLANNING_TIMEOUT)
+        }
         _ if path.starts_with(UPGRADE_SERVICE) => limits::PLANNING_TIMEOUT,
         _ => call_timeout,
     }
@@ -134,14 +146,24 @@ async fn admit(
 
 #[cfg(test)]
 mod tests {
-    use super::{REHEARSALS, limits, rights, time_limit};
+    use super::{REHEARSALS, SCHEMA_READS, limits, rights, time_limit};
     use std::time::Duration;
+
+    #[test]
+    fn the_time_to_read_a_schema_grows_with_its_size() {
+        for path in SCHEMA_READS {
+            assert!(rights::right(path).is_some(), "{path} exists");
+            let seconds =
+                [10, 10_000, 100_000].map(|size| time_limit(path, Duration::from_secs(9), || size).as_secs());
+            assert_eq!(seconds, [9, 59, 300]);
+        }
+    }
 
     #[test]
     fn a_rehearsal_may_take_longer_than_other_calls() {
         let call_timeout = Duration::from_secs(9);
         assert!(REHEARSALS.iter().all(|path| rights::right(path).is_some()), "there are such methods");
-        assert!(time_limit(REHEARSALS[0], call_timeout) > limits::REHEARSAL_TIMEOUT);
-        assert_eq!(time_limit("/lockstep.v1.ChangeService/GetChange", call_timeout), call_timeout);
+        assert!(time_limit(REHEARSALS[0], call_timeout, || 1) > limits::REHEARSAL_TIMEOUT);
+        assert_eq!(time_limit("/lockstep.v1.ChangeService/GetChange", call_timeout, || 1), call_timeout);
     }
 }

@@ -64,13 +64,15 @@ async fn choose<'a>(
     let mut problem = match templates.is_empty() {
         true => format!("agent {agent} has no `database.tenant_template`; set it, or ask an agent that has one"),
         false => format!(
-            "the templates of agent {agent} are {}",
+            "the templates of agent {agent} are {}; for another, ask its agent (--endpoint)",
             listed(templates.iter().map(|(_, template)| template))
         ),
     };
-    for (server, template) in
-        templates.into_iter().filter(|(_, template)| ["", template].contains(&&*request.template))
-    {
+    // All template schemas have the same name, so their hosts tell them apart.
+    let is_wanted = |(server, template): &(&Server, &str)| {
+        ["", template, server.template_node().unwrap_or_default()].contains(&&*request.template)
+    };
+    for (server, template) in templates.into_iter().filter(is_wanted) {
         let node = server.template_node();
         let is_in_order = context.consensus.with_state(|state| {
             node.and_then(|name| state.node_named(name))

@@ -124,10 +124,10 @@ where
     }
 }
 
-/// Small views are sent as they move; one that names thousands of blockers, a few times a second.
+/// Small views are sent as they move; one that names thousands of blockers, every second or two.
 fn pause(parts: usize) -> Duration {
     const PARTS_SMALL: usize = 50;
-    const PAUSE_MAX_MS: u64 = 500;
+    const PAUSE_MAX_MS: u64 = 2_000;
     if parts <= PARTS_SMALL {
         Duration::ZERO
     } else {

@@ -2,8 +2,8 @@
 //! agents tell of themselves says what they are doing about it right now.
 
 use super::Surroundings;
-use super::member::{LEFT_BEHIND, NOT_CONFIGURED, ONE_WAY, REJOIN, SILENT_AFTER, is_one_way, silence};
-use crate::soft::NodeReport;
+use super::member::{LEFT_BEHIND, ONE_WAY, REJOIN, SILENT_AFTER, is_one_way, outage, silence};
+use crate::soft::{Absence, NodeReport};
 use lockstep_core::advice::{Advice, RemedyCommand, RemedyKind};
 use lockstep_core::blocker::{self, Blocker, CauseKind, Subject};
 use lockstep_core::limits::Stop;
@@ -11,7 +11,7 @@ use lockstep_core::message::Remedy;
 use lockstep_core::node::Node;
 use lockstep_core::progress::{Activity, LockHolder, Progress};
 use lockstep_core::{ChangeId, Engine, NodeId, SessionId, State, Version, advice};
-use lockstep_presentation::is_advancing;
+use lockstep_presentation::{is_advancing, is_hindered};
 use lockstep_proto::view::{Gate, NodeProgress};
 use std::time::Duration;
 
@@ -50,6 +50,10 @@ fn explain(state: &State, mut gate: blocker::Gate, around: &Surroundings) -> Gat
             | Subject::Cluster => {}
         }
     }
+    // Lists are cut short, and hundreds of healthy nodes must not hide the one that keeps them waiting.
+    if state.nodes().len() >= FLEET_NODES_MIN {
+        gate.blockers.sort_by_cached_key(|blocker| Urgency::of(blocker, state, gate.version, around));
+    }
     let mut view = Gate::at(gate, around.now);
     // A backfill may take hours without being blocked.
     view.is_blocked = view.is_blocked && {
@@ -74,6 +78,39 @@ pub(crate) fn advancing<'a>(
         gate.blockers.iter().any(|blocker| matches!(blocker.subject, Subject::Node(node) if works(node)));
     // A replica cannot have the step before its primary.
     move |node| if state.nodes()[&node].is_primary() { works(node) } else { some_node_works }
+}
+
+/// The order of a fleet's blockers.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    Troubled,
+    AtWork,
+    /// It awaits its turn, or is only compared with a wave.
+    Waiting,
+}
+
+impl Urgency {
+    fn of(blocker: &Blocker, state: &State, version: Option<Version>, around: &Surroundings) -> Self {
+        let Subject::Node(node) = blocker.subject else { return Self::Troubled };
+        let node = &state.nodes()[&node];
+        let work = around.told_of(node).and_then(|told| told.work.iter().find(|work| work.version == version));
+        let trial = version.and_then(|version| state.trial(version));
+        if outage(node, around).is_some()
+            || work.is_some_and(is_hindered)
+            || !node.is_active()
+            || node.drift.is_some()
+        {
+            Self::Troubled
+        } else if trial.is_some_and(|trial| !trial.includes(node.id))
+            || work.is_some_and(|work| work.activity == Activity::AwaitingItsTurn)
+        {
+            Self::Waiting
+        } else if blocker.is_at_work {
+            Self::AtWork
+        } else {
+            Self::Troubled
+        }
+    }
 }
 
 fn is_working(node: &Node, version: Option<Version>, around: &Surroundings) -> bool {
@@ -105,10 +142,19 @@ fn explain_node(
         );
         return;
     }
-    if around.heard.get(&node.agent_id).is_some_and(|heard| heard.lacks(&node.name)) {
-        add(&mut blocker.reason, NOT_CONFIGURED);
-        blocker.cause = Some(CauseKind::NotConfigured);
-        blocker.advise(or_remove("add it there and reload the agent (SIGHUP)", node));
+    if let Some(absence) = around.heard.get(&node.agent_id).and_then(|heard| heard.absence(&node.name)) {
+        add(&mut blocker.reason, &absence.to_string());
+        let (cause, advice) = match absence {
+            Absence::NotConfigured => {
+                (CauseKind::NotConfigured, or_remove("add it there and reload the agent (SIGHUP)", node))
+            }
+            Absence::NotListedYet => (
+                CauseKind::DatabaseUnavailable,
+                advice!("wait; if it lasts, see the warnings of ", RemedyKind::ShowStatus.command()),
+            ),
+        };
+        blocker.cause = Some(cause);
+        blocker.advise(advice);
         return;
     }
     let Some(told) = around.told_of(node) else { return };

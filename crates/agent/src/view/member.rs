@@ -12,8 +12,6 @@ use std::time::Duration;
 /// hears from every one with each heartbeat.
 pub(crate) const SILENT_AFTER: Duration = Duration::from_secs(12);
 
-pub(super) const NOT_CONFIGURED: &str = "it is missing from its agent's configuration";
-
 pub(super) const LEFT_BEHIND: &str = "the cluster was recovered without it";
 pub(super) const REJOIN: &str = "let it join again with an empty data directory and `cluster.replace = true`";
 
@@ -89,7 +87,9 @@ fn health(node: &Node, around: &Surroundings, silence: Option<Duration>) -> (Hea
 pub(crate) fn outage(node: &Node, around: &Surroundings) -> Option<String> {
     match health(node, around, silence(node.agent_id, around)) {
         (Health::Unreachable, problem) => Some(problem),
-        _ if around.heard.get(&node.agent_id)?.lacks(&node.name) => Some(NOT_CONFIGURED.to_owned()),
+        _ if let Some(absence) = around.heard.get(&node.agent_id)?.absence(&node.name) => {
+            Some(absence.to_string())
+        }
         _ => around
             .told_of(node)
             .and_then(|told| told.database_problem.clone().or_else(|| told.join_problem.clone())),
@@ -119,8 +119,8 @@ fn complaint(node: &Node, around: &Surroundings) -> Option<String> {
         return Some(ONE_WAY.to_owned());
     }
     let heard = around.heard.get(&node.agent_id)?;
-    if heard.lacks(&node.name) {
-        return Some(NOT_CONFIGURED.to_owned());
+    if let Some(absence) = heard.absence(&node.name) {
+        return Some(absence.to_string());
     }
     let told = around.told_of(node)?;
     let database =

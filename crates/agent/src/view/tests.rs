@@ -180,6 +180,35 @@ fn a_silent_database_and_a_standby_that_is_behind_have_remedies() {
     );
 }
 
+#[test]
+fn a_fleet_names_troubled_nodes_first_and_waiting_ones_last() {
+    let mut state = executing();
+    let queued =
+        Progress { version: Some(Version(1)), activity: Activity::AwaitingItsTurn, ..Progress::default() };
+    let queued = NodeReport { work: vec![queued], ..NodeReport::default() };
+    let mut told =
+        AgentReport { nodes: [("shard-1".to_owned(), queued.clone())].into(), ..AgentReport::default() };
+    for (name, report) in [
+        ("queued", queued.clone()),
+        ("working", working(Progress::default())),
+        ("locked", working(Progress { blockers: vec![Default::default()], ..Progress::default() })),
+        ("down", NodeReport { database_problem: Some("no answer".to_owned()), ..queued }),
+    ] {
+        apply(&mut state, Command::AddNode { agent: AgentId(1), candidate: candidate(name) });
+        let node = state.node_named(name).unwrap().id;
+        apply(
+            &mut state,
+            Command::ReportCaughtUp { node, position: Default::default(), drift: Default::default() },
+        );
+        told.nodes.insert(name.to_owned(), report);
+    }
+    let blockers = super::gate::gates(&state, &around_agent(1, told)).remove(0).gate.blockers;
+    assert_eq!(
+        Vec::from_iter(blockers.iter().map(|blocker| &blocker.name)),
+        ["locked", "down", "working", "shard-1", "queued"]
+    );
+}
+
 pub(crate) fn around(age_s: u64, told: NodeReport) -> Surroundings {
     around_agent(age_s, AgentReport { nodes: [("shard-1".to_owned(), told)].into(), ..AgentReport::default() })
 }
@@ -188,7 +217,7 @@ fn around_agent(age_s: u64, told: AgentReport) -> Surroundings {
     Surroundings {
         now: Timestamp(2_000),
         status: None,
-        heard: BTreeMap::from([(AgentId(1), Heard { age: Duration::from_secs(age_s), told })]),
+        heard: BTreeMap::from([(AgentId(1), Heard { age: Duration::from_secs(age_s), told: told.into() })]),
         clock_warning: None,
         leases: None,
     }
@@ -316,7 +345,9 @@ fn a_member_is_as_healthy_as_it_is_heard() {
     check_health(1, NodeReport::default(), (Health::Healthy, ""));
     check_health(13, NodeReport::default(), (Health::Unreachable, "its agent has not been heard from for 13 s"));
     let mut ahead = around(1, NodeReport::default());
-    ahead.heard.values_mut().for_each(|heard| heard.told.clock_warning = Some("an hour ahead".to_owned()));
+    ahead.heard.values_mut().for_each(|heard| {
+        std::sync::Arc::make_mut(&mut heard.told).clock_warning = Some("an hour ahead".to_owned())
+    });
     let member = super::member::member(&executing(), &executing().nodes()[&NODE], &ahead);
     assert_eq!((member.health, member.health_message.as_str()), (Health::Degraded, "an hour ahead"));
     let unknown = Surroundings { heard: BTreeMap::new(), ..around(0, NodeReport::default()) };

@@ -122,7 +122,7 @@ impl Bars {
         let tone = if snapshot.is_blocked { Tone::Bad } else { Tone::Strong };
         self.headline.set_message(self.look.paint(tone, &snapshot.dated_headline(now())));
         let gone = self.nodes.extract_if(.., |name, _| !snapshot.nodes.iter().any(|node| &node.name == name));
-        gone.for_each(|(_, bar)| bar.finish_and_clear());
+        gone.for_each(|(_, bar)| self.all.remove(&bar));
         let width = snapshot.nodes.iter().map(|node| node.name.len()).max().unwrap_or_default();
         snapshot.nodes.iter().for_each(|node| self.show_node(node, width));
         self.blockers.set_message(blockers(snapshot));

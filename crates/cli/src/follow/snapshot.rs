@@ -7,10 +7,16 @@ use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::{InFlight, Preparation, Stage};
 use lockstep_core::{NodeId, Timestamp};
 use lockstep_proto::view::{Change, NodeProgress};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Blockers that are named; `lockstep cluster why` has all.
 const BLOCKERS_SHOWN_MAX: usize = 5;
+
+/// Nodes that get a line of their own.
+const NODES_SHOWN_MAX: usize = 12;
+
+/// The share of a node that has done its part.
+const DONE: Option<(u64, u64)> = Some((1, 1));
 
 /// A node that has not answered for so long, and tells of no work, is named as a blocker.
 const AT_WORK_MS: u64 = 10_000;
@@ -26,7 +32,7 @@ pub(crate) struct Snapshot {
     pub(crate) since: Option<Timestamp>,
     /// True when it is there for too long.
     pub(crate) is_blocked: bool,
-    /// One for each node of the step in flight, by name.
+    /// One for each node of the step in flight, by name. In a fleet: one for all, and those that count rows.
     pub(crate) nodes: Vec<NodeLine>,
     /// Whom it waits for; nodes that are simply at work are not among them.
     pub(crate) blockers: Vec<BlockerLine>,
@@ -104,18 +110,42 @@ fn nodes(view: &Change, flight: &InFlight) -> Vec<NodeLine> {
     let mut names: BTreeMap<NodeId, &str> =
         view.node_names.iter().map(|(id, name)| (*id, name.as_str())).collect();
     names.extend(view.progress.iter().map(|report| (report.node, report.node_name.as_str())));
+    let mut reasons = BTreeMap::new();
     for blocker in view.gate.iter().flat_map(|gate| &gate.gate.blockers) {
         if let Subject::Node(id) = blocker.subject {
             names.insert(id, &blocker.name);
+            reasons.entry(id).or_insert(&blocker.reason);
         }
     }
-    let mut lines: Vec<NodeLine> = names.into_iter().map(|(id, name)| node(view, flight, id, name)).collect();
+    let reports = view.progress.iter().filter(|report| report.work.version == Some(flight.version));
+    let reports = BTreeMap::from_iter(reports.map(|report| (report.node, report)));
+    let line = |(id, name)| node(flight, id, name, reports.get(&id).copied(), reasons.get(&id).copied());
+    let mut lines: Vec<NodeLine> = names.into_iter().map(line).collect();
     lines.sort_by(|a, b| a.name.cmp(&b.name));
-    lines
+    if lines.len() > NODES_SHOWN_MAX { of_fleet(lines, &flight.stage) } else { lines }
 }
 
-fn node(view: &Change, flight: &InFlight, id: NodeId, name: &str) -> NodeLine {
-    let done = |text: &str| NodeLine { name: name.to_owned(), text: text.to_owned(), share: Some((1, 1)) };
+/// One line for all, then the nodes that count rows.
+fn of_fleet(lines: Vec<NodeLine>, stage: &Stage) -> Vec<NodeLine> {
+    let state = if matches!(stage, Stage::Preparing { .. }) { "ready" } else { "done" };
+    let (done, total) = (lines.iter().filter(|line| line.share == DONE).count() as u64, lines.len() as u64);
+    let all = NodeLine {
+        name: "all nodes".to_owned(),
+        text: format!("{done} of {total} {state}"),
+        share: Some((done, total)),
+    };
+    let counting = lines.into_iter().filter(|line| line.share.is_some() && line.share != DONE);
+    std::iter::once(all).chain(counting).take(NODES_SHOWN_MAX).collect()
+}
+
+fn node(
+    flight: &InFlight,
+    id: NodeId,
+    name: &str,
+    report: Option<&NodeProgress>,
+    reason: Option<&String>,
+) -> NodeLine {
+    let done = |text: &str| NodeLine { name: name.to_owned(), text: text.to_owned(), share: DONE };
     let finished = match &flight.stage {
         Stage::Preparing { reports } => {
             matches!(reports.get(&id), Some(Preparation::Ready)).then(|| done("ready"))
@@ -129,11 +159,6 @@ fn node(view: &Change, flight: &InFlight, id: NodeId, name: &str) -> NodeLine {
     if let Some(line) = finished {
         return line;
     }
-    let report =
-        view.progress.iter().find(|report| report.node == id && report.work.version == Some(flight.version));
-    let blocker = view.gate.iter().flat_map(|gate| &gate.gate.blockers);
-    let reason =
-        blocker.filter(|blocker| blocker.subject == Subject::Node(id)).map(|blocker| &blocker.reason).next();
     let text =
         report.map(ToString::to_string).or(reason.cloned()).unwrap_or_else(|| flight.stage.name().to_owned());
     let share = report.and_then(|report| Some((report.work.rows_done, report.work.rows_total?)));
@@ -143,8 +168,10 @@ fn node(view: &Change, flight: &InFlight, id: NodeId, name: &str) -> NodeLine {
 /// Everybody but the nodes that are at work: their lines tell how far they are.
 fn blockers(view: &Change, now: Timestamp) -> Vec<BlockerLine> {
     let Some(waiting) = &view.gate else { return Vec::new() };
+    let recent = view.progress.iter().filter(|report| report.age_ms < AT_WORK_MS);
+    let reporting = BTreeSet::from_iter(recent.map(|report| report.node));
     let named =
-        waiting.gate.blockers.iter().filter(|blocker| waiting.is_blocked || !is_at_work(view, blocker, now));
+        waiting.gate.blockers.iter().filter(|blocker| waiting.is_blocked || !is_at_work(&reporting, blocker, now));
     named
         .map(|blocker| BlockerLine {
             who: who(blocker),
@@ -153,10 +180,9 @@ fn blockers(view: &Change, now: Timestamp) -> Vec<BlockerLine> {
         .collect()
 }
 
-fn is_at_work(view: &Change, blocker: &Blocker, now: Timestamp) -> bool {
+fn is_at_work(reporting: &BTreeSet<NodeId>, blocker: &Blocker, now: Timestamp) -> bool {
     let Subject::Node(node) = blocker.subject else { return false };
-    let tells = |report: &NodeProgress| report.node == node && report.age_ms < AT_WORK_MS;
-    blocker.is_at_work && (now.since_ms(blocker.since) < AT_WORK_MS || view.progress.iter().any(tells))
+    blocker.is_at_work && (now.since_ms(blocker.since) < AT_WORK_MS || reporting.contains(&node))
 }
 
 /// What a change that failed or was cancelled left in the databases.

@@ -36,6 +36,15 @@ fn executing() -> Change {
 }
 
 #[test]
+fn a_fleet_has_one_line_and_those_of_the_nodes_that_count_rows() {
+    let mut view = executing();
+    view.node_names.extend((3..=10_000).map(|id| (NodeId(id), format!("tenant_{id}"))));
+    let nodes = Snapshot::of(&view, sample::NOW).nodes;
+    assert_eq!(Vec::from_iter(nodes.iter().map(|node| &node.name)), ["all nodes", "shard-b"]);
+    assert_eq!(nodes[0].text, "1 of 10000 done");
+}
+
+#[test]
 fn a_step_that_prepares_shows_each_node_and_its_obstacle() {
     check(
         &change_view(),

@@ -11,6 +11,9 @@ use lockstep_core::upgrade::UpgradeFile;
 use lockstep_presentation::{file_range, replace_file, status_words, stretch};
 use lockstep_proto::view::{Change, ChangeSummary};
 
+/// Nodes whose work gets a line.
+const WORKING_NODES_MAX: usize = 20;
+
 /// Characters of a statement that a table has room for; all of it is in `-o json`.
 const STATEMENT_CHARS_MAX: usize = 120;
 
@@ -44,11 +47,14 @@ pub(crate) fn change(view: &Change, detail: Detail, look: Look, now: Timestamp) 
         (Detail::Short, false) => parts.push(look.paint(Tone::Faint, &format!("statements and costs: {command}"))),
     }
     // A node repeats its preflight after it has reported, and the blockers name those that have not.
-    let working: Vec<_> =
+    let mut working: Vec<_> =
         view.progress.iter().filter(|report| report.work.activity != Activity::Preflight).collect();
+    working.sort_by_key(|report| report.work.activity == Activity::AwaitingItsTurn);
     if !working.is_empty() {
         parts.push(String::new());
-        parts.extend(working.into_iter().map(at_work));
+        let left_out = working.len().saturating_sub(WORKING_NODES_MAX);
+        parts.extend(working.into_iter().take(WORKING_NODES_MAX).map(at_work));
+        parts.extend((left_out > 0).then(|| format!("and {left_out} more nodes")));
     }
     parts.join("\n")
 }

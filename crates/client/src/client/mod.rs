@@ -12,7 +12,7 @@ use crate::call::Call;
 use crate::endpoints::{Endpoints, Transport};
 use crate::{Error, Options, view};
 use lockstep_core::{ChangeId, LogIndex, RequestId};
-use lockstep_proto::limits::{FOLDER_BYTES_MAX, REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX};
+use lockstep_proto::limits::{FOLDER_BYTES_MAX, PLANNING_TIMEOUT, REQUEST_BYTES_MAX, RESPONSE_BYTES_MAX};
 use lockstep_proto::metadata::Caller;
 use lockstep_proto::v1::access_service_client::AccessServiceClient;
 use lockstep_proto::v1::change_service_client::ChangeServiceClient;
@@ -153,10 +153,9 @@ impl Client {
         }
     }
 
-    /// For what takes its time on a busy machine: one attempt may take as long as all of them together.
+    /// For a call that reads the whole schema. The agent has a limit of its own.
     pub(crate) fn reading_slowly(&self, operation: &'static str) -> Call {
-        let Options { call_timeout, retry_timeout, .. } = *self.options();
-        Call { timeout: call_timeout.max(retry_timeout), ..self.reading(operation) }
+        Call { timeout: PLANNING_TIMEOUT, ..self.reading(operation) }
     }
 
     pub(crate) fn writing(&self, operation: &'static str, request_id: &str) -> Call {
@@ -266,9 +265,9 @@ mod tests {
     use std::time::Duration;
 
     #[tokio::test]
-    async fn a_slow_call_may_take_all_the_time_there_is() {
+    async fn reading_the_schema_may_take_longer_than_the_retries() {
         let options = Options { retry_timeout: Duration::from_secs(60), ..Options::new(["127.0.0.1:1"]) };
         let client = Client::connect(options).await.unwrap();
-        assert_eq!(client.reading_slowly("get catalog").timeout, Duration::from_secs(60));
+        assert!(client.reading_slowly("get catalog").timeout > Duration::from_secs(60));
     }
 }

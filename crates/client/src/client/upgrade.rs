@@ -22,7 +22,7 @@ impl Client {
     /// [`crate::Kind::Unsupported`] from an agent that cannot plan.
     pub async fn plan_upgrade(&self, upgrade: &view::Upgrade) -> Result<view::UpgradePlan, Error> {
         const OPERATION: &str = "plan upgrade";
-        let call = Call { timeout: PLANNING_TIMEOUT, ..self.reading(OPERATION) };
+        let call = self.reading_slowly(OPERATION);
         let message = v1::PlanUpgradeRequest { upgrade: Some(upgrade.clone().into()) };
         read(OPERATION, "plan", self.call(call, message, send!(upgrades, plan_upgrade)).await?.message.plan)
     }
@@ -58,7 +58,7 @@ impl Client {
     /// [`crate::Kind::Unsupported`] from an agent that has no such call.
     pub async fn schema_dump(&self) -> Result<view::SchemaDump, Error> {
         const OPERATION: &str = "get schema dump";
-        let call = Call { timeout: PLANNING_TIMEOUT, ..self.reading(OPERATION) };
+        let call = self.reading_slowly(OPERATION);
         let answer = self.call(call, v1::GetSchemaDumpRequest {}, send!(upgrades, get_schema_dump)).await?;
         answer.message.try_into().map_err(|error| Error::unreadable(OPERATION, &error))
     }

@@ -32,8 +32,8 @@ impl Place<'_> {
             Stage::Preparing { .. } if self.has_drift(entry) || state.contender(flight).is_some() => Duty::Idle,
             Stage::Preparing { .. } => Duty::Preflight { version, step: state.step_of(flight).clone() },
             Stage::Executing { confirm, executed, .. } => {
-                let soaking = state.trial(version).filter(|trial| trial.is_soaking(executed));
-                match soaking.filter(|trial| trial.awaits(self.node, executed)) {
+                let awaiting = state.trial(version).filter(|trial| trial.awaits(self.node, executed));
+                match awaiting.filter(|trial| trial.is_soaking(executed)) {
                     Some(trial) => Duty::Observe { version, canary: trial.node },
                     None if executed.contains_key(&self.node.id) => Duty::Idle,
                     None => self.execute(entry, *confirm),

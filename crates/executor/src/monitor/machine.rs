@@ -3,11 +3,29 @@
 use super::readings::Reading;
 use lockstep_core::limits::Kind;
 use lockstep_database::health::Volume;
-use std::path::Path;
-use std::sync::OnceLock;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, OnceLock, PoisonError};
+use std::time::{Duration, Instant};
+
+/// The nodes that ask within this time share one reading.
+const AGE_MAX: Duration = Duration::from_millis(100);
+
+struct Newest {
+    at: Instant,
+    data_dir: Option<PathBuf>,
+    readings: Vec<Reading>,
+}
 
 /// Load and room of this machine.
 pub(super) fn readings(data_dir: Option<&Path>) -> Vec<Reading> {
+    static NEWEST: Mutex<Option<Newest>> = Mutex::new(None);
+    let mut newest = NEWEST.lock().unwrap_or_else(PoisonError::into_inner);
+    newest.take_if(|known| known.at.elapsed() > AGE_MAX || known.data_dir.as_deref() != data_dir);
+    let fresh = || Newest { at: Instant::now(), data_dir: data_dir.map(Path::to_owned), readings: read(data_dir) };
+    newest.get_or_insert_with(fresh).readings.clone()
+}
+
+fn read(data_dir: Option<&Path>) -> Vec<Reading> {
     let load = std::fs::read_to_string("/proc/loadavg").ok().and_then(|text| load_percent(&text, cores().into()));
     let volume = data_dir.and_then(Volume::of).map(|volume| Reading {
         of: format!("the agent's {}", volume.path.display()),

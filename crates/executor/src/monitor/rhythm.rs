@@ -32,19 +32,18 @@ impl Monitor {
             let is_reachable = self.look_at_health(kept).await;
             let settings = &self.parts.settings;
             let pause = async {
-                let is_working = || !self.shared.doing.borrow().is_empty();
-                if version.is_none() && !is_working() {
+                if version.is_none() && self.shared.doing.borrow().is_empty() {
                     // A database that comes back from a fail-over may lack what applications are using.
                     let idle = settings.health_interval_idle;
                     let pause = if is_reachable { idle } else { idle.min(settings.recheck_interval) };
                     return tokio::time::sleep(pause).await;
                 }
-                for _ in 0..settings.health_pace_waiting {
+                let working = async {
+                    let _ = self.shared.doing.subscribe().wait_for(|doing| !doing.is_empty()).await;
                     tokio::time::sleep(settings.health_interval).await;
-                    if is_working() {
-                        break;
-                    }
-                }
+                };
+                let _ =
+                    tokio::time::timeout(settings.health_interval * settings.health_pace_waiting, working).await;
             };
             // Work that begins is not kept waiting for a reading of idle times.
             let another_step = async {

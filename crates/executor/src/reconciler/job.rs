@@ -43,12 +43,15 @@ impl Running {
         let (mut held, hold) = Held::new();
         let control = Control { cancel: cancel.clone(), hold, room: shared.room.subscribe() };
         let shutdown = self.shutdown.clone();
+        // The server looks at every file, which in a large schema takes longer than a short step.
+        let is_short = matches!(job.action, Action::Nothing | Action::Statements { transactional: true, .. });
+        let measured = Some(&database).filter(|_| !(is_short && self.reads_scope_only()));
         let mut executing = std::pin::pin!(async {
             if let Some(rollback) = &rollback {
                 finish_if_half_done(&*database, rollback, &progress, &control).await?;
             }
             // Whoever cannot tell what it took has still done it.
-            let volume = async || timeout(VOLUME_TIMEOUT, database.volume()).await.ok()?.ok();
+            let volume = async || timeout(VOLUME_TIMEOUT, measured?.volume()).await.ok()?.ok();
             let before = volume().await;
             let measurement = database.execute(&configured, &progress, &control).await?;
             let taken = before.zip(volume().await).map(|(before, after)| after.since(before));

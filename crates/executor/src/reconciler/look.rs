@@ -9,8 +9,9 @@ use lockstep_core::progress::Activity;
 use lockstep_core::schema::Definition;
 use lockstep_core::{Command, Drift, Objects, Schema, Version, drift};
 use lockstep_database::Error;
-use std::collections::BTreeSet;
+use std::collections::HashSet;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::time::Instant;
 
 /// Drift that blocks no change may stay for days: it is looked at so many times less often.
@@ -18,9 +19,12 @@ const DRIFTED_PACE: u32 = 5;
 
 const SMALL_SCHEMA_OBJECTS_MAX: usize = 1_000;
 
+/// Between two looks at a large schema for which no change waits: reading 100,000 tables takes many seconds.
+const PAUSE_PER_OBJECT: Duration = Duration::from_millis(10);
+
 impl Running {
     /// True where reading the whole schema costs more than most steps.
-    fn reads_scope_only(&self) -> bool {
+    pub(super) fn reads_scope_only(&self) -> bool {
         self.parts.settings.is_tenant || self.look(|state| state.objects().0.len() > SMALL_SCHEMA_OBJECTS_MAX)
     }
 
@@ -87,25 +91,28 @@ impl Running {
 
     /// Hashes a schema, and keeps its definitions and the expected ones: to name what differs later.
     fn remember(&self, schema: &Schema) -> Objects {
-        let mut wanted: BTreeSet<_> = self.look(|state| {
-            let patches = state.flights().filter_map(|flight| state.patch(flight.version));
-            state
-                .objects()
-                .0
-                .values()
-                .chain(patches.flat_map(|patch| patch.after.values().flatten()))
-                .cloned()
-                .collect()
-        });
-        let (mut known, mut objects, mut is_new) = (self.shared.definitions(), Objects::default(), false);
-        for (name, definition) in schema.by_owner() {
+        let (mut objects, mut is_new) = (Objects::default(), false);
+        let found = schema.by_owner();
+        let mut known = self.shared.definitions();
+        for (name, definition) in found {
             let hash = definition.fingerprint();
             is_new |= known.insert(hash.clone(), definition).is_none();
-            wanted.insert(hash.clone());
             objects.0.insert(name, hash);
         }
         if is_new {
-            known.retain(|hash, _| wanted.contains(hash));
+            self.look(|state| {
+                let patches = state.flights().filter_map(|flight| state.patch(flight.version));
+                let coming = patches.flat_map(|patch| patch.after.values().flatten());
+                let wanted: HashSet<&str> = state
+                    .objects()
+                    .0
+                    .values()
+                    .chain(coming)
+                    .chain(objects.0.values())
+                    .map(|hash| hash.0.as_str())
+                    .collect();
+                known.retain(|hash, _| wanted.contains(hash.0.as_str()));
+            });
             self.parts.memory.keep(&known);
         }
         objects
@@ -144,14 +151,20 @@ impl Running {
         self.show(Activity::Idle, None);
         self.show_error(None);
         let settings = &self.parts.settings;
-        let interval = settings.drift_interval.min(match pace {
+        let ledger_interval = settings.drift_interval.min(match pace {
             Pace::Routine => settings.drift_interval,
             Pace::Drifted => settings.recheck_interval * DRIFTED_PACE,
             Pace::Blocking => jittered(settings.recheck_interval),
         });
+        let interval = match self.look(|state| state.objects().0.len()) {
+            objects if objects > SMALL_SCHEMA_OBJECTS_MAX && pace != Pace::Blocking => {
+                ledger_interval.max(PAUSE_PER_OBJECT * objects as u32)
+            }
+            _ => ledger_interval,
+        };
         let since = self.drift_checked.map(|checked| checked.elapsed());
         if let Some(since) = since.filter(|since| *since < interval) {
-            return Next::After(interval - since);
+            return Next::After(ledger_interval.min(interval - since));
         }
         match self.inspect(duty).await {
             None => return Next::AtOnce,
@@ -163,6 +176,6 @@ impl Running {
             }
         }
         self.drift_checked = Some(Instant::now());
-        Next::After(interval)
+        Next::After(ledger_interval)
     }
 }

@@ -41,7 +41,10 @@ impl Running {
         let known = self
             .look(|state| Some((state.scope_of(state.flight(version)?.change), state.objects().fingerprint())));
         let (scope, expected) = known.ok_or(Next::AtOnce)?;
-        if self.parts.slots.is_plan_current(version, &expected)
+        let has_begun = self.look(|state| {
+            state.flight(version).is_some_and(|flight| state.changes()[&flight.change].is_in_effect())
+        });
+        if (has_begun || self.parts.slots.is_plan_current(version, &expected))
             && self.is_scope_in_order(duty, version, &scope).await
         {
             return Ok(None);
@@ -124,7 +127,7 @@ impl Running {
         Next::After(attempts::jittered(pause))
     }
 
-    fn reported_preparation(&self, version: Version) -> Option<Preparation> {
+    pub(super) fn reported_preparation(&self, version: Version) -> Option<Preparation> {
         let node = self.parts.node;
         self.look(|state| match &state.flight(version)?.stage {
             Stage::Preparing { reports } => reports.get(&node).cloned(),

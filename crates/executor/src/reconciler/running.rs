@@ -31,6 +31,7 @@ pub(super) struct Running {
     pub(super) lane: Lane,
     pub(super) shutdown: CancellationToken,
     applied: watch::Receiver<LogIndex>,
+    applied_promptly: watch::Receiver<LogIndex>,
     /// Why forward work waits.
     pub(super) stops: watch::Receiver<Stops>,
     /// The ledger when it was last read.
@@ -93,6 +94,7 @@ impl Running {
     ) -> Self {
         Self {
             applied: parts.source.applied(),
+            applied_promptly: parts.source.applied_promptly(),
             told: Told::new(&parts.settings),
             stops: shared.stops.subscribe(),
             reconnections: 0,
@@ -120,6 +122,7 @@ impl Running {
     pub(super) async fn run(mut self) -> Lane {
         while !self.shutdown.is_cancelled() {
             self.applied.borrow_and_update();
+            self.applied_promptly.borrow_and_update();
             match self.turn().await {
                 Next::AtOnce => {}
                 Next::After(pause) => self.wait(pause).await,
@@ -194,7 +197,7 @@ impl Running {
     pub(super) async fn state_or_stops_moved(&mut self) {
         let moved = tokio::select! {
             biased;
-            moved = self.applied.changed() => moved,
+            moved = self.applied_promptly.changed() => moved,
             moved = self.stops.changed() => moved,
         };
         if moved.is_err() {
@@ -337,7 +340,7 @@ impl Running {
     fn own(&self, ledger: Ledger) -> Result<Ledger, Error> {
         let other = self.look(|state| {
             state.nodes().get(&self.parts.node).filter(|node| node.database_id != ledger.database_id)?;
-            Some(state.nodes().values().find(|node| node.database_id == ledger.database_id)?.name.clone())
+            Some(state.nodes_of_database(&ledger.database_id).next()?.name.clone())
         });
         other.map_or(Ok(ledger), |node| {
             Err(Error::OtherNode { database: self.parts.database.place().to_owned(), node })

@@ -7,7 +7,7 @@ use crate::surroundings::{Definitions, ProgressSink};
 use lockstep_core::canary::Observation;
 use lockstep_core::progress::Progress;
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::{RwLock, Semaphore, watch};
 
 /// A hundred changes must not open a hundred connections. Preflights have permits of their own: some read whole tables.
@@ -34,12 +34,12 @@ pub(crate) struct Shared {
     pub(super) jobs: RwLock<()>,
     pub(super) introspections: Semaphore,
     pub(super) preflights: Semaphore,
-    definitions: Mutex<Definitions>,
+    definitions: Arc<Mutex<Definitions>>,
     progress: Mutex<BTreeMap<Lane, Progress>>,
 }
 
 impl Shared {
-    pub(super) fn new(stops: Stops, definitions: Definitions) -> Self {
+    pub(super) fn new(stops: Stops, definitions: Arc<Mutex<Definitions>>) -> Self {
         Self {
             doing: watch::Sender::default(),
             stops: watch::Sender::new(stops),
@@ -52,7 +52,7 @@ impl Shared {
             jobs: RwLock::default(),
             introspections: Semaphore::new(INTROSPECTIONS_MAX),
             preflights: Semaphore::new(PREFLIGHTS_MAX),
-            definitions: definitions.into(),
+            definitions,
             progress: Mutex::default(),
         }
     }

@@ -48,8 +48,14 @@ impl Running {
         }
         self.slot = None;
         let slots = self.parts.slots.of(queue);
-        if let Some(job) = duty.job().filter(|_| slots.available_permits() == 0) {
-            self.show(Activity::AwaitingItsTurn, Some(job.version));
+        let awaited = match duty {
+            Duty::Preflight { version, .. } => {
+                Some(*version).filter(|version| self.reported_preparation(*version).is_none())
+            }
+            _ => duty.job().map(|job| job.version),
+        };
+        if awaited.is_some() && slots.available_permits() == 0 {
+            self.show(Activity::AwaitingItsTurn, awaited);
         }
         let since = Instant::now();
         let permit = self.while_owed(duty, slots.acquire_owned()).await;

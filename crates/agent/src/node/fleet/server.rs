@@ -32,6 +32,7 @@ struct Found {
     /// All tenants that it has had. A node that only fits the pattern may be on a server that the settings no longer name.
     earlier: BTreeSet<String>,
     problem: Option<String>,
+    has_answered: bool,
 }
 
 impl PartialEq for Server {
@@ -112,7 +113,12 @@ impl Server {
         found.problem =
             missing.map(|template| format!("`tenant_template` names {template}, which does not exist"));
         found.databases = databases;
+        found.has_answered = true;
         true
+    }
+
+    pub(super) fn has_unknown_tenants(&self) -> bool {
+        self.settings.finds_tenants() && !self.found().has_answered
     }
 
     pub(super) fn problem(&self) -> Option<String> {

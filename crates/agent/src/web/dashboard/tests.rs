@@ -103,7 +103,7 @@ fn surroundings() -> Surroundings {
         (candidate(number).name, NodeReport { work: vec![work], database_problem, ..NodeReport::default() })
     };
     let told = AgentReport { nodes: (1..=NODES).map(report).collect(), ..AgentReport::default() };
-    let heard = [(AGENT, Heard { age: Duration::ZERO, told })].into();
+    let heard = [(AGENT, Heard { age: Duration::ZERO, told: told.into() })].into();
     Surroundings { now: Timestamp(60_000), status: None, heard, clock_warning: None, leases: None }
 }
 

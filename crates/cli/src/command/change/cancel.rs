@@ -18,6 +18,7 @@ pub(crate) struct Arguments {
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     let Arguments { name, reason } = arguments;
     let ordered = context.client().await?.cancel(name, reason).await?;
-    let next = format!("lockstep change wait {name} --for reverted waits until it is reverted on every node");
+    let next =
+        format!("lockstep change wait {name} --for ended waits until every node has reverted its unfinished work");
     ordered::tell(context, "cancelled", name, &ordered, &next)
 }

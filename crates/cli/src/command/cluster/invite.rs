@@ -4,8 +4,9 @@ use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::render::time;
-use lockstep_core::Timestamp;
+use lockstep_client::view::Catalog;
 use lockstep_core::node::{NAME_RULE, is_name};
+use lockstep_core::{Schema, Timestamp};
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -59,17 +60,17 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             .hint("set `listen.peer` and `listen.client` in that agent's settings to its machine's address, and restart it"));
     }
 
-    let ignored = client.catalog().await?.ignored;
+    let Catalog { ignored, schema, .. } = client.catalog().await?;
     let issued = client.issue_join_token(*valid_for).await?;
     let join = Vec::from_iter(peers.into_iter().take(PEERS_MAX));
     let (name, engine, peers, token) =
         (name.clone(), status.engine.name(), join.clone(), issued.join_token.clone());
+    let mut database = toml::toml! { engine = engine dsn_file = "dsn" };
+    database.extend(tenant_settings(&schema).unwrap_or_default());
     settings.extend(toml::toml! {
         name = name
         data_dir = "/var/lib/lockstep"
-        [database]
-        engine = engine
-        dsn_file = "dsn"
+        database = database
         [cluster]
         join = peers
         join_token = token
@@ -92,6 +93,14 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         time::point(invitation.expires_at)
     ));
     Ok(Exit::Ok)
+}
+
+/// For a database with a schema for each tenant.
+fn tenant_settings(schema: &Schema) -> Option<toml::Table> {
+    let template = schema.template()?;
+    let shared = schema.objects.get("schema")?.keys().filter(|name| *name != template);
+    let shared = Vec::from_iter(shared.map(|name| name.trim_matches('"')));
+    Some(toml::toml! { tenants = "*" template_schema = template shared_schemas = shared })
 }
 
 /// The tables `listen` and, for a host name, `advertise`.

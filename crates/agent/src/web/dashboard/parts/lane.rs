@@ -9,7 +9,7 @@ use lockstep_core::canary::Trial;
 use lockstep_core::change::{Change, StepRecord, StepStatus};
 use lockstep_core::in_flight::{InFlight, Stage};
 use lockstep_core::node::Node;
-use lockstep_core::progress::Progress;
+use lockstep_core::progress::{Activity, Progress};
 use lockstep_core::step::Phase;
 use lockstep_presentation::stretch;
 use lockstep_proto::view::{Gate, count, duration, who};
@@ -101,7 +101,10 @@ pub(crate) fn progress(scene: &Scene<'_>, change: &Change, nodes_max: usize) -> 
         active().filter(|node| !is_done(node)).map(|node| (node, work_of(scene, node, flight))).collect();
     let (left_count, all_count) = (left.len(), active().count());
     left.retain(|(node, _)| trial.is_none() || is_canary(node));
-    left.sort_by_key(|(_, work)| Reverse(work.map(|work| (!waits(work).is_empty(), work.remaining_ms()))));
+    let slowness = |work: &Progress| {
+        (!waits(work).is_empty(), work.remaining_ms(), work.activity != Activity::AwaitingItsTurn)
+    };
+    left.sort_by_key(|(_, work)| Reverse(work.map(slowness)));
     let is_cut = left.len() > nodes_max;
     left.truncate(nodes_max);
     // Rows keep their places from one update to the next.
