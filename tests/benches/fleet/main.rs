@@ -1,5 +1,6 @@
 //! `cargo xtask bench fleet [ENGINE:TENANTS]...`: one agent with the tenants of one server, each figure beside the same work by hand.
 
+mod django;
 #[path = "../shared/machine.rs"]
 mod machine;
 mod schemas;
@@ -25,6 +26,9 @@ const IDLE_TIME: Duration = Duration::from_secs(20);
 /// The loop alters this table, which the agent ignores.
 const CREATE_PLAIN: &str = "CREATE TABLE plain (id bigint PRIMARY KEY, name text NOT NULL, mail text)";
 
+const ANALYZE_CATALOG: &str =
+    "ANALYZE pg_class, pg_attribute, pg_depend, pg_namespace, pg_index, pg_constraint, pg_type";
+
 #[tokio::main]
 async fn main() -> Result<()> {
     let mut fleets = Vec::from_iter(std::env::args().skip(1).filter(|argument| argument != "--bench"));
@@ -48,6 +52,7 @@ async fn main() -> Result<()> {
         match fleet.split_once(':').context("write ENGINE:TENANTS")? {
             ("simulated", nodes) => simulated::run(nodes.parse()?)?,
             ("schemas", tenants) => schemas::run(tenants.parse()?).await?,
+            ("django", tenants) => django::run(tenants.parse()?).await?,
             ("tables", tables) => tables::run(tables.parse()?).await,
             ("story", tenants) => story::run(tenants.parse()?).await?,
             (engine, tenants) => measure(engine.parse().ok().context("no such engine")?, tenants.parse()?).await?,

@@ -1,7 +1,7 @@
 //! One database with a schema for each tenant, beside a loop in one session.
 
 use crate::summary::Rounds;
-use crate::{CREATE_PLAIN, ROUNDS, await_joins, idle, schema, tenant};
+use crate::{ANALYZE_CATALOG, CREATE_PLAIN, ROUNDS, await_joins, idle, schema, tenant};
 use anyhow::Result;
 use lockstep_core::Engine;
 use lockstep_tests::cluster::{Cluster, node};
@@ -15,16 +15,16 @@ pub(crate) async fn run(tenants: usize) -> Result<()> {
     cluster.create_schema(TEMPLATE, &tables).await;
     cluster.find_schemas().await;
     cluster.kill(&node(1));
-    let session = cluster.shards.connect(&node(1)).await;
-    let create = async |name: &str| {
+    let create = async |cluster: &Cluster, name: &str| {
+        // One session would slow down with each schema.
+        let session = cluster.shards.connect(&node(1)).await;
         session.batch(&format!("CREATE SCHEMA {name} AUTHORIZATION shop_owner; SET LOCAL ROLE shop_owner; SET LOCAL search_path = {name}; {tables}")).await
     };
     for name in (0..tenants).map(tenant) {
-        create(&name).await?;
+        create(&cluster, &name).await?;
     }
-    session
-        .batch("ANALYZE pg_class, pg_attribute, pg_depend, pg_namespace, pg_index, pg_constraint, pg_type")
-        .await?;
+    let session = cluster.shards.connect(&node(1)).await;
+    session.batch(ANALYZE_CATALOG).await?;
     cluster.start_agent(&node(1), &[]);
     await_joins(&cluster, tenants + 1, Instant::now()).await;
 
@@ -45,7 +45,7 @@ pub(crate) async fn run(tenants: usize) -> Result<()> {
 
     idle(&mut cluster).await?;
     let begun = Instant::now();
-    create("by_hand").await?;
+    create(&cluster, "by_hand").await?;
     let (plain, begun) = (begun.elapsed(), Instant::now());
     cluster.client().await.create_node("tenant_new", None).await?;
     println!("  a new tenant: {:.2?}; by hand: {plain:.2?}", begun.elapsed());

@@ -1,7 +1,7 @@
 //! One PostgreSQL database with many tables.
 
-use crate::ROUNDS;
 use crate::summary::Rounds;
+use crate::{ANALYZE_CATALOG, ROUNDS};
 use lockstep_core::Engine;
 use lockstep_tests::cluster::Cluster;
 use std::time::Instant;
@@ -16,7 +16,7 @@ pub(crate) async fn run(tables: usize) {
     let scripts =
         tables.chunks(TABLES_PER_SCRIPT).map(|tables| format!("SET ROLE shop_owner; {}", tables.concat()));
     let cluster =
-        Cluster::start_on_schema(Engine::Postgres, scripts.chain(["ANALYZE".to_owned()]).collect()).await;
+        Cluster::start_on_schema(Engine::Postgres, scripts.chain([ANALYZE_CATALOG.to_owned()]).collect()).await;
     let mut times = Rounds::default();
     for round in 1..=ROUNDS {
         let begun = Instant::now();
