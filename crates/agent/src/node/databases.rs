@@ -134,10 +134,11 @@ impl Databases {
         let (around, mut clients) = (Arc::clone(&self.around), self.config.clients.clone());
         // Clients connect to the host, which watches them for all its schemas.
         clients.watch &= wanted.tenant_schema().is_none();
+        let has_clients = wanted.settings.engine != Engine::Sqlite && wanted.tenant_schema().is_none();
         let watcher = Arc::new(Watcher::new(node, Arc::clone(&database), pooler, around, clients));
         let ended = tokio::select! {
             ended = self.reconciler(node, &wanted, database, Arc::clone(&watcher)).run(stop) => ended,
-            never = watcher.run(), if wanted.settings.engine != Engine::Sqlite && wanted.tenant_schema().is_none() => match never {},
+            never = watcher.run(), if has_clients => match never {},
             error = incarnation.contradicted(), if is_first => return Err(error),
         };
         if ended == Ended::Removed {

@@ -7,7 +7,7 @@ mod reuse;
 
 pub use self::dsn::ignored_libpq_variables;
 use self::dsn::{Dsn, Wanted};
-pub(super) use self::reuse::{LoginState, Reusable};
+pub(super) use self::reuse::{LoginState, Reusable, still_answers};
 use super::clients::KnownEntries;
 use super::tls;
 use crate::dsn::{DataSource, Failure, Logins, Parsed as _};

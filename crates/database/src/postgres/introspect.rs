@@ -3,7 +3,7 @@
 mod part;
 
 use self::part::Part;
-use super::connect::{Server, meaning};
+use super::connect::{Server, meaning, still_answers};
 use super::facts;
 use super::printed::{in_order, settled};
 use super::schemas::{Renaming, Visible};
@@ -16,7 +16,7 @@ use std::collections::HashMap;
 use tokio_postgres::{Client, IsolationLevel, Row, Statement, Transaction};
 
 /// With an empty search path the server prints every name with its schema, so that no session's setting shows. With a large
-/// catalog it would compile queries, which takes longer than they run.
+/// catalog it would compile queries that run only once.
 pub(super) const SESSION_SETTINGS: &str = "SET search_path = ''; SET lock_timeout = '2s'; SET jit = off";
 
 /// As [`SESSION_SETTINGS`], for one transaction.
@@ -32,7 +32,7 @@ impl Session {
     /// The spare one if it still answers, or else a new one.
     pub(super) async fn acquire(server: &Server, spare: &Spare<Self>) -> Result<Self, Error> {
         match spare.take() {
-            Some(session) if session.client.check_connection().await.is_ok() => Ok(session),
+            Some(session) if still_answers(&session.client).await => Ok(session),
             _ => Ok(Self { client: server.connect_for_own().await?, prepared: HashMap::new() }),
         }
     }

@@ -1,6 +1,6 @@
 //! A second connection that watches who waits behind an execution: it counts them, and says when the execution must give way.
 
-use super::connect::Server;
+use super::connect::{Server, still_answers};
 use super::liveness;
 use crate::error::Error;
 use crate::job::Job;
@@ -11,15 +11,11 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use tokio::time::timeout;
 use tokio_postgres::Client;
 
 /// Somebody who waits is seen after one such pause at the latest, and the watched statement cancelled after one more than
 /// [`crate::Patience::queue_wait_max`].
 const RHYTHM: Duration = Duration::from_millis(20);
-
-/// A spare connection that takes longer to answer is not used: the previous execution may have ended because it went silent.
-const SPARE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Who waits behind a session, and whether it is for what applications do: other schema changes and vacuums can wait. Asks the one
 /// view that every role may read whole.
@@ -46,9 +42,7 @@ impl Watchdog {
         let pid = liveness::mark(&server.place, watched, job.version).await?;
         let spare = server.watcher.clone();
         let client = match spare.take() {
-            Some(client) if matches!(timeout(SPARE_TIMEOUT, client.check_connection()).await, Ok(Ok(()))) => {
-                client
-            }
+            Some(client) if still_answers(&client).await => client,
             _ => Arc::new(server.connect_for_own().await?),
         };
         let blocked_sessions_max = Arc::new(AtomicU32::new(0));

@@ -31,6 +31,11 @@ pub(in crate::postgres) struct Reusable {
 #[derive(PartialEq, Eq)]
 pub(in crate::postgres) struct LoginState(Vec<String>);
 
+/// For a spare connection: the work before may have ended because the server went silent.
+pub(in crate::postgres) async fn still_answers(client: &Client) -> bool {
+    matches!(timeout(ANSWER_TIMEOUT, client.check_connection()).await, Ok(Ok(())))
+}
+
 impl Server {
     /// The connection that was released last if it still equals a new one, or else a new one.
     pub(in crate::postgres) async fn acquire(&self) -> Result<Reusable, Error> {
