@@ -35,13 +35,17 @@ pub(crate) async fn run(tenants: usize) -> Result<()> {
     migrate("2", &["--shared"])?;
     cluster.create_schema(TEMPLATE, "").await;
     migrate("1", &["--schema", TEMPLATE])?;
-    copy_template(&cluster, tenants).await?;
+    let dump = output(Command::new("pg_dump").args(["--rows-per-insert=500", "--schema", TEMPLATE, &dsn]))?;
     migrate("2", &["--schema", TEMPLATE])?;
+    cluster.find_schemas().await;
+    cluster.kill(&node(1));
+    create_tenants(&cluster, &dump, tenants).await;
+
     let begun = Instant::now();
     migrate("2", &["--tenant", "shop"])?;
     let theirs = begun.elapsed();
 
-    cluster.find_schemas().await;
+    cluster.start_agent(&node(1), &[]);
     await_joins(&cluster, tenants + 1, Instant::now()).await;
     let begun = Instant::now();
     cluster.apply("3_column", "ALTER TABLE shop_customer ADD COLUMN ours int", &[]).await;
@@ -49,16 +53,13 @@ pub(crate) async fn run(tenants: usize) -> Result<()> {
     Ok(())
 }
 
-async fn copy_template(cluster: &Cluster, tenants: usize) -> Result<()> {
-    let dsn = cluster.shards.dsn(&node(1));
-    let dump = output(Command::new("pg_dump").args(["--rows-per-insert=500", "--schema", TEMPLATE, &dsn]))?;
+async fn create_tenants(cluster: &Cluster, dump: &str, tenants: usize) {
     let dump = String::from_iter(dump.split_inclusive('\n').filter(|line| !line.starts_with('\\')));
     for name in (0..tenants).map(tenant) {
         let register = format!("INSERT INTO public.customers_tenant (schema_name) VALUES ('{name}')");
         cluster.sql(&node(1), &(dump.replace(TEMPLATE, &name) + &register)).await;
     }
     cluster.sql(&node(1), ANALYZE_CATALOG).await;
-    Ok(())
 }
 
 fn output(command: &mut Command) -> Result<String> {
