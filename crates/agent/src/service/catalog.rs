@@ -15,6 +15,9 @@ const SAMPLES_MAX: usize = 16;
 const SAMPLES_AT_ONCE: usize = 4;
 const SAMPLING_TIME_MAX: Duration = Duration::from_secs(5);
 
+/// The largest response that clients from before format 16 accept.
+const OLDER_CLIENTS_BYTES_MAX: usize = 16 * 1024 * 1024;
+
 /// Reads it now. One caller after the other: it is work for the database.
 pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
     let _turn = context.catalog.lock().await;
@@ -58,16 +61,17 @@ async fn sizes_of_others(context: &Context, planning_node: &str) -> Vec<Sizes> {
 /// As a message, if it is not too large for one. Facts that do not fit are left out: the planner can derive them.
 pub(super) fn response(catalog: Catalog) -> Result<v1::GetCatalogResponse, Status> {
     let mut response = v1::GetCatalogResponse { catalog: Some(catalog.into()) };
-    if limits::bytes(&response) > RESPONSE_BYTES_MAX
-        && let Some(catalog) = &mut response.catalog
-    {
-        catalog.facts = None;
-    }
+    let with_facts = limits::bytes(&response);
+    let facts = response.catalog.as_mut().and_then(|catalog| catalog.facts.take());
     let bytes = limits::bytes(&response);
     if bytes > RESPONSE_BYTES_MAX {
         return Err(status::too_large(&format!(
             "the schema has {bytes} bytes, more than the {RESPONSE_BYTES_MAX} of a response; plan against a file with the schema"
         )));
+    }
+    let bytes_max = if bytes <= OLDER_CLIENTS_BYTES_MAX { OLDER_CLIENTS_BYTES_MAX } else { RESPONSE_BYTES_MAX };
+    if let Some(catalog) = response.catalog.as_mut().filter(|_| with_facts <= bytes_max) {
+        catalog.facts = facts;
     }
     Ok(response)
 }
@@ -79,7 +83,7 @@ pub(super) fn status_of(error: &Error) -> Status {
 
 #[cfg(test)]
 mod tests {
-    use super::response;
+    use super::{OLDER_CLIENTS_BYTES_MAX, response};
     use lockstep_core::facts::{Domain, Facts};
     use lockstep_core::{Engine, Schema, Version};
     use lockstep_proto::limits::RESPONSE_BYTES_MAX;
@@ -113,8 +117,10 @@ mod tests {
 
     #[test]
     fn facts_that_do_not_fit_into_a_response_are_left_out() {
-        let has_facts = |bytes| response(catalog(1_000, bytes)).unwrap().catalog.unwrap().facts.is_some();
-        assert!(has_facts(1_000));
-        assert!(!has_facts(RESPONSE_BYTES_MAX));
+        let has_facts = |schema, facts| response(catalog(schema, facts)).unwrap().catalog.unwrap().facts.is_some();
+        assert!(has_facts(1_000, 1_000));
+        assert!(!has_facts(1_000, OLDER_CLIENTS_BYTES_MAX), "older clients can still plan");
+        assert!(has_facts(OLDER_CLIENTS_BYTES_MAX, 1_000));
+        assert!(!has_facts(OLDER_CLIENTS_BYTES_MAX, RESPONSE_BYTES_MAX));
     }
 }
