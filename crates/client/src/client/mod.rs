@@ -268,6 +268,6 @@ mod tests {
     async fn reading_the_schema_may_take_longer_than_the_retries() {
         let options = Options { retry_timeout: Duration::from_secs(60), ..Options::new(["127.0.0.1:1"]) };
         let client = Client::connect(options).await.unwrap();
-        assert!(client.reading_slowly("get catalog").timeout > Duration::from_secs(60));
+        assert_eq!(client.reading_slowly("get catalog").timeout, Duration::from_secs(300));
     }
 }
