@@ -1,14 +1,15 @@
 //! Real servers of any engine on loopback, and what they have in common: whom their programs run as, who stops them, how a
 //! start fails.
 
+mod ports;
+
+pub use self::ports::free_port;
 use crate::local_mysql::LocalMysql;
 use crate::local_postgres::LocalPostgres;
 use lockstep_core::Engine;
 use std::io::Read as _;
-use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
 /// How long a server may take to answer.
@@ -376,33 +377,6 @@ fn is_root() -> bool {
     use std::os::unix::fs::MetadataExt as _;
     // Who owns our own process says who we are.
     std::fs::metadata("/proc/self").is_ok_and(|process| process.uid() == 0)
-}
-
-/// Ports that the system gives to no connection by itself on its default settings: whoever was given one finds it free again when
-/// it starts, or starts once more, however many connections are opened meanwhile. See ip(7), `ip_local_port_range`.
-const PORTS: std::ops::Range<u16> = 10_000..32_000;
-
-/// A port on 127.0.0.1 that nobody listened at a moment ago. A process is never given the same one twice.
-///
-/// # Errors
-///
-/// [`Error::System`] when none is free.
-pub fn free_port() -> Result<u16, Error> {
-    static GIVEN: AtomicU16 = AtomicU16::new(0);
-    let failed = |source| Error::System { what: format!("find a free port of {PORTS:?} on 127.0.0.1"), source };
-    // Programs that run side by side begin far from each other.
-    let first = std::process::id().wrapping_mul(997);
-    let mut last = std::io::Error::from(std::io::ErrorKind::AddrInUse);
-    for _ in PORTS {
-        let next =
-            first.wrapping_add(GIVEN.fetch_add(1, Ordering::Relaxed).into()) % u32::from(PORTS.end - PORTS.start);
-        let port = PORTS.start + u16::try_from(next).expect("below the number of ports");
-        match TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {
-            Ok(_) => return Ok(port),
-            Err(error) => last = error,
-        }
-    }
-    Err(failed(last))
 }
 
 pub(crate) fn system(what: &str, path: &Path, source: std::io::Error) -> Error {
