@@ -1,5 +1,6 @@
 //! A database that counts what is asked of it, and can break a promise.
 
+use lockstep_core::footprint::Scope;
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
@@ -20,10 +21,12 @@ pub(crate) struct Wires {
     pub(crate) executions: watch::Sender<u64>,
     /// The job of this version hangs.
     pub(crate) stalls: watch::Sender<Option<Version>>,
-    /// Schemas that were read so far.
+    /// Whole schemas that were read so far.
     pub(crate) looks: watch::Sender<u64>,
     /// False: what was read of a schema is not told yet.
     pub(crate) tells_looks: watch::Sender<bool>,
+    /// Looks at the size of its files so far.
+    pub(crate) volumes: watch::Sender<u64>,
     /// Looks at the health so far.
     pub(crate) healths: watch::Sender<u64>,
     /// What the health is said to be.
@@ -99,6 +102,7 @@ impl Default for Wires {
             stalls: watch::Sender::default(),
             looks: counter(),
             tells_looks: watch::channel(true).0,
+            volumes: counter(),
             healths: counter(),
             health: Mutex::default(),
             probe: Mutex::default(),
@@ -180,11 +184,19 @@ impl Database for Watched {
         schema
     }
 
+    async fn schema_within(&self, scope: &Scope) -> Result<Schema, Error> {
+        match scope.names() {
+            Some(_) => self.database.schema_within(scope).await,
+            None => self.schema().await,
+        }
+    }
+
     async fn sizes(&self) -> Result<Sizes, Error> {
         self.database.sizes().await
     }
 
     async fn volume(&self) -> Result<Volume, Error> {
+        self.wires.volumes.send_modify(|count| *count += 1);
         self.database.volume().await
     }
 

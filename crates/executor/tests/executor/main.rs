@@ -10,6 +10,7 @@ mod duty;
 mod faults;
 mod fixing;
 mod flights;
+mod large_schemas;
 mod life;
 mod load;
 mod model;
