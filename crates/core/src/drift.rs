@@ -32,11 +32,14 @@ pub struct Difference {
 impl fmt::Display for Difference {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let object = &self.object;
-        match (&self.found, &self.expected) {
-            (None, expected) => {
-                write!(formatter, "{object} is missing (expected {})", expected.as_deref().unwrap_or_default())
-            }
+        // Some objects, such as schemas, have an empty definition.
+        match (self.found.as_deref(), self.expected.as_deref()) {
+            (None, None | Some("")) => write!(formatter, "{object} is missing"),
+            (None, Some(expected)) => write!(formatter, "{object} is missing (expected {expected})"),
+            (Some(""), None) => write!(formatter, "{object} is not expected"),
             (Some(found), None) => write!(formatter, "{object} is not expected (it is {found})"),
+            (Some(""), Some(expected)) => write!(formatter, "{object} is not {expected}"),
+            (Some(found), Some("")) => write!(formatter, "{object} is {found}, which is not expected"),
             (Some(found), Some(expected)) => write!(formatter, "{object} is {found}, expected {expected}"),
         }
     }
@@ -201,6 +204,20 @@ mod tests {
         assert_eq!(ignored.strip(more.clone()), plain);
         more.tables.insert("events".to_owned(), Table::default());
         assert_eq!(ignored.strip(more).differences(&plain).len(), 1);
+    }
+
+    #[test]
+    fn an_empty_definition_leaves_no_gap_in_the_message() {
+        for (found, expected, message) in [
+            (None, Some(""), "schema a is missing"),
+            (Some(""), None, "schema a is not expected"),
+            (Some(""), Some("template of tenants"), "schema a is not template of tenants"),
+            (Some("template of tenants"), Some(""), "schema a is template of tenants, which is not expected"),
+        ] {
+            let [found, expected] = [found, expected].map(|text| text.map(str::to_owned));
+            let difference = super::Difference { owner: "a".into(), object: "schema a".into(), found, expected };
+            assert_eq!(difference.to_string(), message);
+        }
     }
 
     #[test]
