@@ -87,12 +87,12 @@ impl Lines {
     fn blocker(&mut self, blocker: &BlockerLine, now: Timestamp) -> Option<String> {
         let is_said = self
             .blockers
-            .get(&blocker.who)
+            .get(&blocker.key)
             .is_some_and(|(at, text)| text == &blocker.text || now.since_ms(*at) < REPEAT_AFTER_MS);
         if is_said {
             return None;
         }
-        self.blockers.insert(blocker.who.clone(), (now, blocker.text.clone()));
+        self.blockers.insert(blocker.key.clone(), (now, blocker.text.clone()));
         Some(blocker.text.clone())
     }
 }
@@ -164,13 +164,18 @@ mod tests {
     use lockstep_core::Timestamp;
 
     fn snapshot(headline: &str, blockers: &[(&str, &str)]) -> Snapshot {
-        let line = |(who, text): &(&str, &str)| BlockerLine { who: (*who).to_owned(), text: (*text).to_owned() };
+        let line = |(who, text): &(&str, &str)| BlockerLine { key: (*who).to_owned(), text: (*text).to_owned() };
         Snapshot {
             steps: (1, 2),
             headline: headline.to_owned(),
             since: None,
             is_blocked: false,
-            nodes: vec![NodeLine { name: "a".to_owned(), text: "ready".to_owned(), share: Some((1, 1)) }],
+            nodes: vec![NodeLine {
+                name: "a".to_owned(),
+                text: "ready".to_owned(),
+                share: Some((1, 1)),
+                is_done: true,
+            }],
             blockers: blockers.iter().map(line).collect(),
             blockers_left_out: 0,
         }

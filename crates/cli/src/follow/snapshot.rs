@@ -2,7 +2,7 @@
 
 use super::{Target, Verdict};
 use crate::render::{status_words, time, who};
-use lockstep_core::blocker::{Blocker, Subject};
+use lockstep_core::blocker::{Blocker, CauseKind, Subject};
 use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::{InFlight, Preparation, Stage};
 use lockstep_core::{NodeId, Timestamp};
@@ -14,9 +14,6 @@ const BLOCKERS_SHOWN_MAX: usize = 5;
 
 /// Nodes that get a line of their own.
 const NODES_SHOWN_MAX: usize = 12;
-
-/// The share of a node that has done its part.
-const DONE: Option<(u64, u64)> = Some((1, 1));
 
 /// A node that has not answered for so long, and tells of no work, is named as a blocker.
 const AT_WORK_MS: u64 = 10_000;
@@ -43,7 +40,8 @@ pub(crate) struct Snapshot {
 /// Whom it waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct BlockerLine {
-    pub(crate) who: String,
+    /// Lines with the same key are about the same blocker.
+    pub(crate) key: String,
     /// Why, and on a second line what to do.
     pub(crate) text: String,
 }
@@ -56,6 +54,8 @@ pub(crate) struct NodeLine {
     pub(crate) text: String,
     /// Done and all, if that is known; in rows, or 1 of 1.
     pub(crate) share: Option<(u64, u64)>,
+    /// True once the node has reported its part. A total of rows is only an estimate.
+    pub(crate) is_done: bool,
 }
 
 impl Snapshot {
@@ -128,13 +128,14 @@ fn nodes(view: &Change, flight: &InFlight) -> Vec<NodeLine> {
 /// One line for all, then the nodes that count rows.
 fn of_fleet(lines: Vec<NodeLine>, stage: &Stage) -> Vec<NodeLine> {
     let state = if matches!(stage, Stage::Preparing { .. }) { "ready" } else { "done" };
-    let (done, total) = (lines.iter().filter(|line| line.share == DONE).count() as u64, lines.len() as u64);
+    let (done, total) = (lines.iter().filter(|line| line.is_done).count() as u64, lines.len() as u64);
     let all = NodeLine {
         name: "all nodes".to_owned(),
         text: format!("{done} of {total} {state}"),
         share: Some((done, total)),
+        is_done: done == total,
     };
-    let counting = lines.into_iter().filter(|line| line.share.is_some() && line.share != DONE);
+    let counting = lines.into_iter().filter(|line| line.share.is_some() && !line.is_done);
     std::iter::once(all).chain(counting).take(NODES_SHOWN_MAX).collect()
 }
 
@@ -145,7 +146,8 @@ fn node(
     report: Option<&NodeProgress>,
     reason: Option<&String>,
 ) -> NodeLine {
-    let done = |text: &str| NodeLine { name: name.to_owned(), text: text.to_owned(), share: DONE };
+    let done =
+        |text: &str| NodeLine { name: name.to_owned(), text: text.to_owned(), share: Some((1, 1)), is_done: true };
     let finished = match &flight.stage {
         Stage::Preparing { reports } => {
             matches!(reports.get(&id), Some(Preparation::Ready)).then(|| done("ready"))
@@ -162,7 +164,7 @@ fn node(
     let text =
         report.map(ToString::to_string).or(reason.cloned()).unwrap_or_else(|| flight.stage.name().to_owned());
     let share = report.and_then(|report| Some((report.work.rows_done, report.work.rows_total?)));
-    NodeLine { name: name.to_owned(), text, share }
+    NodeLine { name: name.to_owned(), text, share, is_done: false }
 }
 
 /// Everybody but the nodes that are at work: their lines tell how far they are.
@@ -172,9 +174,13 @@ fn blockers(view: &Change, now: Timestamp) -> Vec<BlockerLine> {
     let reporting = BTreeSet::from_iter(recent.map(|report| report.node));
     let named =
         waiting.gate.blockers.iter().filter(|blocker| waiting.is_blocked || !is_at_work(&reporting, blocker, now));
+    // In a soak, one node stands for its wave, and one for the nodes that it is compared with.
+    let is_soaking = |blocker: &Blocker| blocker.cause == Some(CauseKind::Soaking) && !waiting.is_blocked;
+    let mut soaks = BTreeSet::new();
     named
+        .filter(|blocker| !is_soaking(blocker) || soaks.insert(&blocker.reason))
         .map(|blocker| BlockerLine {
-            who: who(blocker),
+            key: if is_soaking(blocker) { blocker.reason.clone() } else { who(blocker) },
             text: format!("waits for {}: {}\n  -> {}", who(blocker), blocker.reason, blocker.remedy),
         })
         .collect()

@@ -3,6 +3,7 @@
 use super::snapshot::{Snapshot, ending};
 use super::{Target, Verdict};
 use crate::view::sample::{self, change_view, reverted_view};
+use lockstep_core::blocker::{Blocker, CauseKind};
 use lockstep_core::change::{Status, StepStatus};
 use lockstep_core::in_flight::{Measurement, Stage};
 use lockstep_core::{LogIndex, NodeId, Version};
@@ -42,6 +43,25 @@ fn a_fleet_has_one_line_and_those_of_the_nodes_that_count_rows() {
     let nodes = Snapshot::of(&view, sample::NOW).nodes;
     assert_eq!(Vec::from_iter(nodes.iter().map(|node| &node.name)), ["all nodes", "shard-b"]);
     assert_eq!(nodes[0].text, "1 of 10000 done");
+
+    (view.progress[0].work.rows_done, view.progress[0].work.rows_total) = (1, Some(1));
+    assert_eq!(Snapshot::of(&view, sample::NOW).nodes[0].text, "1 of 10000 done", "it has not reported yet");
+}
+
+#[test]
+fn a_soak_is_one_blocker_until_it_takes_too_long() {
+    let keys = |tenants: std::ops::Range<u32>, is_blocked| {
+        let mut view = change_view();
+        let gate = view.gate.as_mut().unwrap();
+        let soaking = Blocker { cause: Some(CauseKind::Soaking), ..gate.gate.blockers[0].clone() };
+        gate.gate.blockers =
+            tenants.map(|id| Blocker { name: format!("tenant_{id}"), ..soaking.clone() }).collect();
+        gate.is_blocked = is_blocked;
+        Vec::from_iter(Snapshot::of(&view, sample::NOW).blockers.into_iter().map(|line| line.key))
+    };
+    assert_eq!(keys(0..100, false).len(), 1);
+    assert_eq!(keys(0..100, false), keys(50..100, false));
+    assert_eq!(keys(0..3, true).len(), 3);
 }
 
 #[test]
