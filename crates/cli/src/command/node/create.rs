@@ -11,7 +11,7 @@ pub(crate) struct Arguments {
     /// Name of the database or schema, and of its node
     #[arg(value_name = "NODE")]
     name: String,
-    /// The template to copy, or the host of a template schema [default: of the answering agent's, the one with the fewest tenants]
+    /// The template database, or the database that holds the template schema [default: the agent's template with the fewest tenants]
     #[arg(long, value_name = "NODE")]
     template: Option<String>,
 }
