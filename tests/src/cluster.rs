@@ -414,6 +414,18 @@ impl Cluster {
     ///
     /// When it cannot be run.
     pub async fn program(&self, arguments: &[&str]) -> (Option<i32>, String) {
+        let output = self.program_output(arguments).await;
+        let is_answer = output.status.success() && !output.stdout.is_empty();
+        let said = if is_answer { output.stdout } else { [output.stdout, output.stderr].concat() };
+        (output.status.code(), String::from_utf8_lossy(&said).into_owned())
+    }
+
+    /// As [`Cluster::program`], with both streams apart.
+    ///
+    /// # Panics
+    ///
+    /// When it cannot be run.
+    pub async fn program_output(&self, arguments: &[&str]) -> std::process::Output {
         let mut command = tokio::process::Command::new(&self.executable);
         for agent in self.agents.values() {
             command.args(["--endpoint", &agent.client_address.to_string()]);
@@ -423,10 +435,7 @@ impl Cluster {
             .args(arguments)
             .stdin(std::process::Stdio::null())
             .kill_on_drop(true);
-        let output = command.output().await.expect("the program starts");
-        let is_answer = output.status.success() && !output.stdout.is_empty();
-        let said = if is_answer { output.stdout } else { [output.stdout, output.stderr].concat() };
-        (output.status.code(), String::from_utf8_lossy(&said).into_owned())
+        command.output().await.expect("the program starts")
     }
 
     /// A client that knows one agent only.

@@ -321,6 +321,22 @@ async fn own_indexes_are_carried_through_a_type_change_and_its_rollback() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_table_says_when_its_limit_leaves_rows_out() {
+    let cluster = Cluster::start_configured(Engine::Sqlite, 2, 1, toml::Table::new()).await;
+    for (list, is_cut) in [
+        ("node list --limit 1", true),
+        ("node list --limit 2", false),
+        ("node list --limit 1 --output json", false),
+        ("cluster audit --limit 1", true),
+    ] {
+        let output = cluster.program_output(&Vec::from_iter(list.split(' '))).await;
+        let said = String::from_utf8_lossy(&output.stderr);
+        assert_eq!((output.status.code(), said.contains("raise --limit")), (Some(0), is_cut), "{list}: {said}");
+    }
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_tenant_of_mariadb_or_mysql_is_created_in_the_middle_of_a_rename() {
     let tables = toml::toml! { clients.watch = false clients.interval = "200ms" };
     let mut cluster = Cluster::start_configured(lockstep_database::local_mysql::chosen(), 1, 10, tables).await;

@@ -8,6 +8,7 @@ pub(crate) mod config;
 pub(crate) mod connection;
 pub(crate) mod init;
 mod left_out;
+mod list;
 pub(crate) mod manual;
 pub(crate) mod node;
 mod ordered;
@@ -18,19 +19,12 @@ pub(crate) mod token;
 pub(crate) mod top;
 pub(crate) mod version;
 
+pub(crate) use self::list::ListArguments;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use lockstep_core::LogIndex;
 use serde::Serialize;
-
-/// Options of commands that list.
-#[derive(clap::Args, Debug)]
-pub(crate) struct ListArguments {
-    /// Maximum number of rows
-    #[arg(long, value_name = "COUNT", default_value_t = 100)]
-    pub(crate) limit: usize,
-}
 
 /// A command that took effect.
 #[derive(Serialize)]

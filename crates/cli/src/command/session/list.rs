@@ -1,14 +1,13 @@
 //! `lockstep session list`
 
 use crate::command::ListArguments;
-use crate::context::{Context, collect, now};
+use crate::context::{Context, now};
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::render;
 
 pub(crate) async fn run(arguments: &ListArguments, context: &Context) -> Result<Exit, Failure> {
     let client = &context.client().await?;
-    let sessions = collect(arguments.limit, |page| async move { client.list_sessions(&page).await }).await?;
-    context.output.print(&sessions, |look| render::sessions(&sessions, look, now()))?;
-    Ok(Exit::Ok)
+    let page = |page| async move { client.list_sessions(&page).await };
+    arguments.print(context, page, |sessions, look| render::sessions(sessions, look, now())).await
 }
