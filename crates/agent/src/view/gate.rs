@@ -232,7 +232,10 @@ fn facts(blocker: &Blocker, work: &Progress) -> Vec<String> {
     let is_shown = work.version.is_some() && !matches!(work.activity, Activity::Reporting | Activity::Soaking);
     // A node that is not ready repeats its preflight.
     let is_repeat = work.activity == Activity::Preflight && blocker.cause == Some(CauseKind::NotReady);
-    let doing = (is_shown && !is_repeat).then(|| NodeProgress { work: work.clone(), ..NodeProgress::default() });
+    // The report is from before the soak.
+    let is_stale = work.stop_reasons.is_empty() && blocker.cause == Some(CauseKind::Soaking);
+    let doing = (is_shown && !is_repeat && !is_stale)
+        .then(|| NodeProgress { work: work.clone(), ..NodeProgress::default() });
     let doing = doing.map(|progress| progress.to_string()).filter(is_new);
     let failed = work.last_error.clone().filter(is_new).map(|error| format!("last error: {error}"));
     doing.into_iter().chain(failed).collect()
@@ -265,4 +268,19 @@ fn explain_time(blocker: &mut Blocker, change: ChangeId, state: &State, around: 
 fn add(reason: &mut String, fact: &str) {
     reason.push_str(": ");
     reason.push_str(fact);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Activity, Blocker, CauseKind, Progress, facts};
+    use lockstep_core::Version;
+
+    #[test]
+    fn a_soak_does_not_show_the_work_before_it() {
+        let executing = crate::view::tests::executing().gates().remove(0).blockers.remove(0);
+        let work =
+            Progress { version: Some(Version(1)), activity: Activity::AwaitingItsTurn, ..Progress::default() };
+        assert_eq!(facts(&executing, &work), ["awaiting its turn"]);
+        assert!(facts(&Blocker { cause: Some(CauseKind::Soaking), ..executing }, &work).is_empty());
+    }
 }
