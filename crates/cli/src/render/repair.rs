@@ -5,14 +5,16 @@ use lockstep_core::advice::RemedyKind;
 use lockstep_core::node::{Node, Status};
 use lockstep_core::{Difference, Drift};
 
-/// What to do, object by object.
-pub(crate) fn repair(node: &Node) -> String {
+/// What to do, object by object, and the statements that add missing ones.
+pub(crate) fn repair(node: &Node, statements: &[String]) -> String {
     let name = &node.name;
     let drift = match (&node.drift, &node.status) {
         (Some(drift), _) => drift,
         (None, Status::Quarantined { reason, .. }) => return format!("{name} is quarantined: {reason}"),
         (None, _) => {
-            return format!("{name} had no drift when its agent last compared it: there is nothing to repair");
+            return format!(
+                "{name} had no drift when its agent last compared it; a recent manual change may not show yet"
+            );
         }
     };
     let mut lines = vec![format!("{name} has drift; in its database:")];
@@ -22,6 +24,7 @@ pub(crate) fn repair(node: &Node) -> String {
     }
     lines.extend(drift.differences.iter().map(|difference| format!("  {}", undo(difference))));
     lines.extend(unnamed(drift));
+    lines.extend(to_review(statements.iter()));
     if let Some(schema) = &node.tenant_schema {
         lines.iter_mut().for_each(|line| *line = schema.qualify(line, name));
     }
@@ -35,16 +38,17 @@ pub(crate) fn repair(node: &Node) -> String {
 /// What a database that is no node lacks, and the statements that add it.
 pub(crate) fn repair_to_join(warning: &Warning) -> String {
     let statements = warning.remedies.iter().filter(|remedy| remedy.kind == RemedyKind::RepairDatabase);
-    let mut lines = Vec::from_iter(statements.map(|statement| format!("  {};", statement.command)));
-    if !lines.is_empty() {
-        lines.insert(
-            0,
-            "review these statements, which may lock their tables, and run them in that database:".to_owned(),
-        );
-    }
-    lines.insert(0, warning.message.clone());
+    let mut lines = vec![warning.message.clone()];
+    lines.extend(to_review(statements.map(|statement| &statement.command)));
     lines.push("its agent tries again at least every 30 s".to_owned());
     lines.join("\n")
+}
+
+fn to_review<'a>(statements: impl Iterator<Item = &'a String>) -> Option<String> {
+    let lines = String::from_iter(statements.map(|statement| format!("\n  {statement};")));
+    (!lines.is_empty()).then(|| {
+        format!("review these statements, which may lock their tables, and run them in that database:{lines}")
+    })
 }
 
 fn undo(difference: &Difference) -> String {
@@ -58,7 +62,8 @@ fn undo(difference: &Difference) -> String {
             let kind = object.split(' ').next().unwrap_or_default();
             let plain = |text: &str| text.strip_prefix(kind).unwrap_or(text).trim_start().to_owned();
             let before = found.as_ref().map(|found| format!(", it is {}", plain(found))).unwrap_or_default();
-            format!("{verb} {object}: {}{before}", plain(expected))
+            let data = if holds_data && found.is_none() { " (restore its data from a backup)" } else { "" };
+            format!("{verb} {object}: {}{before}{data}", plain(expected))
         }
         (None, None) => object.clone(),
     }

@@ -229,14 +229,14 @@ fn drift() -> Option<Drift> {
 fn a_node_is_repaired_object_by_object() {
     let mut node = sample::members(7).remove(1).node;
     assert_eq!(
-        super::repair(&node),
-        "shard-b had no drift when its agent last compared it: there is nothing to repair"
+        super::repair(&node, &[]),
+        "shard-b had no drift when its agent last compared it; a recent manual change may not show yet"
     );
     node.drift = drift();
-    insta::assert_snapshot!("repair", super::repair(&node));
+    insta::assert_snapshot!("repair", super::repair(&node, &[]));
     node.status = core_node::Status::Quarantined { reason: "it was restored".to_owned(), since: ago(9) };
     node.drift = None;
-    assert_eq!(super::repair(&node), "shard-b is quarantined: it was restored");
+    assert_eq!(super::repair(&node, &[]), "shard-b is quarantined: it was restored");
 }
 
 #[test]
