@@ -90,6 +90,15 @@ impl Drift {
         self.objects.keys().any(|name| scope.uses(name))
     }
 
+    /// False when the database is known to differ from `expected` by additions only.
+    #[must_use]
+    pub fn may_lack_any(&self, expected: &crate::Objects) -> bool {
+        self.objects.keys().filter(|name| expected.0.contains_key(*name)).any(|name| {
+            let mut parts = self.differences.iter().filter(|difference| difference.owner == *name).peekable();
+            self.left_out > 0 || parts.peek().is_none() || parts.any(|part| part.expected.is_some())
+        })
+    }
+
     /// The part that concerns a scope.
     pub(crate) fn within(&self, scope: &Scope) -> Self {
         let mut part = self.clone();
@@ -204,6 +213,24 @@ mod tests {
         assert_eq!(ignored.strip(more.clone()), plain);
         more.tables.insert("events".to_owned(), Table::default());
         assert_eq!(ignored.strip(more).differences(&plain).len(), 1);
+    }
+
+    #[test]
+    fn only_known_additions_lack_nothing() {
+        let expected = schema(vec![column("id", "int")], None);
+        let may_lack = |drift: Drift| drift.may_lack_any(&expected.hashed());
+        let with = |columns| Drift::of(&schema(columns, None), &expected);
+        assert!(may_lack(with(Vec::new())));
+        assert!(may_lack(with(vec![column("id", "text")])));
+
+        let added = with(vec![column("id", "int"), column("more", "int")]);
+        assert!(!may_lack(added.clone()));
+        assert!(may_lack(Drift { left_out: 1, ..added.clone() }));
+        assert!(may_lack(Drift { differences: Vec::new(), ..added }));
+
+        let mut more = expected.clone();
+        more.tables.extend((0..500).map(|number| (format!("events_{number}"), Table::default())));
+        assert!(!may_lack(Drift::of(&more, &expected)));
     }
 
     #[test]

@@ -321,6 +321,31 @@ async fn own_indexes_are_carried_through_a_type_change_and_its_rollback() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_tenant_that_lost_a_column_fails_a_strict_check_until_it_is_repaired() {
+    let cluster = start(toml::Table::new()).await;
+    cluster.apply("1_index", "CREATE INDEX by_lost_mail ON users (mail)", &[]).await;
+    run(&cluster, "node create tenant_a", 0).await;
+    run(&cluster, "release add shop 1", 0).await;
+    cluster.sql("tenant_a", "ALTER TABLE users DROP COLUMN mail").await;
+    cluster.apply("2_phone", ADD_PHONE, &["--detach"]).await;
+    wait_blocker(&cluster, "drift in").await;
+    assert!(run(&cluster, "release check shop 1", 0).await.contains("missing or altered objects: tenant_a"));
+    run(&cluster, "release check shop 1 --strict", 4).await;
+
+    // The definitions come from the host, so its own drift must not spread.
+    cluster.sql(&node(1), "ALTER TABLE users ALTER mail SET DEFAULT 'stray'").await;
+    assert!(!run(&cluster, "node repair tenant_a", 4).await.contains("stray"));
+    cluster.sql(&node(1), "ALTER TABLE users ALTER mail DROP DEFAULT").await;
+
+    let advice = run(&cluster, "node repair tenant_a", 4).await;
+    assert!(advice.contains("restore its data from a backup"), "{advice}");
+    cluster.sql("tenant_a", &String::from_iter(advice.lines().filter(|line| line.ends_with(';')))).await;
+    cluster.wait_for("2_phone", Status::Settled).await;
+    run(&cluster, "release check shop 1 --strict", 0).await;
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_table_says_when_its_limit_leaves_rows_out() {
     let cluster = Cluster::start_configured(Engine::Sqlite, 2, 1, toml::Table::new()).await;
     for (list, is_cut) in [

@@ -155,17 +155,19 @@ fn warnings(state: &State, around: &Surroundings, members: &[&Member]) -> Vec<Wa
     warnings
 }
 
-/// Databases that may lack what a release needs, although no gate waits for them. Only their names: applications may ask.
+/// Databases that may lack what a release needs, although its changes have settled. Only their names: applications may ask.
 pub(crate) fn uncovered(state: &State, around: &Surroundings) -> Vec<Warning> {
     let of_members = around.heard.iter().filter(|(agent, _)| state.agents().contains_key(agent));
     let not_joined = of_members.flat_map(|(agent, heard)| {
         let joined: BTreeSet<&String> = state.nodes_of(*agent).map(|node| &node.name).collect();
         heard.told.nodes.keys().filter(move |name| !joined.contains(name))
     });
-    let behind = |is_parked: bool| {
-        let nodes = state.nodes().values().filter(|node| !node.counts() && node.parking.is_some() == is_parked);
-        Vec::from_iter(nodes.map(|node| node.name.as_str())).join(", ")
+    let names = |holds: &dyn Fn(&Node) -> bool| {
+        Vec::from_iter(state.nodes().values().filter(|node| holds(node)).map(|node| node.name.as_str())).join(", ")
     };
+    let behind = |is_parked: bool| names(&|node| !node.counts() && node.parking.is_some() == is_parked);
+    let is_quarantined = |node: &Node| matches!(node.status, Status::Quarantined { .. });
+    let is_incomplete = |node: &Node| node.drift.as_ref().is_some_and(|drift| drift.may_lack_any(state.objects()));
     let kinds = [
         (
             "not_joined",
@@ -174,10 +176,15 @@ pub(crate) fn uncovered(state: &State, around: &Surroundings) -> Vec<Warning> {
         ),
         ("catching_up", "are still catching up", behind(false)),
         ("parked", "are parked", behind(true)),
+        ("quarantined", "are quarantined", names(&is_quarantined)),
+        ("drift", "have missing or altered objects", names(&is_incomplete)),
     ];
     let found = kinds.into_iter().filter(|(.., names)| !names.is_empty());
     let warn = |(kind, what, names)| {
-        let remedy = advice!("send them no requests until they are active: ", RemedyKind::ShowStatus.command());
+        let remedy = advice!(
+            "send them no requests until they have the expected schema: ",
+            RemedyKind::ShowStatus.command()
+        );
         warning(kind, &format!("this answer does not cover databases that {what}: {names}"), remedy)
     };
     found.map(warn).collect()

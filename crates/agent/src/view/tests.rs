@@ -466,4 +466,6 @@ fn a_release_check_names_the_databases_that_it_does_not_cover() {
         messages(&state, &["shard-1", "odd"]),
         ["this answer does not cover databases that are still catching up: odd"]
     );
+    apply(&mut state, Command::ReportLedgerMismatch { node: NODE, reason: "restored".to_owned() });
+    assert_eq!(messages(&state, &[])[1], "this answer does not cover databases that are quarantined: shard-1");
 }

@@ -36,7 +36,7 @@ pub struct Start {
     pub release: ReleaseName,
     /// None: it may.
     pub blockers: Vec<Blocker>,
-    /// Databases that the answer does not cover: they have not joined, or are new and still catching up.
+    /// Databases that the answer does not cover: they have not joined, are catching up, parked or quarantined, or lack objects.
     pub warnings: Vec<Warning>,
 }
 

@@ -24,7 +24,7 @@ pub(crate) struct Arguments {
     /// Ask about an older release [default version: the one that ran before the newest]
     #[arg(long)]
     rollback: bool,
-    /// Exit with 4 for a warning too: a database that has not joined, is catching up or is parked, or a newer version in alembic_version
+    /// Exit with 4 for a warning too: a database that is not active or has missing or altered objects, or a newer version in alembic_version
     #[arg(long)]
     strict: bool,
     /// Wait until it may start, or until --timeout has passed
