@@ -29,7 +29,8 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         return Ok(Exit::Blocked);
     }
     let member = member?;
-    let statements = match member.node.drift.as_ref().filter(|_| context.output.is_table()) {
+    let lacks_any = |drift: &&Drift| drift.differences.iter().any(|difference| difference.found.is_none());
+    let statements = match member.node.drift.as_ref().filter(lacks_any).filter(|_| context.output.is_table()) {
         // The differences are worth showing even if the catalog cannot be read.
         Some(drift) => client.catalog().await.map(|catalog| statements(drift, &catalog)).unwrap_or_default(),
         None => Vec::new(),
