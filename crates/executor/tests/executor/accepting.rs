@@ -24,11 +24,12 @@ fn is_accepted(state: &State) -> bool {
     state.change_named("email").is_some_and(|change| change.status(false) == Status::Accepted)
 }
 
-/// Node 0 has executed, node 1 could not, and no node can revert.
+/// Node 0 has executed and cannot revert. Node 1 could not execute, and has reported that it has nothing to revert: if that report
+/// arrived after an acceptance, it would count for it, and the node's ledger would rightly say `Reverted`.
 async fn stuck() -> Cluster {
     let cluster = Cluster::running(2).await;
     cluster.sql(1, "INSERT INTO effects VALUES ('by hand')").await;
-    let first = cluster.nodes[0].id;
+    let (first, second) = (cluster.nodes[0].id, cluster.nodes[1].id);
     // Nobody hears of the failure: an operator cancels.
     cluster.swallow(move |report| matches!(report, Command::ReportExecuteFailed { .. }));
     cluster.submit("email", vec![with_a_typo_in_its_revert()]);
@@ -36,9 +37,10 @@ async fn stuck() -> Cluster {
     cluster.cancel("email");
     cluster.deliver();
     cluster
-        .until("node-0 cannot revert", |state| {
+        .until("node-0 cannot revert, and node-1 has reverted", |state| {
             matches!(state.flights().next().map(|flight| &flight.stage),
-                Some(Stage::Reverting { failures, .. }) if failures.contains_key(&first))
+                Some(Stage::Reverting { failures, reverted, .. })
+                    if failures.contains_key(&first) && reverted.contains(&second))
         })
         .await;
     cluster
