@@ -34,6 +34,20 @@ pub fn free_address() -> Result<SocketAddr> {
 /// The first administrator's token of every cluster here.
 pub const ADMIN_TOKEN: &str = "lockstep_of_the_administrator_of_tests";
 
+/// The timing of Raft, unless a story sets its own.
+const SLOW_ELECTIONS: [(&str, &str); 3] =
+    [("heartbeat_interval", "300ms"), ("election_timeout_min", "1500ms"), ("election_timeout_max", "3s")];
+
+/// The default timing of Raft, for stories in which leaders are lost.
+#[must_use]
+pub fn quick_elections() -> toml::Table {
+    toml::toml! {
+        heartbeat_interval = "100ms"
+        election_timeout_min = "400ms"
+        election_timeout_max = "800ms"
+    }
+}
+
 /// Of its log, what a test that failed shows.
 const LINES_ON_FAILURE: usize = 10;
 
@@ -100,6 +114,12 @@ impl Agent {
         // Nor for the connections of the test itself.
         let clients = toml::Table::from_iter([("watch".to_owned(), false.into())]);
         settings.entry("clients").or_insert_with(|| clients.into());
+        // A busy machine causes no election.
+        let raft = settings.entry("raft").or_insert_with(|| toml::Table::new().into());
+        let raft = raft.as_table_mut().context("`raft` is not a table")?;
+        for (key, value) in SLOW_ELECTIONS {
+            raft.entry(key).or_insert_with(|| value.into());
+        }
         std::fs::write(self.configuration(), toml::to_string(&settings)?).context("cannot write the configuration")
     }
 

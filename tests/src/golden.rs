@@ -10,7 +10,7 @@
 
 use crate::grants::{self, APPLICATION, OWNER};
 pub use crate::ground::Ground;
-use crate::suite::{Outcome, each, picked};
+use crate::suite::{Outcome, each, each_of, picked};
 use crate::{golden_executor, golden_locks};
 use anyhow::{Context as _, Result, bail, ensure};
 use lockstep_core::footprint::Scope;
@@ -640,14 +640,24 @@ impl Stand {
 ///
 /// When one does not hold; all that do not are named.
 pub async fn run_all(target: Target) {
-    each(target, async |golden: &Golden, ground: &Ground| {
-        let Some(expected) = golden.run(ground).await? else { return Ok(Outcome::Skipped) };
-        if target.engine != Engine::Postgres {
-            golden_executor::run(golden, ground, expected).await.context("through the executor")?;
-        }
-        Ok(Outcome::Checked)
-    })
-    .await;
+    each(target, run_through).await;
+}
+
+/// As [`run_all`], without the goldens that MySQL takes from MariaDB.
+///
+/// # Panics
+///
+/// As [`run_all`].
+pub async fn run_own(target: Target) {
+    each_of(Golden::in_folder_of(target.engine), target, run_through).await;
+}
+
+async fn run_through(golden: &Golden, ground: &Ground) -> Result<Outcome> {
+    let Some(expected) = golden.run(ground).await? else { return Ok(Outcome::Skipped) };
+    if ground.target.engine != Engine::Postgres {
+        golden_executor::run(golden, ground, expected).await.context("through the executor")?;
+    }
+    Ok(Outcome::Checked)
 }
 
 /// Rehearses the goldens of these names, or those that `LOCKSTEP_GOLDEN` picks.

@@ -82,7 +82,10 @@ pub async fn run(engine: Engine, seed: u64, length: Duration) {
     println!("seed {seed} on {engine}, for {} s", length.as_secs());
     // The disks are small on purpose.
     let throttle = toml::Table::from_iter([("free_disk".to_owned(), "off".into())]);
-    let tables = toml::Table::from_iter([("throttle".to_owned(), throttle.into())]);
+    let tables = toml::Table::from_iter([
+        ("throttle".to_owned(), throttle.into()),
+        ("raft".to_owned(), crate::agent::quick_elections().into()),
+    ]);
     let mut cluster = Cluster::start_configured(engine, NODES, ROWS, tables).await;
     cluster.expect_error("clocks disagree");
     cluster.expect_error("is an older copy");

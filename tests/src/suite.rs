@@ -24,9 +24,18 @@ pub(crate) fn picked() -> Option<String> {
 
 /// Runs each golden of an engine that [`picked`] allows and the server's version can run.
 pub(crate) async fn each(target: Target, run: impl AsyncFn(&Golden, &Ground) -> Result<Outcome>) {
+    each_of(Golden::all(target.engine), target, run).await;
+}
+
+/// As [`each`], for some goldens.
+pub(crate) async fn each_of(
+    goldens: Result<Vec<Golden>>,
+    target: Target,
+    run: impl AsyncFn(&Golden, &Ground) -> Result<Outcome>,
+) {
     let ground = Ground::ready(target).await;
     let picked = picked().unwrap_or_default();
-    let mut goldens = Golden::all(target.engine).unwrap_or_else(|error| panic!("{error:#}"));
+    let mut goldens = goldens.unwrap_or_else(|error| panic!("{error:#}"));
     goldens.retain(|golden| golden.name().contains(&picked) && golden.is_for(ground.target));
     let one = async |golden: Golden| {
         let outcome = ground.tidily(async |ground| run(&golden, ground).await).await;

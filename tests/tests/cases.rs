@@ -1,7 +1,5 @@
 //! What applications may expect of a change. See `lockstep_tests::case`.
 
-mod guards;
-
 use lockstep_core::Engine;
 use lockstep_database::local_mysql::chosen;
 use lockstep_planner::Target;

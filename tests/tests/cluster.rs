@@ -1,6 +1,6 @@
 //! Stories of a whole cluster, on every engine if it plays a part. See `lockstep_tests` for what they are told with.
 
-mod stories;
+use crate::stories;
 
 /// Makes a test of each story for each engine.
 macro_rules! stories {

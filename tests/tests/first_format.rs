@@ -1,7 +1,6 @@
 //! Clusters that the program of commit 72faaf5 wrote are migrated, and scripts for that program keep working.
 
-mod unmigrated;
-
+use crate::unmigrated::{Fixture, OPERATOR_TOKEN, Ran, files, fixtures};
 use lockstep_core::Engine;
 use lockstep_database::plain::{self, Value as Cell};
 use lockstep_tests::wait;
@@ -12,7 +11,6 @@ use std::io;
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use unmigrated::{Fixture, OPERATOR_TOKEN, Ran, files, fixtures};
 
 const USAGE: i32 = 2;
 const DENIED: i32 = 6;

@@ -1,14 +1,11 @@
 //! Real frameworks keep their connections while columns change on PostgreSQL. This is the table of docs/guide/prepared.md.
 
-#[path = "../../crates/database/tests/postgres/pgbouncer.rs"]
-mod pgbouncer;
-
+use crate::pgbouncer::Pooler;
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
 use lockstep_core::step::Phase;
 use lockstep_planner::Target;
 use lockstep_tests::golden::{Golden, Ground};
-use pgbouncer::Pooler;
 use std::process::Stdio;
 use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader, Lines};
 use tokio::process::{Child, ChildStdout, Command};

@@ -1,7 +1,5 @@
 //! Every golden of the planner that plans is run on the real engine. See `lockstep_tests::golden`.
-//!
-//! PostgreSQL: on the release that is on this machine; `cargo xtask compatibility` puts each one that Lockstep knows in its place. MariaDB or
-//! MySQL: `cargo xtask compatibility mysql`.
+//! `cargo xtask compatibility` runs them on each release of the servers.
 
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};
@@ -9,7 +7,7 @@ use lockstep_database::Limits;
 use lockstep_database::local_mysql::chosen;
 use lockstep_database::plain::{Connection, Value};
 use lockstep_planner::Target;
-use lockstep_tests::golden::{Golden, Ground, run_all};
+use lockstep_tests::golden::{Golden, Ground, run_all, run_own};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn postgres() {
@@ -24,6 +22,13 @@ async fn sqlite() {
 #[tokio::test(flavor = "multi_thread")]
 async fn mariadb_or_mysql() {
     run_all(Target { engine: chosen(), version: 0 }).await;
+}
+
+/// Only the goldens that MySQL does not share with MariaDB.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs MySQL: `cargo xtask test` runs it"]
+async fn mysql() {
+    run_own(Target { engine: Engine::Mysql, version: 0 }).await;
 }
 
 /// A statement that stands in no transaction of the ledger may have been done when an agent comes back, and is said once more.

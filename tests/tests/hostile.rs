@@ -62,8 +62,8 @@ async fn check(changes: Changes, hostile: [&str; NAMES]) {
         names.rotate_left(number % NAMES);
         let (before, change) = (changes.before(&names), changes.change(text, &names));
         let golden = Golden::of(&format!("hostile_{number}"), &before, &change);
-        let expected = golden.run(&ground).await.context(*text)?;
-        Ok(if expected.is_some() { Outcome::Checked } else { Outcome::Skipped })
+        golden.run(&ground).await.and_then(|expected| expected.context("it is refused")).context(*text)?;
+        Ok(Outcome::Checked)
     };
     // What stands in a directive means something else than the plain statement.
     let plain = changes.all.iter().enumerate().filter(|(_, change)| !change.contains("lockstep:"));

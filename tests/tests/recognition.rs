@@ -1,8 +1,5 @@
 //! Clients without a session: agents recognise them by their database connections, and by the server's statistics.
 
-#[path = "../../crates/database/tests/postgres/pgbouncer.rs"]
-mod pgbouncer;
-
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
 use lockstep_database::local_mysql::chosen;
@@ -356,7 +353,8 @@ async fn idle_clients_of_pgbouncer_are_seen_and_a_console_that_is_down_blocks() 
     let mut story = Story::start(Engine::Postgres, false, "500ms").await;
     story.run("release add shop 1").await;
     let pooler =
-        pgbouncer::Pooler::start(&story.cluster.shards.application_dsn(NODE), "pool_mode = transaction").await;
+        crate::pgbouncer::Pooler::start(&story.cluster.shards.application_dsn(NODE), "pool_mode = transaction")
+            .await;
     story.cluster.kill(NODE);
     story
         .cluster

@@ -1,9 +1,7 @@
 //! What released programs have stored opens with today's program. The fixtures are in `tests/released`.
 
-mod fixtures;
-
-use fixtures::cluster::Reopened;
-use fixtures::{Fixture, checksums, fingerprints};
+use crate::fixtures::cluster::Reopened;
+use crate::fixtures::{self, Fixture, checksums, fingerprints};
 use lockstep_core::Engine;
 use lockstep_core::command::FORMAT;
 use lockstep_database::local_mysql;

@@ -1,14 +1,11 @@
 //! Calls over several agents: who is asked next, under which request id, and what an error says.
 
-#[allow(dead_code, reason = "shared by several test programs, each of which uses a part")]
-mod support;
-
+use crate::support::{Fake, FrozenTime, options};
 use lockstep_client::{Client, Kind, Options, Outcome};
 use lockstep_core::change::{Change, Spec, Status};
 use lockstep_core::{ChangeId, Engine, LogIndex, Refusal, Timestamp};
 use lockstep_proto::{status, view};
 use std::time::Duration;
-use support::{Fake, FrozenTime, options};
 use tokio::net::TcpListener;
 
 fn spec() -> Spec {

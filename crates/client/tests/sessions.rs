@@ -1,9 +1,7 @@
 //! Sessions: until when a lease is believed, and when a version is acknowledged. The fake's leases last 3,000 ms, so they are
 //! believed for 2,700 ms and renewed every 1,000 ms. Time stands still except where a test moves it.
 
-#[allow(dead_code, reason = "shared by several test programs, each of which uses a part")]
-mod support;
-
+use crate::support::{Fake, FrozenTime, options};
 use lockstep_client::session::Acknowledge;
 use lockstep_client::view::Announcement;
 use lockstep_client::{Client, Kind, LeaseOver, Options, Session, SessionOptions, WhenCutOff};
@@ -13,7 +11,6 @@ use lockstep_core::{LogIndex, Refusal, SessionId, Timestamp, Version};
 use lockstep_proto::status;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
-use support::{Fake, FrozenTime, options};
 use tokio::sync::{Notify, mpsc};
 
 struct Story {

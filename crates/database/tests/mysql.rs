@@ -1,27 +1,18 @@
 //! The conformance suite on MariaDB or MySQL, and what only they do.
 //!
-//! The tests share one server, which they start themselves, and have a database each: MySQL where `MYSQL_BINDIR` is set, otherwise
-//! MariaDB. Without it they fail.
+//! Each test starts a server: MySQL where `MYSQL_BINDIR` is set, otherwise MariaDB. On a shared one, another test's `GRANT` would make
+//! the adapter reconnect.
 
-mod certificates;
-#[path = "mysql/clients.rs"]
 mod clients;
-#[path = "mysql/cluster.rs"]
 mod cluster;
-mod conformance;
-#[path = "mysql/locks.rs"]
 mod locks;
-#[path = "mysql/once.rs"]
 mod once;
-#[path = "mysql/proxy.rs"]
 mod proxy;
-#[path = "mysql/replica.rs"]
 mod replica;
-#[path = "mysql/tls.rs"]
 mod tls;
 
-use conformance::grants::{self, AGENT, as_user};
-use conformance::{Running, Stand, conformance, execute, forward, one_integer, owner, revert, statements};
+use crate::conformance::grants::{self, AGENT, as_user};
+use crate::conformance::{Running, Stand, conformance, execute, forward, one_integer, owner, revert, statements};
 use lockstep_core::Engine;
 use lockstep_core::in_flight::ObstacleKind;
 use lockstep_core::step::{Action, Backfill, RowWrite};
@@ -30,13 +21,7 @@ use lockstep_database::Job;
 use lockstep_database::ledger::State;
 use lockstep_database::local_mysql::{LocalMysql, Settings, chosen};
 use lockstep_database::{Error, local_server, plain};
-use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, OnceLock};
-
-fn server() -> &'static LocalMysql {
-    static SERVER: OnceLock<LocalMysql> = OnceLock::new();
-    SERVER.get_or_init(|| start_server(chosen()))
-}
+use std::sync::Arc;
 
 fn start_server(engine: Engine) -> LocalMysql {
     let directory = tempfile::Builder::new().prefix("lockstep-mysql-").tempdir().unwrap().keep();
@@ -45,10 +30,9 @@ fn start_server(engine: Engine) -> LocalMysql {
 }
 
 async fn stand() -> Stand {
-    static NUMBER: AtomicU32 = AtomicU32::new(0);
-    let server = tokio::task::spawn_blocking(server).await.unwrap();
-    let name = format!("shard_{}", NUMBER.fetch_add(1, Ordering::Relaxed));
-    stand_that_shows_locks(server, &name).await
+    let server = tokio::task::spawn_blocking(|| start_server(chosen())).await.unwrap();
+    let stand = stand_that_shows_locks(&server, "shard").await;
+    Stand { _kept: Box::new(server), ..stand }
 }
 
 async fn stand_that_shows_locks(server: &LocalMysql, name: &str) -> Stand {
@@ -101,7 +85,7 @@ async fn passwords_can_change_while_the_agent_runs() {
     let (administrator, name) = (stand.administrator().await, stand.dsn.rsplit('/').next().unwrap());
     let user = format!("CREATE USER rotated@'127.0.0.1'; GRANT SELECT ON {name}.* TO rotated@'127.0.0.1'");
     administrator.batch(&user).await.unwrap();
-    let rotation = conformance::logins::Rotation {
+    let rotation = crate::conformance::logins::Rotation {
         engine: stand.engine,
         administrator,
         dsn: as_user(&stand.administrator_dsn, "rotated:PASSWORD"),
@@ -162,7 +146,7 @@ async fn a_step_has_time_zone_and_mode_of_the_server() {
 
 /// Such settings belong to the whole server, so this test has its own.
 #[tokio::test]
-#[ignore = "needs MySQL: `cargo xtask compatibility mysql` runs it"]
+#[ignore = "needs MySQL: `cargo xtask test --all` runs it"]
 async fn mysql_shows_generated_keys_and_takes_the_zero_dates_that_its_mode_allows() {
     let server = tokio::task::spawn_blocking(|| start_server(Engine::Mysql)).await.unwrap();
     let stand = stand_on(&server, "lax").await;
@@ -416,7 +400,8 @@ async fn missing_rights_are_named_with_what_to_grant() {
     assert!(error.to_string().contains(&format!("GRANT ALL ON `{name}`.* TO")), "{error}");
     let remedies = async |database: &Arc<dyn lockstep_database::Database>| {
         let missing = database.missing_rights().await.unwrap();
-        let obstacles = database.preflight(&conformance::locks::step(Vec::new()), &Default::default()).await;
+        let obstacles =
+            database.preflight(&crate::conformance::locks::step(Vec::new()), &Default::default()).await;
         let of_rights = obstacles.iter().filter(|obstacle| obstacle.kind == ObstacleKind::Permission);
         assert_eq!(of_rights.cloned().collect::<Vec<_>>(), missing);
         missing.into_iter().map(|obstacle| obstacle.remedy).collect::<Vec<_>>()
@@ -582,7 +567,7 @@ async fn the_name_of_the_database_is_no_part_of_its_schema() {
 #[tokio::test]
 async fn a_password_shows_nowhere() {
     const SECRET: &str = "hunter2-very-secret";
-    let server = tokio::task::spawn_blocking(server).await.unwrap();
+    let server = tokio::task::spawn_blocking(|| start_server(chosen())).await.unwrap();
     let free = local_server::free_port().unwrap();
     for dsn in [
         format!("mysql://agent:{SECRET}@127.0.0.1:{free}/shop"),

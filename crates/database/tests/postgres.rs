@@ -1,46 +1,29 @@
 //! The conformance suite on PostgreSQL, and what only PostgreSQL does.
 //!
-//! The tests share one server, which they start themselves, and have a database each. Without PostgreSQL they fail.
+//! Each test starts a server. Without PostgreSQL they fail.
 
-#[path = "postgres/backfill.rs"]
 mod backfill;
-mod certificates;
-mod conformance;
-#[path = "postgres/counters.rs"]
 mod counters;
-#[path = "postgres/grants.rs"]
 mod grants;
-#[path = "postgres/locks.rs"]
 mod locks;
-#[path = "postgres/logins.rs"]
 mod logins;
-#[path = "postgres/once.rs"]
 mod once;
-#[path = "postgres/pgbouncer.rs"]
 mod pgbouncer;
-#[path = "postgres/pooler.rs"]
 mod pooler;
-#[path = "postgres/standby.rs"]
 mod standby;
-#[path = "postgres/tls.rs"]
 mod tls;
 
-use conformance::grants::{AGENT, as_user, give};
-use conformance::{Running, Stand, conformance, execute, forward, one_integer, owner, revert, statements};
+use crate::conformance::grants::{AGENT, as_user, give};
+use crate::conformance::{Running, Stand, conformance, execute, forward, one_integer, owner, revert, statements};
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_core::{Engine, Version};
 use lockstep_database::local_postgres::{LocalPostgres, Settings};
 use lockstep_database::{Error, Outcome, local_server, plain};
-use std::sync::OnceLock;
-use std::sync::atomic::{AtomicU32, Ordering};
 
-fn server() -> &'static LocalPostgres {
-    static SERVER: OnceLock<LocalPostgres> = OnceLock::new();
-    SERVER.get_or_init(|| {
-        let directory = tempfile::Builder::new().prefix("lockstep-postgres-").tempdir().unwrap().keep();
-        let settings = Settings { fsync: false, connections_max: 200, temporary: true, ..Settings::default() };
-        LocalPostgres::start(&directory, &settings).unwrap_or_else(|error| panic!("{error}"))
-    })
+fn start_server() -> LocalPostgres {
+    let directory = tempfile::Builder::new().prefix("lockstep-postgres-").tempdir().unwrap().keep();
+    let settings = Settings { fsync: false, connections_max: 200, temporary: true, ..Settings::default() };
+    LocalPostgres::start(&directory, &settings).unwrap_or_else(|error| panic!("{error}"))
 }
 
 async fn stand() -> Stand {
@@ -51,10 +34,8 @@ async fn stand() -> Stand {
 
 /// The owner also watches the agent's sessions, and makes and drops schemas.
 async fn give_rights(stand: &Stand) {
-    static ALONE: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
     let (administrator, name) = (stand.administrator().await, stand.dsn.rsplit('=').next().unwrap());
     give(Engine::Postgres, &administrator, name).await.unwrap();
-    let _alone = ALONE.lock().await;
     let more = format!(
         "GRANT pg_read_all_stats TO shop_owner; ALTER DATABASE {name} OWNER TO shop_owner; ALTER SCHEMA public OWNER TO shop_owner"
     );
@@ -62,10 +43,9 @@ async fn give_rights(stand: &Stand) {
 }
 
 async fn stand_without_roles() -> Stand {
-    static NUMBER: AtomicU32 = AtomicU32::new(0);
-    let server = tokio::task::spawn_blocking(server).await.unwrap();
-    let name = format!("shard_{}", NUMBER.fetch_add(1, Ordering::Relaxed));
-    stand_on(server, &name).await
+    let server = tokio::task::spawn_blocking(start_server).await.unwrap();
+    let stand = stand_on(&server, "shard").await;
+    Stand { _kept: Box::new(server), ..stand }
 }
 
 async fn stand_on(server: &LocalPostgres, name: &str) -> Stand {
@@ -201,7 +181,7 @@ async fn a_table_without_room_for_another_column_is_found_before_the_step() {
     );
     plain.batch(&tables).await.unwrap();
     let found = async |sql: &[&str]| {
-        let step = lockstep_core::Step { forward: statements(sql), ..conformance::locks::step(Vec::new()) };
+        let step = lockstep_core::Step { forward: statements(sql), ..crate::conformance::locks::step(Vec::new()) };
         let obstacles = database.preflight(&step, &lockstep_database::Limits::default()).await;
         obstacles.into_iter().map(|obstacle| obstacle.message).collect::<Vec<_>>()
     };
@@ -392,7 +372,7 @@ async fn missing_rights_are_named_with_what_to_grant() {
 #[tokio::test]
 async fn a_password_shows_nowhere() {
     const SECRET: &str = "hunter2-very-secret";
-    let server = tokio::task::spawn_blocking(server).await.unwrap();
+    let server = tokio::task::spawn_blocking(start_server).await.unwrap();
     let free = local_server::free_port().unwrap();
     let port = server.port();
     for dsn in [
@@ -457,7 +437,7 @@ async fn keys_under_a_collation_that_is_not_by_bytes_are_gone_through() {
         )
         .await
         .unwrap();
-    let fill = Backfill { key: vec!["name".to_owned()], ..conformance::backfill::touch(7) };
+    let fill = Backfill { key: vec!["name".to_owned()], ..crate::conformance::backfill::touch(7) };
     execute(&stand.claimed().await, &forward(1, Action::Backfill(fill))).await.unwrap();
     assert_eq!(one_integer(&plain, "SELECT count(*) FROM users WHERE touched = 1").await, 200);
 }

@@ -1,8 +1,6 @@
 //! The conformance suite on SQLite, and what only SQLite does.
 
-mod conformance;
-
-use conformance::{Running, Stand, conformance, execute, forward, one_integer, owner, statements};
+use crate::conformance::{Running, Stand, conformance, execute, forward, one_integer, owner, statements};
 use lockstep_core::Engine;
 use lockstep_core::in_flight::ObstacleKind;
 use lockstep_core::step::{Action, Backfill, RowWrite};
@@ -138,7 +136,7 @@ async fn a_rebuilt_table_keeps_what_points_at_it() {
     let error = execute(&database, &lossy).await.unwrap_err();
     assert!(matches!(error, Error::Violations { .. }), "{error}");
     execute(&database, &forward(1, rebuild("INSERT INTO users_new SELECT id, name FROM users"))).await.unwrap();
-    assert_eq!(conformance::one_integer(&plain, "SELECT count(*) FROM posts").await, 2);
+    assert_eq!(crate::conformance::one_integer(&plain, "SELECT count(*) FROM posts").await, 2);
 }
 
 /// Without a key, rows have numbers, and VACUUM gives them others.

@@ -1,9 +1,7 @@
 //! Names as nobody would give them go through every rule unharmed: what is planned is one statement each, and says
 //! the names as they are. `lockstep-tests` executes a sample of the same changes.
 
-mod hostile_changes;
-
-use hostile_changes::{Changes, MARIADB, NAMES, POSTGRES, SQLITE, names};
+use crate::hostile_changes::{Changes, MARIADB, NAMES, POSTGRES, SQLITE, names};
 use lockstep_core::Engine;
 use lockstep_core::step::Action;
 use lockstep_planner::{Catalog, Plan, plan, replay, script};

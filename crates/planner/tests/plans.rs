@@ -1,10 +1,7 @@
 //! Beside each golden lies the plan of its change. `lockstep-tests` runs every one of these plans on the real engine. `docs/rules/` shows them to people.
 
-mod every_clause;
-mod golden;
-mod rule_book;
-
-use golden::{goldens, planned};
+use crate::golden::{goldens, planned};
+use crate::rule_book;
 use lockstep_core::Engine;
 use lockstep_planner::{Plan, Target};
 use std::fmt::Write as _;

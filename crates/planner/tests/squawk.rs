@@ -3,9 +3,7 @@
 //!
 //! What is a matter of style is switched off, a rule at a time; what is safe where it stands is allowed, a finding at a time.
 
-mod golden;
-
-use golden::{goldens, planned};
+use crate::golden::{goldens, planned};
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Phase, Step};
 use lockstep_planner::Target;

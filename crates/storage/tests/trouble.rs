@@ -182,7 +182,7 @@ fn a_store_that_was_opened_without_free_file_handles_opens_again_later() {
     for handles in 4..28 {
         let directory = tempfile::tempdir().unwrap();
         copy(original.path(), directory.path());
-        let this_test = "a_store_that_was_opened_without_free_file_handles_opens_again_later";
+        let this_test = "trouble::a_store_that_was_opened_without_free_file_handles_opens_again_later";
         let output = Command::new("sh")
             .args(["-c", &format!("ulimit -n {handles}; exec \"$0\" {this_test} --exact --nocapture")])
             .arg(std::env::current_exe().unwrap())

@@ -1,12 +1,12 @@
 //! What each chore runs.
 
+use crate::timing::phase;
 use crate::{deploy, lint, servers, test, tools};
 use anyhow::{Context, Result, bail};
 use std::ffi::OsStr;
 use std::hash::{BuildHasher as _, RandomState};
 use std::path::Path;
 use std::process::Command;
-use std::time::Instant;
 
 /// Cluster tests stop an agent at exact points of its work; the code for that is in no other build.
 pub(crate) const TEST_FEATURES: [&str; 2] = ["--features", "lockstep-cli/failpoints"];
@@ -16,19 +16,38 @@ const CARGO_DENY: &str = "cargo-deny=0.19";
 
 pub(crate) fn verify() -> Result<()> {
     check()?;
-    test::test(&[])
+    test::test(&test::Selection::Gate, &[])
 }
 
 pub(crate) fn check() -> Result<()> {
-    cargo(&["fmt", "--all", "--check"], &[])?;
-    cargo(&["clippy", "--workspace", "--all-targets"], &TEST_FEATURES_THEN_DENY)?;
+    // The other checks mostly wait for downloads.
+    side_by_side(check_rust, || {
+        phase("check licences", || {
+            let deny = tools::from_conda_forge("deny", &[CARGO_DENY])?.join("cargo-deny");
+            run(&mut command(deny, &["--locked", "check", "licenses", "bans", "sources"], &[]))
+        })?;
+        phase("check scripts", lint::check)?;
+        phase("check deploy/", deploy::check)
+    })
+}
+
+fn check_rust() -> Result<()> {
+    phase("check format", || cargo(&["fmt", "--all", "--check"], &[]))?;
+    phase("clippy", || cargo(&["clippy", "--workspace", "--all-targets"], &TEST_FEATURES_THEN_DENY))?;
     // With the examples, the libraries have the features that clippy has just checked them with.
     let doc = ["doc", "--workspace", "--no-deps", "--quiet", "--lib", "--bins", "--examples"];
-    run(command("cargo", &doc, &TEST_FEATURES).env("RUSTDOCFLAGS", "-D warnings"))?;
-    let deny = tools::from_conda_forge("deny", &[CARGO_DENY])?.join("cargo-deny");
-    run(&mut command(deny, &["--locked", "check", "licenses", "bans", "sources"], &[]))?;
-    lint::check()?;
-    deploy::check()
+    phase("rustdoc", || run(command("cargo", &doc, &TEST_FEATURES).env("RUSTDOCFLAGS", "-D warnings")))
+}
+
+/// Runs both to their end, and returns what the second gives.
+pub(crate) fn side_by_side<T: Send>(
+    first: impl FnOnce() -> Result<()>,
+    second: impl FnOnce() -> Result<T> + Send,
+) -> Result<T> {
+    std::thread::scope(|scope| {
+        let second = scope.spawn(second);
+        first().and(second.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    })
 }
 
 const TEST_FEATURES_THEN_DENY: [&str; 5] = [TEST_FEATURES[0], TEST_FEATURES[1], "--", "-D", "warnings"];
@@ -52,10 +71,11 @@ pub(crate) fn quick() -> Result<()> {
         "--test",
         "rules",
         "--test",
-        "plans",
+        "planner",
         "--",
         "--skip=cluster_tests",
         "--skip=simulation",
+        "--skip=squawk::",
     ];
     cargo(&["test", "--workspace"], &[&TEST_FEATURES[..], &tests].concat())
 }
@@ -70,8 +90,9 @@ pub(crate) fn model() -> Result<()> {
     };
     let histories = ["model::", "simulation::", "script::cut::", "--include-ignored", "--nocapture"];
     with_seed(&["--workspace", "--test", "executor", "--lib"], &histories)?;
-    with_seed(&["--workspace", "--test", "rules", "--test", "log_model", "--test", "kill"], &[])?;
-    with_seed(&["--package", "lockstep-planner", "--test", "hostile"], &[])
+    with_seed(&["--workspace", "--test", "rules"], &[])?;
+    with_seed(&["--workspace", "--test", "storage"], &["log_model::", "kill::"])?;
+    with_seed(&["--workspace", "--test", "planner"], &["hostile::"])
 }
 
 fn fresh_seed() -> u64 {
@@ -118,9 +139,7 @@ pub(crate) fn run(command: &mut Command) -> Result<()> {
         .collect();
     let shown = words.join(" ");
     eprintln!("+ {shown}");
-    let started = Instant::now();
     let status = command.status().with_context(|| format!("cannot start {shown}"))?;
-    eprintln!("+ took {} s", started.elapsed().as_secs());
     if !status.success() {
         bail!("{shown} ended with {status}");
     }

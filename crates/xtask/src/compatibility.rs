@@ -1,6 +1,7 @@
 //! Releases of the servers other than those of this machine. They come from conda-forge and Debian, into `target/tools`, and stay there.
 
-use crate::chore::{TEST_FEATURES, command, run};
+use crate::chore::run;
+use crate::test::{Nextest, Programs};
 use crate::{servers, tools};
 use anyhow::{Result, ensure};
 use std::fs::{self, Permissions};
@@ -16,29 +17,22 @@ struct Server {
     program: &'static str,
     /// Tells the tests where that is.
     variable: &'static str,
-    suites: &'static [&'static str],
-    /// Part of the name of its tests in them.
-    test: &'static str,
-    /// The suite of its adapter.
-    adapter: &'static str,
+    /// A filter of nextest.
+    tests: &'static str,
 }
 
 const POSTGRES: Server = Server {
     install: |name, release| tools::from_conda_forge(name, &[&format!("postgresql={release}")]),
     program: "postgres",
     variable: "PG_BINDIR",
-    suites: &["cases", "goldens", "hostile", "released"],
-    test: "postgres",
-    adapter: "postgres",
+    tests: "test(/^postgres::/) | test(/^(cases|goldens|guards|hostile|released)::.*postgres/)",
 };
 
 const MYSQL: Server = Server {
     install: |name, release| tools::from_conda_forge(name, &[&format!("mysql-server={release}")]),
     program: "mysqld",
     variable: "MYSQL_BINDIR",
-    suites: &["cases", "goldens", "hostile", "log_copy", "released"],
-    test: "mariadb_or_mysql",
-    adapter: "mysql",
+    tests: "test(/^mysql::/) | test(/^(cases|goldens|guards|hostile|log_copy|released)::.*mariadb_or_mysql/)",
 };
 
 const MARIADB: Server =
@@ -81,20 +75,17 @@ pub(crate) fn compatibility(names: &[String]) -> Result<()> {
     }
     let is_wanted = |name: &str| names.is_empty() || names.iter().any(|wanted| wanted == name);
     let mut failed = Vec::new();
-    let memory = crate::test::folder_in_memory();
+    let programs = Programs::named(&["adapters", "end_to_end"])?;
+    programs.build()?;
+    let nextest = Nextest::install(&programs)?;
     for (name, server, release, skipped) in RELEASES.iter().filter(|(name, ..)| is_wanted(name)) {
         let bin = (server.install)(&format!("server-{name}"), release)?;
         run(Command::new(bin.join(server.program)).arg("--version"))?;
-        let mut shared: Vec<&str> = server.suites.iter().flat_map(|suite| ["--test", suite]).collect();
-        shared.extend(["--", server.test]);
-        let adapter = vec!["--test", server.adapter, "--", "--include-ignored"];
-        for mut suites in [shared, adapter] {
-            suites.extend(skipped.iter().flat_map(|test| ["--skip", test]));
-            let mut tests = command("cargo", &["test", "--workspace", "--no-fail-fast"], &TEST_FEATURES);
-            tests.envs(memory.as_ref().map(|folder| ("TMPDIR", folder.path())));
-            let outcome = run(tests.args(suites).env(server.variable, &bin));
-            failed.extend(outcome.err().map(|error| format!("{} {release}: {error}", server.program)));
-        }
+        let skipped: String = skipped.iter().map(|test| format!(" - test({test})")).collect();
+        let filter = format!("({}) - test(debezium::){skipped}", server.tests);
+        let mut tests = nextest.command("all")?;
+        tests.args(["--run-ignored=all", "--filterset", &filter]).env(server.variable, &bin);
+        failed.extend(run(&mut tests).err().map(|error| format!("{} {release}: {error}", server.program)));
     }
     ensure!(failed.is_empty(), "{}", failed.join("\n"));
     Ok(())

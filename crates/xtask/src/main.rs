@@ -10,11 +10,13 @@ mod release;
 mod rule;
 mod servers;
 mod test;
+mod timing;
 mod tools;
 mod upgrade;
 
 use clap::{Parser, Subcommand};
 use std::path::PathBuf;
+use test::Selection;
 
 #[derive(Parser)]
 #[command(name = "cargo xtask", about = "Developer chores")]
@@ -33,10 +35,15 @@ enum Chore {
     Fix,
     /// Runs the tests that need no servers and no processes: for every save
     Quick,
-    /// Sets up what the tests need and runs them all
+    /// Sets up what the tests need, and runs those of the gate
     Test {
-        /// Passed on to `cargo test`
-        #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
+        /// Runs every test on every engine
+        #[arg(long, conflicts_with = "name")]
+        all: bool,
+        /// Runs the tests whose names contain this, or those of a package such as `lockstep-planner`
+        name: Option<String>,
+        /// Passed on to `cargo nextest run`, e.g. `--no-capture` or `--stress-count 200`
+        #[arg(last = true)]
         rest: Vec<String>,
     },
     /// Builds docs/ as a book, in target/book
@@ -116,12 +123,20 @@ enum Chore {
 }
 
 fn main() -> anyhow::Result<()> {
-    match Arguments::parse().chore {
+    let outcome = run(Arguments::parse().chore);
+    timing::print_summary();
+    outcome
+}
+
+fn run(chore: Chore) -> anyhow::Result<()> {
+    match chore {
         Chore::Verify => chore::verify(),
         Chore::Check => chore::check(),
         Chore::Fix => chore::fix(),
         Chore::Quick => chore::quick(),
-        Chore::Test { rest } => test::test(&rest),
+        Chore::Test { name: Some(name), rest, .. } => test::test(&Selection::Named(name), &rest),
+        Chore::Test { all: true, rest, .. } => test::test(&Selection::All, &rest),
+        Chore::Test { rest, .. } => test::test(&Selection::Gate, &rest),
         Chore::Book => book::build(),
         Chore::Deploy => deploy::check(),
         Chore::Compatibility { releases } => compatibility::compatibility(&releases),

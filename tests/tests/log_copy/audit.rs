@@ -1,6 +1,6 @@
 //! Writes that bypass the binary log after their rows were compared.
 
-use crate::scene::{Scene, is_swap};
+use super::scene::{Scene, is_swap};
 use lockstep_database::{Error, Job};
 
 /// Returns the statement that lets the step go on.

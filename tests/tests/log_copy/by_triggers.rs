@@ -1,6 +1,6 @@
 //! Changes that need triggers although the server has a binary log.
 
-use crate::scene::Scene;
+use super::scene::Scene;
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};
 use lockstep_database::local_mysql::chosen;

@@ -1,6 +1,6 @@
 //! Which changes are copied, and what happens to a copy between two steps.
 
-use crate::scene::{PRIMARY, Scene, is_swap};
+use super::scene::{PRIMARY, Scene, is_swap};
 use lockstep_core::Engine;
 use lockstep_core::change::Spec;
 use lockstep_database::local_mysql::chosen;

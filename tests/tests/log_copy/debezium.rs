@@ -1,6 +1,6 @@
 //! A real Debezium, with the filter of docs/cdc.md, reads a table through changes and their rollbacks.
 
-use crate::scene::{PRIMARY, Scene};
+use super::scene::{PRIMARY, Scene};
 use serde_json::Value;
 use std::process::Stdio;
 use std::slice;

@@ -1,7 +1,7 @@
 //! Random writes go to a table and to its twin, while the table is copied, swapped and swapped back. The agent is killed at random,
 //! and the last copy has a fail-over. `LOCKSTEP_SEED` gives other writes.
 
-use crate::scene::{PRIMARY, Scene, connect, is_swap};
+use super::scene::{PRIMARY, Scene, connect, is_swap};
 use lockstep_core::{Engine, Step};
 use lockstep_database::local_mysql::chosen;
 use lockstep_database::plain::Connection;

@@ -9,6 +9,7 @@ use lockstep_core::node::Node;
 use lockstep_core::session::Compatibility;
 use lockstep_core::step::{Action, Backfill, Phase, RowWrite};
 use lockstep_database::plain::Connection;
+use lockstep_tests::agent::quick_elections;
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::plan::{ALL_PHASES, add_column, all_phases, change, statements, step};
 use lockstep_tests::traffic::Release;
@@ -16,7 +17,7 @@ use std::time::Duration;
 
 /// A client keeps the step in the stage while the leader is killed; in Executing the work itself takes long enough.
 pub(crate) async fn leader_killed_in_each_stage_resumes(engine: Engine) {
-    let mut cluster = Cluster::start_with(engine, 3, 20_000, Default::default()).await;
+    let mut cluster = Cluster::start_with(engine, 3, 20_000, quick_elections()).await;
     let client = cluster.client().await;
 
     let narrow = open(&client, "narrow", Compatibility::default(), Acknowledge::Automatic).await;
@@ -159,7 +160,7 @@ async fn assert_traces_once(shard: &Connection, point: &str) {
 }
 
 pub(crate) async fn agents_killed_at_each_point_have_the_effect_once(engine: Engine) {
-    let mut cluster = Cluster::start_with(engine, 3, 200, Default::default()).await;
+    let mut cluster = Cluster::start_with(engine, 3, 200, quick_elections()).await;
     let table = statements(&["CREATE TABLE traces (step varchar(50) NOT NULL)"]);
     cluster.submit(change("0000_traces", engine, vec![step("traces", Phase::Expand, table, None)])).await;
     cluster.wait_for("0000_traces", Status::Settled).await;

@@ -3,6 +3,7 @@
 use lockstep_client::view::ClusterStatus;
 use lockstep_core::change::Status;
 use lockstep_core::{Engine, LogIndex};
+use lockstep_tests::agent::quick_elections;
 use lockstep_tests::cluster::Cluster;
 use lockstep_tests::plan::add_column;
 use lockstep_tests::traffic::Release;
@@ -11,7 +12,7 @@ use std::time::Duration;
 
 /// Everything waits for the node that was the leader, because all nodes must confirm; nothing is lost, and it says whom it waits for.
 pub(crate) async fn partitioned_leader_steps_back_and_the_change_goes_on(engine: Engine) {
-    let mut cluster = Cluster::start(engine, 3).await;
+    let mut cluster = Cluster::start_with(engine, 3, 2_000, quick_elections()).await;
     let traffic = cluster.traffic("new", Release::New);
     let leader = cluster.leader().await;
     let other = cluster.follower().await;
@@ -46,7 +47,7 @@ pub(crate) async fn partitioned_leader_steps_back_and_the_change_goes_on(engine:
 
 /// A watch does not show the same for ever when its agent is cut off.
 pub(crate) async fn a_watch_ends_when_its_agent_is_cut_off(engine: Engine) {
-    let cluster = Cluster::start(engine, 3).await;
+    let cluster = Cluster::start_with(engine, 3, 2_000, quick_elections()).await;
     let mut change = add_column("0001_phone", engine, "phone");
     change.steps[0].needs_approval = true;
     cluster.submit(change).await;

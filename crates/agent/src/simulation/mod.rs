@@ -245,7 +245,7 @@ fn simulate(seed: u64) -> State {
     world.log.clear_poison();
     if ended.is_err() {
         world.log().commands.iter().for_each(|command| println!("{command:?}"));
-        panic!("to repeat it: LOCKSTEP_SEED={seed} cargo test -p lockstep-agent --lib simulation::every");
+        panic!("to repeat it: LOCKSTEP_SEED={seed} cargo xtask test simulation::every");
     }
     world.log().state.clone()
 }

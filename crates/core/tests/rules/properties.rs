@@ -1,7 +1,7 @@
 //! Random histories keep every invariant, every member comes to the same state, and from wherever a history got to, people and
 //! agents who mean well finish it.
 //!
-//! `PROPTEST_CASES=20000 cargo test -p lockstep-core properties` looks longer.
+//! `PROPTEST_CASES=20000 cargo xtask test properties::` looks longer.
 
 use crate::helper;
 use crate::history::{self, Pick};

@@ -1,5 +1,4 @@
 //! Telling slow work from a dead connection.
-#![allow(dead_code, reason = "an engine without a server has no connection")]
 
 use super::locks::step;
 use super::{Running, Stand, forward, statements};

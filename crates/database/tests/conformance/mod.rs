@@ -10,7 +10,6 @@ pub(crate) mod health;
 pub(crate) mod hold;
 pub(crate) mod liveness;
 pub(crate) mod locks;
-#[allow(dead_code, reason = "an engine without a server has no passwords")]
 pub(crate) mod logins;
 pub(crate) mod plain_connections;
 pub(crate) mod schema;
@@ -77,7 +76,6 @@ impl Stand {
     }
 
     /// To set a server up, or to inject a fault.
-    #[allow(dead_code, reason = "an engine without a server has no administrator")]
     pub(crate) async fn administrator(&self) -> plain::Connection {
         plain::connect(self.engine, &self.administrator_dsn).await.unwrap()
     }
@@ -212,7 +210,7 @@ macro_rules! conformance {
         $(
             #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
             async fn $case() {
-                conformance::$module::$case($stand().await).await;
+                crate::conformance::$module::$case($stand().await).await;
             }
         )*
     };

@@ -65,7 +65,7 @@ async fn a_definer_is_no_client() {
         let settings =
             Settings { fsync: false, temporary: true, more: vec![setting.to_owned()], ..Settings::default() };
         let server = LocalMysql::start(chosen(), &directory, &settings).unwrap();
-        let stand = crate::stand_on(&server, "shop").await;
+        let stand = super::stand_on(&server, "shop").await;
         let grant = "GRANT SELECT ON performance_schema.* TO lockstep@'127.0.0.1'";
         stand.administrator().await.batch(grant).await.unwrap();
         check(stand, !has_threads).await;

@@ -50,7 +50,7 @@ async fn obstacles(stand: &Stand, sql: &str, options: &Options) -> Vec<Obstacle>
 #[tokio::test]
 async fn a_statement_that_would_stop_all_commits_of_a_cluster_is_blocked() {
     let server = start().await;
-    let (stand, usual) = (crate::stand_on(&server, "shop").await, Options::default());
+    let (stand, usual) = (super::stand_on(&server, "shop").await, Options::default());
     let plain = stand.users(50_000).await;
     assert_eq!(obstacles(&stand, ADD_KEY, &usual).await, [], "the table is small");
 
@@ -67,7 +67,7 @@ async fn a_statement_that_would_stop_all_commits_of_a_cluster_is_blocked() {
         []
     );
 
-    let alone = crate::stand().await;
+    let alone = super::stand().await;
     alone.users(50_001).await;
     assert_eq!(obstacles(&alone, ADD_KEY, &usual).await, []);
 }

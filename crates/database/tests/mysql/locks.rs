@@ -1,7 +1,7 @@
 //! Who waits for whom on MariaDB and MySQL.
 
+use super::{stand, stand_on, stand_that_shows_locks, start_server};
 use crate::conformance::{Running, execute, forward, one_integer, statements};
-use crate::{stand, stand_on, stand_that_shows_locks, start_server};
 use lockstep_core::Engine;
 use lockstep_database::local_mysql::{LocalMysql, Settings, chosen};
 use lockstep_database::{Job, Patience};

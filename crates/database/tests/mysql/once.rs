@@ -1,8 +1,8 @@
 //! Statements that could take effect twice, or in part, are refused before anything runs.
 
-use super::conformance::backfill::touch;
-use super::conformance::{execute, forward, locks, one_integer, statements};
 use super::stand;
+use crate::conformance::backfill::touch;
+use crate::conformance::{execute, forward, locks, one_integer, statements};
 use lockstep_core::step::{Action, Step};
 use lockstep_database::{Database, Limits};
 use std::sync::Arc;

@@ -1,7 +1,7 @@
 //! A proxy that speaks the protocol itself gives connections numbers of its own, as this one does.
 
+use super::stand;
 use crate::conformance::owner;
-use crate::stand;
 use lockstep_database::Error;
 use lockstep_database::local_mysql::chosen;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, copy_bidirectional};

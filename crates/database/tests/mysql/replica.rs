@@ -33,7 +33,7 @@ async fn events_are_the_same_on_each_server_and_a_stopped_replica_says_so() {
     let (primary, replica) = tokio::task::spawn_blocking(start).await.unwrap();
     let make = schema_of("CREATE TABLE users (id integer PRIMARY KEY, name text);");
     for (database, second) in [("one", 1_900_000_000), ("two", 1_900_000_007)] {
-        let stand = crate::stand_on(&primary, database).await;
+        let stand = super::stand_on(&primary, database).await;
         let right = if chosen() == Engine::Mysql { "REPLICATION CLIENT" } else { "REPLICA MONITOR" };
         stand.administrator().await.batch(&format!("GRANT {right} ON *.* TO lockstep@'127.0.0.1'")).await.unwrap();
         stand
@@ -84,7 +84,7 @@ async fn events_are_the_same_on_each_server_and_a_stopped_replica_says_so() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_global_grant_needs_no_restart_of_the_agent() {
     let (primary, _) = tokio::task::spawn_blocking(start).await.unwrap();
-    let stand = crate::stand_on(&primary, "one").await;
+    let stand = super::stand_on(&primary, "one").await;
     let database = lockstep_database::connect(chosen(), &as_user(&primary.dsn("one"), AGENT)).unwrap();
     let problem = database.health().await.replication_problem.unwrap();
 

@@ -1,7 +1,7 @@
 //! TLS to a real server, with certificates made here.
 
+use super::stand;
 use crate::certificates::{Authority, text};
-use crate::stand;
 use lockstep_core::Engine;
 use lockstep_database::local_mysql::{LocalMysql, Settings, chosen};
 use lockstep_database::{Error, plain};
@@ -31,7 +31,7 @@ async fn each_mode_demands_what_it_does_with_the_servers_own_client() {
         LocalMysql::start(chosen(), &directory, &settings).unwrap()
     });
     let server = server.await.unwrap();
-    let stand = crate::stand_on(&server, "shop").await;
+    let stand = super::stand_on(&server, "shop").await;
     let by_address = stand.dsn.clone();
     let by_name = by_address.replace("127.0.0.1", "localhost");
 

@@ -1,8 +1,8 @@
 //! Backfills as only PostgreSQL has them.
 
+use super::stand;
 use crate::conformance::backfill::touch;
 use crate::conformance::{Running, forward, one_integer};
-use crate::stand;
 use lockstep_core::Version;
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_database::local_postgres::{LocalPostgres, Settings};
@@ -73,8 +73,8 @@ async fn a_crash_of_the_server_takes_a_batch_back_together_with_its_cursor() {
     let path = directory.path().join("server");
     let start = move || LocalPostgres::start(&path, &settings).unwrap_or_else(|error| panic!("{error}"));
     let mut server = tokio::task::spawn_blocking(start).await.unwrap();
-    let stand = crate::stand_on(&server, "shop").await;
-    crate::give_rights(&stand).await;
+    let stand = super::stand_on(&server, "shop").await;
+    super::give_rights(&stand).await;
     stand.users(20_000).await;
     let job = forward(1, Action::Backfill(touch(10)));
 

@@ -94,8 +94,8 @@ async fn only_a_role_s_own_statements_count_for_it() {
         LocalPostgres::start(&directory, &Settings { fsync: false, temporary: true, more, ..Settings::default() })
             .unwrap();
     for track in ["top", "all"] {
-        let stand = crate::stand_on(&server, &format!("{track}_tracked")).await;
-        crate::give_rights(&stand).await;
+        let stand = super::stand_on(&server, &format!("{track}_tracked")).await;
+        super::give_rights(&stand).await;
         check(stand, track).await;
     }
 

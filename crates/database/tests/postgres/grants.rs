@@ -1,9 +1,9 @@
 //! An agent's role with exactly the grants that docs/grants.md lists, and with each of them left out.
 
+use super::{alone, stand_without_roles};
 use crate::conformance::grants::as_user;
 use crate::conformance::locks::step;
 use crate::conformance::{Stand, execute, forward, owner, revert, statements};
-use crate::{alone, stand_without_roles};
 use lockstep_core::in_flight::ObstacleKind;
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_core::{Engine, Fence};

@@ -1,8 +1,8 @@
 //! Who waits for whom on PostgreSQL.
 
+use super::{alone, stand};
 use crate::conformance::locks::step;
 use crate::conformance::{Running, execute, forward, one_integer, revert, statements};
-use crate::{alone, stand};
 use lockstep_core::{Fence, Version};
 use lockstep_database::{Database, Error, Job, Limits, Patience, plain};
 use std::sync::Arc;
@@ -112,7 +112,7 @@ async fn a_holder_is_waited_out_by_whoever_sees_no_more_than_its_locks() {
         .unwrap();
     let dsn = format!("{} user={role}", stand.dsn);
     let database = lockstep_database::connect(stand.engine, &dsn).unwrap();
-    database.claim(&crate::owner("alpha")).await.unwrap();
+    database.claim(&super::owner("alpha")).await.unwrap();
     let holder = stand.plain().await;
     holder.batch(stand.hold_users).await.unwrap();
     let mut running = Running::start(&database, &forward(1, statements(&[ADD_EMAIL])));

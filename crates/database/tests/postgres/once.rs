@@ -1,7 +1,7 @@
 //! Each statement takes effect once, whatever commits beside it.
 
-use super::conformance::{Running, execute, forward, locks, one_integer, statements};
 use super::{alone, stand};
+use crate::conformance::{Running, execute, forward, locks, one_integer, statements};
 use lockstep_core::step::Step;
 use lockstep_database::Limits;
 

@@ -1,8 +1,8 @@
 //! A real PgBouncer between the agent and the server.
 
+use super::pgbouncer::Pooler;
+use super::{alone, stand};
 use crate::conformance::{Running, execute, forward, one_integer, owner, revert, statements};
-use crate::pgbouncer::Pooler;
-use crate::{alone, stand};
 use lockstep_core::Engine;
 use lockstep_database::Error;
 

@@ -38,8 +38,8 @@ async fn pair() -> Pair {
     std::fs::set_permissions(directory.path(), std::fs::Permissions::from_mode(0o755)).unwrap();
     let path = directory.path().to_owned();
     let (server, standby) = tokio::task::spawn_blocking(move || start(&path)).await.unwrap();
-    let stand = crate::stand_on(&server, "shop").await;
-    crate::give_rights(&stand).await;
+    let stand = super::stand_on(&server, "shop").await;
+    super::give_rights(&stand).await;
     let on_primary = stand.plain().await;
     on_primary.batch("CREATE TABLE users (id integer PRIMARY KEY, name text)").await.unwrap();
     let primary = stand.database();

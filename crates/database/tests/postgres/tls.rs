@@ -1,8 +1,8 @@
 //! TLS to a real server, with certificates made here.
 
+use super::stand;
 use crate::certificates::{Authority, Files, text};
 use crate::conformance::{Running, forward, one_integer, owner, statements};
-use crate::stand;
 use lockstep_core::Engine;
 use lockstep_database::local_postgres::{LocalPostgres, Settings};
 use lockstep_database::{Error, plain};

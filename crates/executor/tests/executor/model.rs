@@ -552,9 +552,7 @@ fn random_histories_with_many_faults_end_well() {
             history.push(chosen.clone());
             world.make(chosen.clone());
             if let Some(violation) = world.violation().or((history.len() > 2_000).then_some("it does not end")) {
-                panic!(
-                    "{violation}; again: LOCKSTEP_SEED={seed} cargo test -p lockstep-executor random_histories\n{history:?}"
-                );
+                panic!("{violation}; again: LOCKSTEP_SEED={seed} cargo xtask test random_histories\n{history:?}");
             }
         }
     }

@@ -20,7 +20,7 @@ pub(crate) fn check(target: Target, goldens: &[(String, String)]) {
     let found = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
         found == page,
-        "docs/rules/{}.md is not what the goldens say: run `{WRITE}=1 cargo test -p lockstep-planner --test plans`",
+        "docs/rules/{}.md is not what the goldens say: run `{WRITE}=1 cargo xtask test plans::`",
         target.engine
     );
 }

@@ -10,7 +10,7 @@ use rand::rngs::SmallRng;
 use rand::{Rng as _, RngExt as _, SeedableRng as _};
 use tokio::sync::{Mutex, Notify};
 
-use crate::account::{fingerprint, snapshot_content};
+use super::account::{fingerprint, snapshot_content};
 
 const APPENDERS: usize = 6;
 

@@ -45,7 +45,7 @@ fn nothing_acknowledged_is_lost_when_the_process_is_killed() {
 
 /// Runs a child, kills it after it has said so many lines, and books all that it said.
 fn run_and_kill(directory: &Path, round: u64, lines: usize, account: &mut Account) {
-    let this_test = "nothing_acknowledged_is_lost_when_the_process_is_killed";
+    let this_test = "kill::nothing_acknowledged_is_lost_when_the_process_is_killed";
     let mut child = Command::new(std::env::current_exe().unwrap())
         .args([this_test, "--exact", "--nocapture", "--quiet"])
         .env(CHILD_DIRECTORY, directory)

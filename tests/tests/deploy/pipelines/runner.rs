@@ -49,7 +49,7 @@ impl Runner {
             allow: None,
             checkout,
         };
-        runner.write("ci/lockstep-comment.sh", &crate::read("ci/lockstep-comment.sh"));
+        runner.write("ci/lockstep-comment.sh", &crate::deploy::read("ci/lockstep-comment.sh"));
         runner.write(
             "deploy.sh",
             "#!/bin/sh\necho \"deployed$LOCKSTEP_TOKEN$LOCKSTEP_OPERATOR_TOKEN\" >> deployments\n",
@@ -69,7 +69,7 @@ impl Runner {
 
     /// Runs `plan`, `deploy`, `finish` or `settled`.
     pub(super) async fn run(&self, job: &str) -> Outcome {
-        let read = |file: &str| serde_yaml_ng::from_str::<Value>(&crate::read(file)).unwrap();
+        let read = |file: &str| serde_yaml_ng::from_str::<Value>(&crate::deploy::read(file)).unwrap();
         match self.platform {
             Platform::GitHub => self.on_github(&read(&format!("ci/github/lockstep-{job}.yml"))["jobs"][job]).await,
             Platform::GitLab => {

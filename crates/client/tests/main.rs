@@ -1,0 +1,5 @@
+//! The client against fake agents.
+
+mod calls;
+mod sessions;
+mod support;

@@ -1,0 +1,5 @@
+//! The protocol: its errors, its conversions and its style.
+
+mod errors;
+mod round_trip;
+mod style;
