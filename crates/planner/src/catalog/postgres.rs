@@ -121,7 +121,8 @@ impl Catalog {
 
     /// The values of an enum, quoted.
     pub(crate) fn labels(&self, name: &str) -> Option<Vec<&str>> {
-        Some(self.object("type", name)?.strip_prefix("enum ")?.split(", ").collect())
+        let list = lockstep_sql::tokens(Engine::Postgres, self.object("type", name)?.strip_prefix("enum ")?);
+        Some(list.map(|token| token.text).filter(|text| *text != ",").collect())
     }
 
     /// `None` unless it is known how the sequence counts.

@@ -14,7 +14,7 @@ use crate::rules::postgres::dialect::{
 };
 use crate::rules::postgres::index::build::{Manner, body, columns_in_name, concurrently, duplicates_of};
 use crate::rules::postgres::table::unknown_columns;
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::table_name::{Name, has_own_index};
 use crate::rules::postgres::{dependents, kept};
 use crate::rules::rule::{Planned, anywhere, nothing, on};
 use crate::wording::{Hazard, Refused, hazard, notice, refusal};
@@ -41,7 +41,9 @@ fn create_on(rule: &mut RuleContext<'_>, found: &TableInfo, create: &CreateIndex
     let unnamed = || found.name.default_index_name(rule.catalog, &found.table, &columns_in_name(create), "idx");
     let index = found.name.beside(&create.name.clone().unwrap_or_else(unnamed));
     let known = found.table.indexes.get(&index.name);
-    if create.if_not_exists && (known.is_some() || found.table.constraints.contains_key(&index.name)) {
+    if create.if_not_exists
+        && (known.is_some() || found.table.constraints.get(&index.name).is_some_and(has_own_index))
+    {
         return Ok(match known.filter(|known| !known.valid) {
             Some(known) => rebuilt(rule, found, &index, known),
             None => nothing(found, notice!(Exists { kind: "index", name: index })),
