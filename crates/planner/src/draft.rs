@@ -241,6 +241,8 @@ pub(crate) enum Finish {
     DropIndex,
     /// It drops a table that its copy has replaced.
     RetiredTable,
+    /// It belongs to a DELETE of rows that the old release may need.
+    DeleteRows,
 }
 
 /// The build or the drop of an index.

@@ -39,11 +39,13 @@ class Wagtail(Application):
         "job",
         "long_transaction",
         "null_until_refilled",
+        "old_rows_keep_default",
         "on_conflict_fails",
         "prepared_select_all",
         "revert_by_hand",
         "unexpected_null",
         "update_of_column_in_use",
+        "updates_not_followed",
         "violations_block_rollback",
         "violations_fail",
     )

@@ -8,7 +8,7 @@
 //!
 //! Lines before the first part say what else is expected: `-- gap: CODE` for each reason why both releases cannot run, `-- refused: TEXT`,
 //! `-- hazard: CODE`, `-- no hazard: CODE`, and `-- steps: NUMBER`. With `-- writes before: STEP`, the application writes before the first step whose name
-//! begins so. Lines `-- rows: TABLE NUMBER` are those of a golden.
+//! begins so. With `-- remedy: TEXT`, a step must wait, and the statement behind `TEXT: ` in its obstacle is the repair. Lines `-- rows: TABLE NUMBER` are those of a golden.
 
 use super::{Upgrade, forward, meeting_point, outline};
 use crate::golden::{Ground, run_script, sizes};
@@ -101,7 +101,8 @@ impl Case {
         let (prepare, mut finish) = plan.change.steps.split_at(moment);
         forward(&mut stand, prepare).await?;
         stand.application().await?.batch(writes).await.context("both releases")?;
-        if let Some(repair) = &self.repair {
+        let remedy = self.expected("remedy").pop();
+        if self.repair.is_some() || remedy.is_some() {
             while let [step, rest @ ..] = finish
                 && stand.database.preflight(step, &Limits::default()).await.is_empty()
             {
@@ -113,7 +114,13 @@ impl Case {
                 // As if the writes had come after the step's last check.
                 stand.execute(&finish[0].name, &finish[0].forward).await?;
             }
-            run_script(&stand.connection, stand.engine, repair).await.context("the repair")?;
+            if let Some(repair) = &self.repair {
+                run_script(&stand.connection, stand.engine, repair).await.context("the repair")?;
+            }
+            if let Some(remedy) = remedy {
+                let obstacles = stand.database.preflight(&finish[0], &Limits::default()).await;
+                stand.agent().await?.batch(statement_behind(remedy, &obstacles[0].message)?).await?;
+            }
         }
         forward(&mut stand, finish).await?;
         for query in self.nowhere.split(";\n").filter(|query| !query.trim().is_empty()) {
@@ -122,6 +129,18 @@ impl Case {
         }
         Ok(())
     }
+}
+
+/// The statement in `... TEXT: STATEMENT; ...` or `(... TEXT: STATEMENT) ...`.
+fn statement_behind<'a>(text: &str, message: &'a str) -> Result<&'a str> {
+    let (_, rest) =
+        message.split_once(&format!("{text}: ")).with_context(|| format!("no such remedy: {message}"))?;
+    let mut depth = 0;
+    let is_end = |letter: char| {
+        depth += i32::from(letter == '(') - i32::from(letter == ')');
+        letter == ';' || depth < 0
+    };
+    Ok(rest.split(is_end).next().unwrap_or_default())
 }
 
 /// Runs the cases of an engine, or those in the folder `LOCKSTEP_UPGRADES`; `LOCKSTEP_GOLDEN` picks those whose name contains it.

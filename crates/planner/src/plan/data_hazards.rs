@@ -3,6 +3,7 @@
 use super::drafting::Drafted;
 use crate::catalog::Catalog;
 use crate::draft::{Drafts, Finish};
+use crate::name::joined;
 use crate::rules::outline::Outline;
 use crate::script::Statement;
 use crate::wording::{Hazard, hazard};
@@ -24,6 +25,10 @@ pub(super) fn warn_of_update(engine: Engine, statement: &Statement, catalog: &Ca
         };
         if let Some(column) = columns.iter().find(|column| !catalog.is_created_here(table) && !is_new(column)) {
             drafts.warn(hazard!(UpdateOfColumnInUse { column: format!("{table}.{column}") }));
+        } else if engine != Engine::Postgres && !catalog.is_created_here(table) && !columns.is_empty() {
+            // PostgreSQL's rule says more precisely which later writes reach the column.
+            let column = joined(columns, ", ", |column| format!("{table}.{column}"));
+            drafts.warn(hazard!(UpdatesNotFollowed { column }));
         }
     }
 }

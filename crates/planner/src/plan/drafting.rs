@@ -61,6 +61,7 @@ pub(super) fn draft<'a>(
         if !is_compatible {
             copies.note_deletes((drafted.len(), &rest[..taken]), catalog);
         }
+        copies.note_lost_rows((drafted.len(), &rest[..taken]), catalog, &mut drafts);
         copies.note((drafted.len(), &rest[..taken]), &names, catalog, &mut drafts);
         note_inserts(target.engine, &rest[..taken], &drafts, catalog);
         drafts.makes_names = !now.is_subset(&names);

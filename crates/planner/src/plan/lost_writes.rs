@@ -2,6 +2,7 @@
 //! [waits](CopiedRows) while there are such rows. So does [a DELETE](deletes).
 
 mod deletes;
+mod postponed;
 mod updated_rows;
 
 use self::updated_rows::PlainUpdate;
@@ -33,6 +34,7 @@ pub(super) struct Copies {
     engine: Engine,
     sources: Vec<Source>,
     deletions: Vec<deletes::Deletion>,
+    postponed: Vec<postponed::Postponed>,
     /// The tables that existed or were touched so far, by the word that names them.
     tables: BTreeMap<String, BTreeSet<String>>,
 }
@@ -142,7 +144,13 @@ fn passes_row(engine: Engine, statement: &Statement, is_column: impl Fn(&str) ->
 
 impl Copies {
     pub(super) fn new(engine: Engine, catalog: &Catalog) -> Self {
-        let mut copies = Self { engine, sources: Vec::new(), deletions: Vec::new(), tables: BTreeMap::new() };
+        let mut copies = Self {
+            engine,
+            sources: Vec::new(),
+            deletions: Vec::new(),
+            postponed: Vec::new(),
+            tables: BTreeMap::new(),
+        };
         copies.add_tables(catalog.schema.tables.keys());
         copies
     }
@@ -174,7 +182,8 @@ impl Copies {
         // A trigger repeats it, but only for writes to its own table.
         let is_repeated = has(|hazard| matches!(hazard, Hazard::FollowsUpdate { .. }));
         let is_late = drafts.steps.first().is_none_or(|first| first.step.requires != ClientRequirement::Nothing);
-        let misses_inserts = !has(|hazard| matches!(hazard, Hazard::NullUntilRefilled { .. }));
+        let misses_inserts = !has(|hazard| matches!(hazard, Hazard::NullUntilRefilled { .. }))
+            || has(|hazard| matches!(hazard, Hazard::OldRowsKeepDefault { .. }));
         if copying.is_none() || is_late {
             return;
         }

@@ -22,7 +22,7 @@ use crate::catalog::Catalog;
 use crate::draft::Impact;
 use crate::name::has_word;
 use crate::rules;
-use crate::script::{self, LeftOut, Line, Script, Statement};
+use crate::script::{self, Directive, LeftOut, Line, Script, Statement};
 use crate::tenant_schemas::{Resolver, Session};
 use crate::wording::{GapCause, Hazard, Notice};
 use candidate::Candidate;
@@ -291,7 +291,10 @@ fn choose(target: Target, written: &[Statement], catalog: &Catalog) -> Result<Ca
         return as_written;
     }
 
-    let simplified = rules::rewrite::simplified(target.engine, written, catalog);
+    let mut simplified = rules::rewrite::simplified(target.engine, written, catalog);
+    for statement in &mut simplified {
+        statement.deletes_late = is_upgrade && !statement.says(&Directive::Compatible);
+    }
     let found = match Candidate::in_order(target, written, &simplified, catalog) {
         Ok(candidate) if !candidate.waits_for_clients() => Some(candidate),
         _ => overlap::search(target, written, simplified, catalog),

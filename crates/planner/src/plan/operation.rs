@@ -41,6 +41,17 @@ impl<'a> Operation<'a> {
         self.drafts.job_tables().is_some()
     }
 
+    pub(super) fn is_postponed_delete(&self) -> bool {
+        self.late.iter().any(|placed| placed.draft.finish == Some(Finish::DeleteRows))
+    }
+
+    /// True when it only takes something away once older releases have left, or does nothing.
+    pub(super) fn only_removes(&self) -> bool {
+        let removes =
+            |Placed { draft, .. }: &Placed| arrange::is_switch(draft) || draft.step.phase == Phase::Contract;
+        self.early.is_empty() && self.late.iter().all(removes)
+    }
+
     /// True when its late steps are late only by preference, as the drop of a plain index is.
     pub(super) fn can_be_early(&self) -> bool {
         !self.late.iter().any(|placed| waits_for_clients(&placed.draft))
@@ -81,6 +92,9 @@ impl<'a> Operation<'a> {
         if earlier.late.is_empty() || self.updates_function_of(earlier) || self.is_beside(earlier) {
             return true;
         }
+        if earlier.is_postponed_delete() {
+            return self.can_precede_delete(earlier);
+        }
         // A job is code of the new release, which runs before those steps too.
         if self.is_job() {
             return !earlier.late.iter().any(|placed| arrange::is_needed(&placed.draft));
@@ -102,6 +116,22 @@ impl<'a> Operation<'a> {
         }
         (!writes_rows && self.only_loosens_for(earlier))
             || finishes.is_some_and(|finishes| finishes.iter().all(|finish| self.suits(finish, earlier)))
+    }
+
+    /// True when it works with the rows that `earlier` has yet to delete. Another postponed DELETE only notes its rows meanwhile.
+    fn can_precede_delete(&self, earlier: &Self) -> bool {
+        let loses_rows = |table: &str| earlier.written_rows().any(|rows| rows.owner() == table);
+        let checks_values = |edit: &ColumnEdit| {
+            loses_rows(&edit.table) && matches!(edit.kind, Edit::ForbidsNull | Edit::Redefined)
+        };
+        let is_plain_index = |draft: &Draft| draft.index.as_ref().is_some_and(|work| !work.is_unique);
+        let may_add_key = self.written().any(|own| own.kind == "index" && loses_rows(own.owner()))
+            && !self.drafts.steps.iter().all(is_plain_index);
+        // The DELETE would not know of a new cascade.
+        let may_refer_to_rows = self.access.adds_foreign_key
+            && self.access.claims().iter().any(|claim| loses_rows(claim.object.owner()));
+        let needs_rows_gone = may_add_key || may_refer_to_rows || self.access.edits.iter().any(checks_values);
+        self.is_postponed_delete() || !(self.is_job() || self.meets(earlier) || needs_rows_gone)
     }
 
     /// The object that `earlier` removes, and whose name this operation takes.
@@ -245,6 +275,7 @@ impl<'a> Operation<'a> {
             }
             Finish::OldTypeName { old, new } => !self.replaces(old) && !self.replaces(new),
             Finish::RetiredTable => true,
+            Finish::DeleteRows => self.can_precede_delete(earlier),
             Finish::OldColumnName => {
                 let is_like_client =
                     |draft: &Draft| draft.role == Some(Role::RowWrite) || arrange::is_switch(draft);

@@ -77,6 +77,13 @@ fn attempt(
 
 /// The statements with all rewrites that may close a gap, as far as these do not get in each other's way.
 fn rewritten(target: Target, statements: &[Statement], schedule: &Schedule<'_>) -> Vec<Statement> {
+    let needed_deletes = schedule.needed_deletes();
+    if !needed_deletes.is_empty() {
+        let mut rewritten = statements.to_vec();
+        needed_deletes.into_iter().for_each(|at| rewritten[at].deletes_late = false);
+        return rewritten;
+    }
+
     let mut rewrites: Vec<(RangeInclusive<usize>, Vec<Statement>)> = Vec::new();
     for (needed, wait) in schedule.needed_too_late() {
         let Some(Wait { blocker, blocked }) = wait else { continue };

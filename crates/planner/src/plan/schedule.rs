@@ -79,6 +79,19 @@ impl<'a> Schedule<'a> {
         self.operations.iter().enumerate().filter_map(too_late).collect()
     }
 
+    /// The postponed DELETEs that the new release needs sooner: it relies on a later statement that cannot run before them.
+    pub(super) fn needed_deletes(&self) -> Vec<usize> {
+        let blockers =
+            Vec::from_iter(self.needed_too_late().into_iter().filter_map(|(_, wait)| Some(wait?.blocker)));
+        let is_needed = |at: &usize| {
+            let delete = &self.operations[*at];
+            let mut later = self.operations[at + 1..].iter().filter(|later| !later.only_removes());
+            delete.is_postponed_delete()
+                && (blockers.contains(at) || later.any(|later| !later.can_overtake(delete)))
+        };
+        (0..self.operations.len()).filter(is_needed).collect()
+    }
+
     /// False when a function would be replaced only after a name that it uses is gone.
     pub(super) fn updates_functions_in_time(&self) -> bool {
         let mut outdating = self.operations.iter().enumerate().filter(|(_, one)| !one.drafts.outdates.is_empty());

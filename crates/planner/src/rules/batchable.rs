@@ -16,6 +16,7 @@ use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_sql::Kind;
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
+use std::fmt::Display;
 
 /// Keywords whose value is fixed for one statement.
 const TIME_KEYWORDS: &str =
@@ -49,10 +50,39 @@ impl<'a> RowClauses<'a> {
     pub(crate) fn of_delete(sources: &'a [String], condition: Option<&'a str>) -> Self {
         Self { assigned: &[], assignments: "", sources, condition }
     }
+
+    fn values(self) -> String {
+        format!("{}{}", self.assignments, joined(self.sources, "", |source| format!(", {source}")))
+    }
+
+    fn filter(self) -> String {
+        format!("WHERE {}", self.condition.unwrap_or_default())
+    }
 }
 
 /// Why the statement must run at once; `None` when batches do the same, or the table has no key for them.
 pub(crate) fn whole_because<D: Dialect>(
+    rule: &RuleContext<'_, D>,
+    found: &TableInfo<D>,
+    clauses: RowClauses<'_>,
+) -> Option<String> {
+    let reads_others = || found.batch_key().is_ok() && reads_own_table(found, clauses);
+    written_at_once_because(rule, found, clauses).or_else(|| reads_others().then(|| depends_on_others(found)))
+}
+
+/// True when a subquery or a join reads the table that the statement writes.
+pub(crate) fn reads_own_table<D: Dialect>(found: &TableInfo<D>, clauses: RowClauses<'_>) -> bool {
+    let relations =
+        usage::relations(&usage::code(D::ENGINE, &format!("{} {}", clauses.values(), clauses.filter())));
+    relations.iter().any(|relation| usage::may_be(D::ENGINE, relation, &found.to_string()))
+}
+
+fn depends_on_others(table: impl Display) -> String {
+    format!("which rows it means, or what they get, depends on other rows of {table}")
+}
+
+/// As [`whole_because`], where values that depend on other rows are computed once before the batches.
+pub(crate) fn written_at_once_because<D: Dialect>(
     rule: &RuleContext<'_, D>,
     found: &TableInfo<D>,
     clauses: RowClauses<'_>,
@@ -71,10 +101,8 @@ pub(crate) fn whole_because<D: Dialect>(
         return Some("what undoes it would also change rows that an unfinished run has not reached".into());
     }
 
-    let sources = joined(clauses.sources, "", |source| format!(", {source}"));
-    let values = written.code(&format!("{}{sources}", clauses.assignments));
-    let expressions =
-        [&values[..], &written.code(&format!("WHERE {}", clauses.condition.unwrap_or_default()))].concat();
+    let values = written.code(&clauses.values());
+    let expressions = [&values[..], &written.code(&clauses.filter())].concat();
     if let Some(function) = written.evaluated_once(values, usage::subqueries(&expressions)) {
         return Some(format!(
             "each batch would get another value of {function}, unless a literal takes its place"
@@ -86,7 +114,7 @@ pub(crate) fn whole_because<D: Dialect>(
     let is_queried = |table: &str| relations.iter().any(|relation| usage::may_be(engine, relation, table));
     let own = usage::own_name(engine, table);
     if called.contains(&own) || (is_queried(table) && written.reads_what_it_writes(&expressions)) {
-        return Some(format!("which rows it means, or what they get, depends on other rows of {table}"));
+        return Some(depends_on_others(table));
     }
 
     let is_read = |table: &&String| is_queried(table) || called.contains(&usage::own_name(engine, table));

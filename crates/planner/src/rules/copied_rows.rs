@@ -10,6 +10,13 @@ use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Action, Assertion, Phase};
 use std::collections::BTreeMap;
 
+/// The SQL name of a helper table about the rows of `table`. On PostgreSQL it is in the agents' own schema, where no grant for all
+/// tables reaches it; the adapter gives each tenant's schema its own.
+pub(crate) fn helper_table(engine: Engine, table: &str, suffix: &str) -> String {
+    let own = lockstep_sql::quote(engine, &name::own("copied", &[name::bare(table), suffix]));
+    if engine == Engine::Postgres { format!("lockstep.{own}") } else { own }
+}
+
 /// Copied columns of one table.
 #[derive(Clone)]
 pub(crate) struct CopiedRows<'a> {
@@ -89,9 +96,24 @@ impl CopiedRows<'_> {
 
     /// A condition for a row that was inserted or changed since it was noted. `row` is the table's name or alias in the statement.
     pub(crate) fn was_written(&self, row: &str) -> String {
-        let (helper, (key, value)) = (self.helper(), self.digests_of(&format!("{row}.")));
+        self.is_not_noted(self.digests_of(&format!("{row}.")))
+    }
+
+    /// The same for a row with these digests.
+    pub(crate) fn is_not_noted(&self, (key, value): (String, String)) -> String {
+        let helper = self.helper();
         format!(
             "EXISTS (SELECT 1 FROM {helper}) AND NOT EXISTS (SELECT 1 FROM {helper} WHERE lockstep_key = {key} AND lockstep_value = {value})"
+        )
+    }
+
+    /// The statement by which an operator keeps the rows that [were written](Self::was_written), and a condition that it has run.
+    pub(crate) fn keep_written(&self) -> (String, String) {
+        let helper = self.helper();
+        let mark = if lockstep_sql::is_mysql(self.engine) { "CAST('keep' AS binary(16))" } else { "'keep'" };
+        (
+            format!("INSERT INTO {helper} VALUES ('keep', '')"),
+            format!("EXISTS (SELECT 1 FROM {helper} WHERE lockstep_key = {mark})"),
         )
     }
 
@@ -122,11 +144,8 @@ impl CopiedRows<'_> {
         }
     }
 
-    /// On PostgreSQL it is in the agents' own schema, where no grant for all tables reaches it.
     pub(crate) fn helper(&self) -> String {
-        let own = name::own("copied", &[name::bare(self.names[0]), &self.number.to_string()]);
-        let own = lockstep_sql::quote(self.engine, &own);
-        if self.engine == Engine::Postgres { format!("lockstep.{own}") } else { own }
+        helper_table(self.engine, self.names[0], &self.number.to_string())
     }
 
     fn create(&self) -> String {
@@ -145,11 +164,14 @@ impl CopiedRows<'_> {
         self.fill_with(&self.digests().1, &self.table_sql(table))
     }
 
-    /// One more row keeps the helper of an empty table from being empty.
     pub(crate) fn fill_with(&self, value: &str, from: &str) -> Vec<String> {
-        let (helper, (key, _)) = (self.helper(), self.digests());
-        let rows = format!("SELECT {key}, {value} FROM {from} UNION SELECT '', ''");
-        vec![format!("DELETE FROM {helper}"), format!("INSERT INTO {helper} {rows}")]
+        self.fill_by(&format!("SELECT {}, {value} FROM {from}", self.digests().0))
+    }
+
+    /// Fills the helper with the digests that a query selects. One more row keeps it from being empty.
+    pub(crate) fn fill_by(&self, query: &str) -> Vec<String> {
+        let helper = self.helper();
+        vec![format!("DELETE FROM {helper}"), format!("INSERT INTO {helper} {query} UNION SELECT '', ''")]
     }
 
     pub(crate) fn table_sql(&self, name: &str) -> String {

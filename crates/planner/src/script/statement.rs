@@ -28,6 +28,8 @@ pub struct Statement {
     pub(crate) time_zone: Option<Arc<str>>,
     /// True: its file has set a search path without a tenant's schema.
     pub(crate) has_public_path: bool,
+    /// True: if it is a DELETE, it waits for the old release to leave.
+    pub(crate) deletes_late: bool,
     /// Set once its names are [resolved](crate::tenant_schemas).
     pub(crate) part: Option<Part>,
 }
@@ -62,6 +64,7 @@ impl Statement {
             code: None,
             time_zone: None,
             has_public_path: false,
+            deletes_late: false,
             part: None,
         })
     }

@@ -52,6 +52,10 @@ messages! {
          until that row is corrected; a key or check of the column can still reject the write";
     ObjectLost: "the last step cannot be reverted, unless `-- lockstep: revert STATEMENT` says how";
     Opaque: "the planner does not know what this statement locks, reads or writes";
+    RowsDeletedEarly { table, size }: "the running release loses these rows of {table}{size} before the deployment";
+    RowsDeletedLate { table, size }: "these rows of {table}{size} are deleted after older releases have left, and the new release sees \
+         them until then; the DELETE waits for your decision if it finds a row that was written meanwhile. If the running release does \
+         not need the rows, `-- lockstep: compatible` deletes them before the deployment";
     RowsLost: "the last step cannot be taken back: the rows are gone";
     TriggerFiresForAll { table }: "from this step on, every client's writes to `{table}` fire the trigger";
     TwoFormsBreakInsert { column }: "for a while `SELECT *` shows {column} in two forms, and an INSERT without a list of \
@@ -70,6 +74,8 @@ messages! {
     WriteFiresTrigger { trigger, done }: "{trigger} fires for every row that is {done}";
     UpdateOfColumnInUse { column }: "the old release reads the new values of {column} at once, and the UPDATE misses the rows that \
          it writes later: if those need it too, repeat it in the next release";
+    UpdatesNotFollowed { column }: "the UPDATE runs once: what older releases write later does not reach {column}, except that a NULL \
+         is filled where the plan has a step for that";
     VersionReplaced { table }: "{table} holds only the newest version: if the old release checks it at startup, that release keeps \
          running, but cannot restart until a rollback";
     WritesAfterCopyLost { what, line }: "what clients write to {what} after line {line} has copied it is not in the copy: the drop \
@@ -85,8 +91,8 @@ messages! {
     ExtensionFiles: "its files must be on every node";
     FillMeetsCheck { name }: "the backfill fails on a row that violates {name}, although that check is NOT VALID: correct \
          such rows first, or drop the check";
-    FollowsUpdate { column }: "until older releases have left, a trigger repeats this UPDATE for each row that is written: \
-         a client cannot insert the default of {column} where the UPDATE gives another value";
+    FollowsUpdate { column, sources }: "until older releases have left, a trigger repeats this UPDATE for their writes to {sources}; \
+         their other writes do not reach {column}, and neither does an INSERT that leaves {sources} at the default";
     FollowsSource { column, expression }: "until the last step, an UPDATE that changes `{expression}` also changes {column} \
          where the two were equal, even if a client wrote that value: to keep such values, add the column in an earlier \
          change, and backfill it with SET NOT NULL";

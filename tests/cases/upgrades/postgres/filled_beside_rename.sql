@@ -6,6 +6,7 @@ ALTER TABLE person RENAME COLUMN a TO age;
 -- file
 ALTER TABLE person ADD COLUMN c int;
 UPDATE person SET c = b + 1;
+ALTER TABLE person ALTER c SET NOT NULL;
 -- both releases
 INSERT INTO person (id, a, b) VALUES (3, 30, 300);
 -- nowhere

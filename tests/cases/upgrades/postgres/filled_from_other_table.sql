@@ -1,4 +1,4 @@
--- A new column is filled from another table, and again for the rows that the old release has inserted.
+-- A new column is filled from a column of another table that is dropped, and again for the rows that the old release has inserted.
 -- hazard: null_until_refilled
 CREATE TABLE person (id int NOT NULL PRIMARY KEY, a int NOT NULL, b int);
 INSERT INTO person VALUES (1, 10, 100), (2, 20, 200);
@@ -7,6 +7,7 @@ INSERT INTO visit VALUES (1, 1);
 -- file
 ALTER TABLE visit ADD COLUMN a int;
 UPDATE visit SET a = person.a FROM person WHERE person.id = visit.person_id;
+ALTER TABLE person DROP COLUMN a;
 -- both releases
 INSERT INTO visit (id, person_id) VALUES (2, 2);
 INSERT INTO visit (id, person_id, a) VALUES (3, 2, 7);

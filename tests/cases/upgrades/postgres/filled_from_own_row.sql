@@ -1,5 +1,5 @@
--- A new column is filled from its own row, and stays right for what the old release writes.
--- hazard: follows_update
+-- A new column is filled from its own row, and so are the old release's new rows. An update of the source, which both releases know, leaves it alone.
+-- hazard: updates_not_followed
 CREATE TABLE vaults (id int PRIMARY KEY, env text NOT NULL);
 INSERT INTO vaults VALUES (1, 'live'), (2, 'test'), (3, 'test');
 -- file
@@ -13,4 +13,4 @@ UPDATE vaults SET env = 'live' WHERE id = 2;
 INSERT INTO vaults (id, env, host) VALUES (5, 'live', 'own');
 UPDATE vaults SET env = 'test' WHERE id = 5;
 -- nowhere
-SELECT 1 WHERE (SELECT string_agg(host, ' ' ORDER BY id) FROM vaults) IS DISTINCT FROM 'main main dev main own';
+SELECT 1 WHERE (SELECT string_agg(host, ' ' ORDER BY id) FROM vaults) IS DISTINCT FROM 'main dev dev main own';

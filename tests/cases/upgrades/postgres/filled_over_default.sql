@@ -13,4 +13,4 @@ UPDATE member SET role = 'guest', seen = 7 WHERE id = 1;
 UPDATE member SET last_seen = NULL, is_admin = true WHERE id = 2;
 UPDATE member SET role = 'editor' WHERE id = 2;
 -- nowhere
-SELECT 1 WHERE (SELECT string_agg(concat(is_admin, last_seen), ' ' ORDER BY id) FROM member) IS DISTINCT FROM 'f7 t t3';
+SELECT 1 WHERE (SELECT string_agg(concat(is_admin, last_seen), ' ' ORDER BY id) FROM member) IS DISTINCT FROM 't7 t f3';

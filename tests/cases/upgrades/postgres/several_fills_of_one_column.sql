@@ -1,5 +1,5 @@
--- Several UPDATEs fill one new column, also for the rows that the old release writes later.
--- hazard: follows_update
+-- Several UPDATEs fill one new column, also for the rows that the old release inserts later.
+-- hazard: updates_not_followed
 CREATE TABLE ticket (id int PRIMARY KEY, is_closed bool, owner text);
 INSERT INTO ticket VALUES (1, true, 'a'), (2, true, NULL), (3, false, NULL);
 -- file
@@ -12,6 +12,6 @@ ALTER TABLE ticket ALTER COLUMN state SET NOT NULL;
 UPDATE ticket SET state = 'taken' WHERE owner IS NOT NULL;
 -- both releases
 INSERT INTO ticket (id, is_closed) VALUES (4, false);
-UPDATE ticket SET owner = 'b' WHERE id = 3;
+INSERT INTO ticket (id, owner) VALUES (5, 'b');
 -- nowhere
-SELECT 1 WHERE (SELECT string_agg(state::text, ' ' ORDER BY id) FROM ticket) IS DISTINCT FROM 'taken closed taken open';
+SELECT 1 WHERE (SELECT string_agg(state::text, ' ' ORDER BY id) FROM ticket) IS DISTINCT FROM 'taken closed open open taken';

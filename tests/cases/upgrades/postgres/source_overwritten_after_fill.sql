@@ -1,5 +1,4 @@
--- The source of a new column is overwritten: that must wait, or the trigger would overwrite the copy, too.
--- gap: depends_on_late_step
+-- The source of a new column is overwritten, and the copy keeps the earlier values.
 CREATE TABLE person (id int NOT NULL PRIMARY KEY, a int NOT NULL, b int);
 INSERT INTO person VALUES (1, 10, 100), (2, 20, 200);
 -- file

@@ -1,18 +1,18 @@
 //! A DELETE may count on an earlier statement to have saved some rows, by changing them or by copying them. That statement misses the rows
 //! that clients write afterwards. The DELETE waits while it would remove such a row, also by a cascade, and skips one that is written while it runs.
 
-use super::{Copies, Source};
+use super::{Copies, Source, postponed};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Role, assertion};
 use crate::name::joined;
 use crate::plan::drafting::Drafted;
 use crate::rules::copied_rows::CopiedRows;
 use crate::rules::outline::{KeyOutline, Outline, is_table};
-use crate::script::{Line, Statement};
+use crate::script::Statement;
 use crate::tokens::{Reader, plain_words, tokens};
 use lockstep_core::Engine;
-use lockstep_core::schema::{Column, ConstraintKind, Table};
-use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
+use lockstep_core::step::{Action, Backfill, Phase, RowWrite};
 use lockstep_sql::{Write, quote};
 use std::collections::BTreeMap;
 
@@ -63,6 +63,11 @@ impl Copies {
         }
     }
 
+    /// True when the DELETE at this position already compares the rows of its own table.
+    pub(super) fn is_guarded(&self, at: usize) -> bool {
+        self.deletions.iter().any(|deletion| deletion.at == at && deletion.cascade.is_empty())
+    }
+
     /// Puts the steps that note the rows before each earlier statement, and has the DELETE compare them.
     pub(super) fn guard_deletes(&self, drafted: &mut Drafted<'_>) {
         // As written: one DELETE may get several conditions.
@@ -85,12 +90,30 @@ impl Copies {
                 has_own_deletes: true,
             };
             let steps = &mut drafted[deletion.at].1.steps;
-            let check = deletion.restrict(&rows, &source.line, &original, &mut steps[0]);
+            let claim = |last: &str| {
+                format!(
+                    "line {} has seen every row of {} that the DELETE would remove (first stop the clients that write such rows; repeat that line for them; then {last})",
+                    source.line, deletion.name
+                )
+            };
+            let is_written = |row: &str| deletion.removes_written_row(&rows, row);
+            let written = deletion.is_plain.then(|| restrict(self.engine, &original, &mut steps[0], is_written));
+            let check = match written.flatten() {
+                Some(written) if self.is_postponed(deletion.at) => postponed::check(&rows, &written),
+                Some(written) => assertion(claim("delete by hand those that should go"), written),
+                // If the DELETE cannot take another condition, as in a block, every written row counts.
+                None => {
+                    let table = rows.table_sql(&deletion.name);
+                    let accept = format!("as the agent's user: DELETE FROM {}", rows.helper());
+                    assertion(claim(&accept), format!("SELECT * FROM {table} WHERE {}", rows.was_written(&table)))
+                }
+            };
             steps[0].require([check]);
             steps.push(rows.discard(original.step.phase).role(Role::RowWrite));
             let phase = drafted[source.copy].1.steps[0].step.phase;
             notes.push((source.copy, source.note(&rows, phase)));
         }
+        self.postpone(drafted);
         for (copy, note) in notes {
             drafted[copy].1.steps.splice(0..0, note);
         }
@@ -132,11 +155,7 @@ impl Source {
             return Vec::from_iter((is_copied || words.iter().any(is_assigned)).then(Vec::new));
         }
         let cascades = present.constraints.values().filter_map(|constraint| {
-            let key = KeyOutline::of(engine, constraint)
-                .filter(|key| key.follows_deletes && is_table(engine, &key.parent, target))?;
-            let referenced =
-                if key.parent_columns.is_empty() { primary_key(parent).to_vec() } else { key.parent_columns };
-            let pairs = constraint.columns.iter().cloned().zip(referenced).collect();
+            let pairs = cascade(engine, constraint, (target, parent))?;
             (is_copied || constraint.columns.iter().any(is_assigned)).then_some(pairs)
         });
         cascades.collect()
@@ -164,52 +183,62 @@ impl Source {
     }
 }
 
+/// The columns of a foreign key that passes on the deletes of this parent, each with the parent's column.
+pub(super) fn cascade(
+    engine: Engine,
+    key: &Constraint,
+    (name, parent): (&String, &Table),
+) -> Option<Vec<(String, String)>> {
+    let outline =
+        KeyOutline::of(engine, key).filter(|key| key.follows_deletes && is_table(engine, &key.parent, name))?;
+    let referenced =
+        if outline.parent_columns.is_empty() { primary_key(parent).to_vec() } else { outline.parent_columns };
+    Some(key.columns.iter().cloned().zip(referenced).collect())
+}
+
+/// The condition that joins the rows `child` and `parent` by a [`cascade`].
+pub(super) fn refers(engine: Engine, key: &[(String, String)], child: &str, parent: &str) -> String {
+    joined(key, " AND ", |(own, other)| {
+        format!("{child}.{} = {parent}.{}", quote(engine, own), quote(engine, other))
+    })
+}
+
 fn primary_key(table: &Table) -> &[String] {
     let key = table.constraints.values().find(|known| known.kind == ConstraintKind::PrimaryKey);
     key.map_or(&[], |key| &key.columns)
 }
 
-impl Deletion {
-    /// Has the step skip the rows that were written, and returns a check for them. If the DELETE cannot take another condition, as in
-    /// a block, every written row counts.
-    fn restrict(&self, rows: &CopiedRows<'_>, line: &Line, original: &Draft, draft: &mut Draft) -> Assertion {
-        let claim = |last: &str| {
-            format!(
-                "line {line} has seen every row of {} that the DELETE would remove (first stop the clients that write such rows; repeat that line for them; then {last})",
-                self.name
-            )
-        };
-        let read = |draft: &Draft| Clauses::of(rows.engine, &draft.step.forward).filter(|_| self.is_plain);
-        let Some((original, present)) = read(original).zip(read(draft)) else {
-            let table = rows.table_sql(&self.name);
-            let accept = format!("as the agent's user: DELETE FROM {}", rows.helper());
-            return assertion(claim(&accept), format!("SELECT * FROM {table} WHERE {}", rows.was_written(&table)));
-        };
-        let is_written = self.removes_written_row(rows, &original.row);
-        let condition = format!("({}) AND NOT ({is_written})", present.condition);
-        match &mut draft.step.forward {
-            Action::Backfill(batches) => batches.only_where = Some(condition),
-            Action::Statements { statements, .. } => {
-                statements[0] =
-                    format!("{} WHERE {condition} {}", present.before_condition, present.after_condition)
-                        .trim()
-                        .to_owned();
-            }
-            Action::Nothing | Action::Assert { .. } => {}
+/// Has the step skip the rows that were written, and returns a query for them. `is_written` gets the name or alias of the table.
+/// `None`: the step is no plain DELETE.
+pub(super) fn restrict(
+    engine: Engine,
+    original: &Draft,
+    draft: &mut Draft,
+    is_written: impl FnOnce(&str) -> String,
+) -> Option<String> {
+    let (original, present) =
+        (Clauses::of(engine, &original.step.forward)?, Clauses::of(engine, &draft.step.forward)?);
+    let is_written = is_written(&original.row);
+    let condition = format!("({}) AND NOT ({is_written})", present.condition);
+    match &mut draft.step.forward {
+        Action::Backfill(batches) => batches.only_where = Some(condition),
+        Action::Statements { statements, .. } => {
+            statements[0] = format!("{} WHERE {condition} {}", present.before_condition, present.after_condition)
+                .trim()
+                .to_owned();
         }
-        let Clauses { with, row, from, condition, .. } = original;
-        let query = format!("{with} SELECT {row}.* FROM {from} WHERE ({condition}) AND {is_written}");
-        assertion(claim("delete by hand those that should go"), query.trim().to_owned())
+        Action::Nothing | Action::Assert { .. } => {}
     }
+    Some(format!("{} AND {is_written}", original.select(&format!("{}.*", original.row))))
+}
 
+impl Deletion {
     fn removes_written_row(&self, rows: &CopiedRows<'_>, row: &str) -> String {
         const CHILD: &str = "lockstep_child";
         if self.cascade.is_empty() {
             return rows.was_written(row);
         }
-        let refers = joined(&self.cascade, " AND ", |(own, parent)| {
-            format!("{CHILD}.{} = {row}.{}", quote(rows.engine, own), quote(rows.engine, parent))
-        });
+        let refers = refers(rows.engine, &self.cascade, CHILD, row);
         format!(
             "EXISTS (SELECT 1 FROM {} AS {CHILD} WHERE {refers} AND {})",
             rows.table_sql(&self.name),
@@ -220,10 +249,10 @@ impl Deletion {
 
 /// The SQL of a step that deletes from one table.
 #[derive(Default)]
-struct Clauses {
+pub(super) struct Clauses {
     with: String,
     /// The name or alias of that table.
-    row: String,
+    pub(super) row: String,
     /// That table, and those behind USING.
     from: String,
     before_condition: String,
@@ -234,7 +263,7 @@ struct Clauses {
 impl Clauses {
     const ALL_ROWS: &str = "1 = 1";
 
-    fn of(engine: Engine, action: &Action) -> Option<Self> {
+    pub(super) fn of(engine: Engine, action: &Action) -> Option<Self> {
         match action {
             Action::Backfill(Backfill { table, write: RowWrite::Delete, only_where, .. }) => Some(Self {
                 row: table.clone(),
@@ -245,6 +274,12 @@ impl Clauses {
             Action::Statements { statements, .. } if statements.len() == 1 => Self::parse(engine, &statements[0]),
             _ => None,
         }
+    }
+
+    /// A query over the rows that would be deleted.
+    pub(super) fn select(&self, list: &str) -> String {
+        let Self { with, from, condition, .. } = self;
+        format!("{with} SELECT {list} FROM {from} WHERE ({condition})").trim().to_owned()
     }
 
     fn parse(engine: Engine, sql: &str) -> Option<Self> {

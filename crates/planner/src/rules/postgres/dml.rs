@@ -3,11 +3,13 @@
 use crate::draft::{Draft, Drafts, together};
 use crate::name::{joined, quote, quoted_list};
 use crate::rules::batchable::{self, RowClauses};
-use crate::rules::postgres::column::{derived, order};
+use crate::rules::postgres::column::derived::{self, Repetition};
+use crate::rules::postgres::column::order;
 use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
 use crate::rules::postgres::dialect::{self, RuleContext, TableInfo, children, clause};
-use crate::rules::postgres::procedural;
+use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::{computed_update, procedural};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::rules::strategy::row_writes;
 use crate::wording::Refused::{self, Unreadable};
@@ -100,17 +102,10 @@ fn sources(table: &TargetTable, others: &[String]) -> String {
     joined(table.alias.iter().map(row).chain(others.iter().cloned()), ", ", String::from)
 }
 
-/// Why the statement must run at once; `None` when batches do the same.
-fn whole_because(
-    rule: &RuleContext<'_>,
-    found: &TableInfo,
-    table: &TargetTable,
-    clauses: RowClauses<'_>,
-) -> Option<String> {
-    if table.is_only && !children(rule.catalog, &found.name.key()).is_empty() {
-        return Some("it says ONLY, and batches would also reach the rows of partitions and heirs".to_owned());
-    }
-    batchable::whole_because(rule, found, clauses)
+/// Why a statement with ONLY must run at once.
+fn only_because(rule: &RuleContext<'_>, found: &TableInfo, table: &TargetTable) -> Option<String> {
+    (table.is_only && !children(rule.catalog, &found.name.key()).is_empty())
+        .then(|| "it says ONLY, and batches would also reach the rows of partitions and heirs".to_owned())
 }
 
 pub(crate) fn update(rule: &mut RuleContext<'_>, update: &Update) -> Planned {
@@ -129,15 +124,71 @@ pub(crate) fn update(rule: &mut RuleContext<'_>, update: &Update) -> Planned {
         sources: &update.from,
         condition: condition.as_deref(),
     };
-    let because = whole_because(rule, &found, &update.table, clauses);
-    let drafts = match in_batches(&found, update).filter(|_| because.is_none()) {
-        Some((set, only_where)) => row_writes::in_batches(&found, RowWrite::Set(set), only_where, revert)?,
-        None => as_it_stands(rule, &found, "update", revert).ok_or_else(|| in_no_batches(&found, because))?,
+    let because = only_because(rule, &found, &update.table)
+        .or_else(|| batchable::written_at_once_because(rule, &found, clauses));
+    let (drafts, repetition) = match in_batches(&found, update).filter(|_| because.is_none()) {
+        Some(batches) => update_in_batches(rule, &found, update, clauses, batches, revert)?,
+        None => {
+            let small = as_it_stands(rule, &found, "update", revert);
+            (small.ok_or_else(|| in_no_batches(&found, because))?, Repetition::default())
+        }
     };
-    if !is_of_the_change {
-        return Ok(drafts);
-    }
-    Ok(derived::keep_filled(rule, &found, update, single_value(&found, update), drafts))
+    Ok(if is_of_the_change { derived::keep_filled(rule, &found, update, repetition, drafts) } else { drafts })
+}
+
+/// `set` and `only_where` are the statement for one row. It is computed once instead where that would be wrong or slow.
+fn update_in_batches(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    update: &Update,
+    clauses: RowClauses<'_>,
+    (set, only_where): (String, Option<String>),
+    revert: Option<Action>,
+) -> Result<(Drafts, Repetition), Refused> {
+    let row_by_row = row_writes::in_batches(found, RowWrite::Set(set), only_where, revert.clone())?;
+    let reads_own_table = batchable::reads_own_table(found, clauses);
+    // For a later row, a window function would give a number that another row has.
+    let has_window = reads_own_table && lex(&rule.statement.sql).iter().any(|token| token.is_word("over"));
+    let repetition = Repetition {
+        batches: match &row_by_row.steps[0].step.forward {
+            Action::Backfill(batches) if !has_window => Some(batches.clone()),
+            _ => None,
+        },
+        value: single_value(found, update).filter(|_| !reads_own_table),
+    };
+
+    // A client's write makes a computed value stale, and its row is skipped. `SET n = n + ...` must not skip a row.
+    let is_relative =
+        |(_, value): &(String, String)| clauses.assigned.iter().any(|column| reads(update, value, column));
+    let drafts = match values(found, update) {
+        Some(values) if reads_own_table => computed_update::plan(found, update, &values, revert)?,
+        Some(values) if computed_update::has_slow_join(rule, update) && !values.iter().any(is_relative) => {
+            computed_update::plan(found, update, &values, revert)?
+        }
+        None if reads_own_table => {
+            in_one_transaction(rule, found, "update", revert, "it reads other rows of its table")
+        }
+        _ => row_by_row,
+    };
+    Ok((drafts, repetition))
+}
+
+/// True when an expression may read this column of the updated row, and not its namesake in another table.
+fn reads(update: &Update, expression: &str, column: &str) -> bool {
+    let (tokens, row) = (lex(expression), update.table.alias.as_ref().unwrap_or(&update.table.name.name));
+    (0..tokens.len()).filter(|at| tokens[*at].names(column)).any(|at| match &tokens[..at] {
+        [.., table, dot] if dot.is_symbol(".") => table.names(row),
+        _ => true,
+    })
+}
+
+/// Each assigned column with its value. `None` if an assignment has several columns, sets a part of one, or says DEFAULT.
+fn values(found: &TableInfo, update: &Update) -> Option<Vec<(String, String)>> {
+    let of = |assignment: &Assignment| {
+        let column = assignment.columns.first()?;
+        Some((column.clone(), typed(found, column, assignment.value.as_ref()?)))
+    };
+    update.assignments.iter().map(of).collect()
 }
 
 /// What the statement's only column gets, as an expression over its row.
@@ -170,13 +221,10 @@ fn in_batches(found: &TableInfo, update: &Update) -> Option<(String, Option<Stri
         return Some((assignments(update), only_where));
     }
 
-    let plain = |assignment: &Assignment| {
-        let column = assignment.columns.first()?;
-        Some((quote_if_needed(column), typed(found, column, assignment.value.as_ref()?)))
-    };
-    let (columns, values): (Vec<_>, Vec<_>) = update.assignments.iter().map(plain).collect::<Option<_>>()?;
-    let (columns, values, filter) =
-        (columns.join(", "), values.join(", "), clause("WHERE", update.condition.as_ref()));
+    let values = values(found, update)?;
+    let columns = joined(&values, ", ", |(column, _)| quote_if_needed(column));
+    let (values, filter) =
+        (joined(&values, ", ", |(_, value)| value.clone()), clause("WHERE", update.condition.as_ref()));
     // Of several rows that match, any one gives the values, as it does on the server.
     Some((format!("({columns}) = (SELECT {values} FROM {sources}{filter} LIMIT 1)"), only_where))
 }
@@ -206,7 +254,8 @@ pub(crate) fn delete(rule: &mut RuleContext<'_>, delete: &Delete) -> Planned {
     }
     let condition = delete.condition.as_ref().map(ToString::to_string);
     let clauses = RowClauses::of_delete(&delete.using, condition.as_deref());
-    if let Some(because) = whole_because(rule, &found, &delete.table, clauses) {
+    let because = only_because(rule, &found, &delete.table);
+    if let Some(because) = because.or_else(|| batchable::whole_because(rule, &found, clauses)) {
         return Ok(in_one_transaction(rule, &found, "delete from", revert, &because));
     }
     let only_where = batch_condition(&delete.table, &delete.using, delete.condition.as_ref());

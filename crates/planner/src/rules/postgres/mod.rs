@@ -2,6 +2,7 @@
 
 mod body;
 mod column;
+mod computed_update;
 mod constraint;
 mod dependents;
 mod dialect;

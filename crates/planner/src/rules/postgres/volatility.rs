@@ -32,6 +32,20 @@ pub(crate) fn has_stable_value(default: Option<&str>) -> bool {
     default.is_none_or(|default| syntax::expression(default).is_some_and(|parsed| is_stable(&parsed)))
 }
 
+/// True for a literal, with any casts and sign.
+pub(crate) fn is_constant(sql: &str) -> bool {
+    fn is_literal(expression: &Expression) -> bool {
+        match &expression.kind {
+            ExpressionKind::Literal(_) => true,
+            ExpressionKind::Parenthesized(operand)
+            | ExpressionKind::Prefix { operand, .. }
+            | ExpressionKind::Cast { operand, .. } => is_literal(operand),
+            _ => false,
+        }
+    }
+    syntax::expression(sql).is_some_and(|parsed| is_literal(&parsed))
+}
+
 /// True when a column and its shadow can both have the default. It is then evaluated for every INSERT, so it must never fail.
 pub(crate) fn can_be_on_both(default: Option<&str>) -> bool {
     has_stable_value(default) && !default.is_some_and(|default| default.contains("current_setting("))

@@ -1,28 +1,39 @@
 //! An UPDATE that gives new columns their first values. The new release needs them, so it runs while the old release still writes
-//! rows without them. A trigger computes a column that comes from its own row; other columns are filled again once the old release
-//! has left.
+//! rows without them.
+//!
+//! The UPDATE happens once. Nothing here can see which release writes, so it is repeated in two cases only: for a NULL in a column that
+//! becomes NOT NULL, and for a source that the change drops, which only the old release knows. A trigger does that where it can;
+//! otherwise the NULLs are filled once the old release has left.
 
 use crate::draft::{Draft, Drafts, Finish, switch};
 use crate::name::{joined, quote};
+use crate::rules::postgres::column::fill_trigger::FillTrigger;
+use crate::rules::postgres::column::move_sequence;
 use crate::rules::postgres::dialect::{RuleContext, SHARE_ROW_EXCLUSIVE, TableInfo};
-use crate::rules::postgres::references;
-use crate::rules::postgres::sync::{self, Trigger};
+use crate::rules::postgres::references::mentions;
 use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::volatility::can_be_on_both;
+use crate::rules::postgres::volatility::{can_be_on_both, is_constant};
 use crate::script::Statement;
 use crate::wording::hazard;
 use lockstep_core::schema::Column;
 use lockstep_core::step::{Action, Backfill, Phase};
-use lockstep_sql::postgres::{self as sql, ColumnChange, TableAction, Update};
+use lockstep_sql::postgres::{self as sql, ColumnChange, ObjectKind, TableAction, Update};
 
-/// Adds what keeps the columns right to the `drafts` of the UPDATE. `value` is its value as an expression over the row, if it sets
-/// one column.
+/// How the UPDATE can be repeated for later rows.
+#[derive(Default)]
+pub(crate) struct Repetition {
+    pub(crate) batches: Option<Backfill>,
+    /// Its value as an expression over the row, if it sets one column and a trigger can compute that.
+    pub(crate) value: Option<String>,
+}
+
+/// Adds what fills the old release's later rows to the `drafts` of the UPDATE, and names the rows that are not filled.
 pub(crate) fn keep_filled(
     rule: &RuleContext<'_>,
     found: &TableInfo,
     update: &Update,
-    value: Option<String>,
+    Repetition { batches, value }: Repetition,
     mut drafts: Drafts,
 ) -> Drafts {
     let names = update.columns();
@@ -35,38 +46,100 @@ pub(crate) fn keep_filled(
         drafts.steps.insert(0, write);
         return drafts;
     }
-
-    let finish = Finish::Fill { table: found.to_string(), columns: names.clone() };
-    let batches = drafts.steps.iter().find_map(|draft| match &draft.step.forward {
-        Action::Backfill(batches) => Some(batches.clone()),
-        _ => None,
-    });
     let Some(batches) = batches else { return drafts.with_hazard(hazard!(OldRowsKeepDefault { column: shown })) };
 
-    if let ([column], Some(value)) = (&columns[..], value)
-        && can_have_trigger(rule, found, update, column)
-    {
-        let trigger = trigger(found, column, &value, batches.only_where.as_deref());
-        let create = found.ddl(
-            format!("fill {shown} as rows are written"),
-            Phase::Expand,
-            trigger.create(),
-            trigger.drop(),
-        );
-        let mut create =
-            create.why("Clients that do not know the column get the value of the UPDATE.").scaffolding();
-        create.impact = SHARE_ROW_EXCLUSIVE.on(found);
-        let stop = found.ddl(format!("stop filling {shown}"), Phase::Validate, trigger.drop(), trigger.create());
-        let stop = stop.can_follow_release().finishes(finish).why("No client is left that leaves the column out.");
+    let later = Later { statements: rule.later, found };
+    let trigger = match (&columns[..], &value) {
+        ([column], Some(value)) => trigger(rule, &later, update, column, value, batches.only_where.as_deref()),
+        _ => None,
+    };
+    let starts_as_null = columns.iter().all(|column| column.nullable && column.default.is_none());
+    let is_filled_again = starts_as_null
+        && match &trigger {
+            Some(trigger) => trigger.misses_inserts(),
+            None => names.iter().any(|name| later.forbids_null(name)) || later.drops_source_of(rule.statement),
+        };
+    let has_default = |column: &&Column| column.default.is_some() || later.default_of(&column.name).is_some();
+
+    match &trigger {
+        Some(trigger) if !trigger.dropped_sources.is_empty() => {
+            let sources = joined(&trigger.dropped_sources, ", ", |source| found.display_name(&source.name));
+            drafts.warn(hazard!(FollowsUpdate { column: shown, sources }));
+        }
+        _ if columns.iter().any(has_default) || (trigger.is_none() && !is_filled_again) => {
+            drafts.warn(hazard!(OldRowsKeepDefault { column: shown }));
+        }
+        Some(trigger) if !trigger.is_constant() => drafts.warn(hazard!(UpdatesNotFollowed { column: shown })),
+        _ => {}
+    }
+
+    let finish = Finish::Fill { table: found.to_string(), columns: names.clone() };
+    drafts.steps.extend((trigger.is_some() || is_filled_again).then_some(write));
+    if is_filled_again {
+        drafts.steps.push(again(found, &names, &shown, batches.clone()).finishes(finish.clone()));
+        drafts.warn(hazard!(NullUntilRefilled { column: shown }));
+    }
+    if let Some(trigger) = trigger {
+        let [create, stop] = trigger_steps(found, &shown, &trigger);
         drafts.steps.insert(0, create);
-        drafts.steps.extend([write, stop]);
-        return drafts.with_hazard(hazard!(FollowsUpdate { column: shown }));
+        drafts.steps.push(stop.finishes(finish));
     }
-    if !columns.iter().all(|column| column.nullable && column.default.is_none()) {
-        return drafts.with_hazard(hazard!(OldRowsKeepDefault { column: shown }));
+    drafts
+}
+
+/// What the rest of the change does to the table.
+struct Later<'a> {
+    statements: &'a [Statement],
+    found: &'a TableInfo,
+}
+
+impl Later<'_> {
+    fn actions(&self) -> impl Iterator<Item = &TableAction> {
+        self.statements.iter().filter_map(Statement::parsed).flat_map(|statement| match statement {
+            sql::Statement::AlterTable(alter) if Name::of(&alter.table) == self.found.name => &alter.actions[..],
+            _ => &[],
+        })
     }
-    drafts.steps.extend([write, again(found, &names, &shown, batches).finishes(finish)]);
-    drafts.with_hazard(hazard!(NullUntilRefilled { column: shown }))
+
+    fn changes_of(&self, name: &str) -> impl Iterator<Item = &ColumnChange> {
+        self.actions().filter_map(move |action| match action {
+            TableAction::AlterColumn { column, change } if column == name => Some(change),
+            _ => None,
+        })
+    }
+
+    fn forbids_null(&self, column: &str) -> bool {
+        self.changes_of(column).any(|change| matches!(change, ColumnChange::SetNotNull))
+    }
+
+    /// The last default that the column is given.
+    fn default_of(&self, column: &str) -> Option<String> {
+        let defaults = self.changes_of(column).filter_map(|change| match change {
+            ColumnChange::SetDefault(default) => Some(default.to_string()),
+            _ => None,
+        });
+        defaults.last()
+    }
+
+    fn drops(&self, name: &str) -> bool {
+        self.actions().any(|action| matches!(action, TableAction::DropColumn { column, .. } if column == name))
+    }
+
+    /// True when a column or a table goes that the statement may read, in any table.
+    fn drops_source_of(&self, statement: &Statement) -> bool {
+        let tokens = lex(&statement.sql);
+        let is_read = |name: &str| tokens.iter().any(|token| token.names(name));
+        self.statements.iter().filter_map(Statement::parsed).any(|later| match later {
+            sql::Statement::AlterTable(alter) if is_read(&alter.table.name) => {
+                let mut actions = alter.actions.iter();
+                actions.any(|action| matches!(action, TableAction::DropColumn { column, .. } if is_read(column)))
+            }
+            sql::Statement::DropObjects(drop) if drop.kind == ObjectKind::Table => {
+                drop.objects.iter().any(|table| is_read(&table.name.name))
+            }
+            _ => false,
+        })
+    }
 }
 
 fn updates_any(statement: &Statement, found: &TableInfo, columns: &[String]) -> bool {
@@ -74,59 +147,66 @@ fn updates_any(statement: &Statement, found: &TableInfo, columns: &[String]) -> 
     Name::of(&update.table.name) == found.name && update.columns().iter().any(|column| columns.contains(column))
 }
 
-/// A trigger reads other tables only for a column that the new release never expects to be NULL.
-fn can_have_trigger(rule: &RuleContext<'_>, found: &TableInfo, update: &Update, column: &Column) -> bool {
-    let tokens = lex(&rule.statement.sql);
-    let reads_others = !update.from.is_empty() || tokens.iter().any(|token| token.is_word("select"));
-    let forbids_null = |action: &TableAction| matches!(action, TableAction::AlterColumn { column: name, change: ColumnChange::SetNotNull } if *name == column.name);
-    let becomes_not_null = rule.later.iter().filter_map(Statement::parsed).any(|later| {
-        matches!(later, sql::Statement::AlterTable(alter) if Name::of(&alter.table) == found.name && alter.actions.iter().any(forbids_null))
-    });
-    // A trigger before the write does not see generated columns.
-    let mut generated = found.table.columns.iter().filter(|other| other.generated.is_some());
+/// `None` if there is nothing for a trigger to do, or it could not do that safely.
+fn trigger<'a>(
+    rule: &RuleContext<'_>,
+    later: &Later<'a>,
+    update: &Update,
+    column: &'a Column,
+    value: &'a str,
+    condition: Option<&'a str>,
+) -> Option<FillTrigger<'a>> {
+    let (found, tokens) = (later.found, lex(&rule.statement.sql));
+    let is_source = |other: &&Column| {
+        other.name != column.name && [value].into_iter().chain(condition).any(|sql| mentions(sql, &other.name))
+    };
+    let sources = Vec::from_iter(found.table.columns.iter().filter(is_source));
+    let (fills_null, last_default) = (later.forbids_null(&column.name), later.default_of(&column.name));
+
     let has_known_start =
-        can_be_on_both(column.default.as_deref()) && (column.nullable || column.default.is_some());
-    // A variable of a domain that rejects NULL cannot be declared.
-    has_known_start
+        [&column.default, &last_default].iter().all(|default| can_be_on_both(default.as_deref()))
+            && (column.nullable || column.default.is_some());
+    // A trigger reads other tables only for a column that the new release never expects to be NULL.
+    let reads_others = !update.from.is_empty() || tokens.iter().any(|token| token.is_word("select"));
+    // A variable of a domain that rejects NULL cannot be declared, and a trigger before the write does not see generated columns.
+    let is_possible = has_known_start
         && rule.catalog.domain(&column.data_type).is_none()
-        && (!reads_others || becomes_not_null)
-        && !generated.any(|other| references::mentions(&rule.statement.sql, &other.name))
-        && !tokens.iter().any(|token| token.names("nextval"))
+        && (!reads_others || fills_null)
+        && sources.iter().all(|source| source.generated.is_none())
+        && !tokens.iter().any(|token| token.names("nextval"));
+
+    let dropped = Vec::from_iter(sources.into_iter().filter(|source| later.drops(&source.name)));
+    // The new release leaves a dropped column at its default, so any other value is the old release's.
+    let shows_writer = |source: &&Column| {
+        !move_sequence::is_numbered(source)
+            && source.default.as_deref().is_none_or(is_constant)
+            && later.default_of(&source.name).is_none()
+    };
+    // A value that builds on the column itself must not be computed by both the trigger and a batch.
+    let can_follow = dropped.iter().all(shows_writer) && !mentions(value, &column.name);
+    let dropped_sources = if can_follow { dropped } else { Vec::new() };
+
+    let is_needed = (fills_null && column.nullable) || !dropped_sources.is_empty();
+    (is_possible && is_needed).then_some(FillTrigger {
+        found,
+        column,
+        value,
+        condition,
+        fills_null,
+        last_default,
+        dropped_sources,
+    })
 }
 
-/// Computes the column for an INSERT that leaves it at its default. In an UPDATE that does not write it, the column follows the row as
-/// long as it has the computed value.
-fn trigger(found: &TableInfo, column: &Column, value: &str, condition: Option<&str>) -> Trigger {
-    let (name, unset) = (quote(&column.name), column.default.as_deref().unwrap_or("NULL"));
-    let [value, condition] =
-        [value, condition.unwrap_or("true")].map(|sql| sync::over_row("lockstep_row", &found.name, sql));
-    let compute = |row: &str| {
-        format!(
-            "      lockstep_row := {row};\n      lockstep_row.{name} := lockstep_unset;\n      lockstep_value := lockstep_unset;\n      \
-             IF {condition} THEN\n        lockstep_value := {value};\n      END IF;\n"
-        )
-    };
-    let is_same = |one: &str, other: &str| format!("NOT ({})", sync::differs(one, other));
-    let (old, new) = (format!("OLD.{name}"), format!("NEW.{name}"));
-    let assign =
-        if column.nullable { "lockstep_value".to_owned() } else { format!("COALESCE(lockstep_value, {new})") };
-
-    // An error of the expression must not fail the client's write.
-    let body = format!(
-        "  BEGIN\n    lockstep_unset := {unset};\n    IF TG_OP = 'INSERT' THEN\n      lockstep_follows := {};\n    \
-         ELSIF {} THEN\n{}      lockstep_follows := {};\n    END IF;\n    \
-         IF lockstep_follows THEN\n{}      {new} := {assign};\n    END IF;\n  EXCEPTION WHEN OTHERS THEN NULL;\n  END;\n",
-        is_same(&new, "lockstep_unset"),
-        is_same(&new, &old),
-        compute("OLD"),
-        is_same(&old, "lockstep_value"),
-        compute("NEW"),
-    );
-    let type_of = format!("{}.{name}%TYPE", found.sql());
-    let declarations = format!(
-        "  lockstep_row record;\n  lockstep_follows boolean := false;\n  lockstep_unset {type_of};\n  lockstep_value {type_of};\n"
-    );
-    Trigger::new(&found.name, "derive", &column.name, &declarations, &body)
+/// The steps that create and drop the trigger.
+fn trigger_steps(found: &TableInfo, shown: &str, trigger: &FillTrigger<'_>) -> [Draft; 2] {
+    let trigger = trigger.build();
+    let create =
+        found.ddl(format!("fill {shown} as rows are written"), Phase::Expand, trigger.create(), trigger.drop());
+    let mut create = create.why("Clients that do not know the column get the value of the UPDATE.").scaffolding();
+    create.impact = SHARE_ROW_EXCLUSIVE.on(found);
+    let stop = found.ddl(format!("stop filling {shown}"), Phase::Validate, trigger.drop(), trigger.create());
+    [create, stop.can_follow_release().why("No client is left that leaves the column out.")]
 }
 
 /// The batches once more, for the rows that the old release has inserted since.

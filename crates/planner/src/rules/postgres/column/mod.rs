@@ -8,6 +8,7 @@ pub(crate) mod conversion;
 pub(crate) mod derived;
 pub(crate) mod drop_column;
 pub(crate) mod fill;
+mod fill_trigger;
 pub(crate) mod identity;
 pub(crate) mod key_swap;
 pub(crate) mod misfits;

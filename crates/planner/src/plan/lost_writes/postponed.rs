@@ -1,0 +1,201 @@
+//! A DELETE of an upgrade runs after the old release has left: that release may still need the rows.
+//!
+//! By then both releases have written rows that the statement was never meant for. So the rows are noted in its place before the
+//! deployment, and it waits for an operator if it finds any other.
+
+use super::Copies;
+use super::deletes::{Clauses, cascade, refers, restrict};
+use crate::catalog::Catalog;
+use crate::draft::{Draft, Drafts, Finish, Role, assertion};
+use crate::name::joined;
+use crate::plan::drafting::Drafted;
+use crate::rules::copied_rows::CopiedRows;
+use crate::rules::outline::Outline;
+use crate::rules::strategy::removal;
+use crate::script::Statement;
+use crate::tokens::plain_words;
+use crate::wording::hazard;
+use lockstep_core::Engine;
+use lockstep_core::schema::{Column, Table};
+use lockstep_core::step::{Assertion, Phase};
+use lockstep_sql::{Write, quote};
+use std::collections::BTreeMap;
+
+/// A DELETE that reaches more tables by cascades, or one table again and again, is not postponed.
+const TABLES_MAX: usize = 16;
+
+/// A DELETE that waits for the old release.
+pub(super) struct Postponed {
+    /// The position of the statement.
+    at: usize,
+    target: Reached,
+}
+
+/// A table that loses rows to the DELETE.
+struct Reached {
+    name: String,
+    /// Unique within the DELETE.
+    number: usize,
+    /// Those that the old release has.
+    columns: Vec<Column>,
+    /// The tables that its cascades reach, each with the columns of its key.
+    children: Vec<(Vec<(String, String)>, Self)>,
+}
+
+impl Reached {
+    /// `None` when more tables are reached than are `left`.
+    fn find(
+        engine: Engine,
+        catalog: &Catalog,
+        (name, table): (&String, &Table),
+        left: &mut usize,
+    ) -> Option<Self> {
+        *left = left.checked_sub(1)?;
+        let (number, mut children) = (*left, Vec::new());
+        for child in &catalog.schema.tables {
+            for key in child.1.constraints.values().filter_map(|key| cascade(engine, key, (name, table))) {
+                children.push((key, Self::find(engine, catalog, child, left)?));
+            }
+        }
+        let is_old = |column: &&Column| {
+            catalog.is_created_here(name) || !catalog.is_column_created_here(name, &column.name)
+        };
+        Some(Self {
+            name: name.clone(),
+            number,
+            columns: table.columns.iter().filter(is_old).cloned().collect(),
+            children,
+        })
+    }
+
+    fn alias(&self) -> String {
+        format!("lockstep_child_{}", self.number)
+    }
+
+    /// Of the table, and of a row: all tables share one helper table.
+    fn digests(&self, rows: &CopiedRows<'_>, row: &str) -> (String, String) {
+        let columns = self.columns.iter().map(|column| format!("{row}.{}", quote(rows.engine, &column.name)));
+        (rows.digest([self.number.to_string()].into_iter()), rows.digest(columns))
+    }
+
+    /// A condition that the row, or one that goes with it, was written since it was noted.
+    fn was_written(&self, rows: &CopiedRows<'_>, row: &str) -> String {
+        let of_children = joined(&self.children, "", |(key, child)| {
+            let alias = child.alias();
+            let (table, refers) = (rows.table_sql(&child.name), refers(rows.engine, key, &alias, row));
+            let was_written = child.was_written(rows, &alias);
+            format!(" OR EXISTS (SELECT 1 FROM {table} AS {alias} WHERE {refers} AND {was_written})")
+        });
+        format!("({}{of_children})", rows.is_not_noted(self.digests(rows, row)))
+    }
+
+    /// Adds the queries for the digests of its rows that go, and of their children. `select` makes a query of those rows from a list.
+    fn note(&self, rows: &CopiedRows<'_>, row: &str, select: &dyn Fn(&str) -> String, queries: &mut Vec<String>) {
+        let (key, value) = self.digests(rows, row);
+        queries.push(select(&format!("{key}, {value}")));
+        for (key, child) in &self.children {
+            let alias = child.alias();
+            let has_parent = format!("EXISTS ({} AND {})", select("1"), refers(rows.engine, key, &alias, row));
+            let table = rows.table_sql(&child.name);
+            child.note(
+                rows,
+                &alias,
+                &|list| format!("SELECT {list} FROM {table} AS {alias} WHERE {has_parent}"),
+                queries,
+            );
+        }
+    }
+}
+
+impl Copies {
+    /// Names the tables in use from which the statements of one rule delete, and notes a DELETE that is postponed.
+    pub(in crate::plan) fn note_lost_rows(
+        &mut self,
+        (at, statements): (usize, &[Statement]),
+        catalog: &Catalog,
+        drafts: &mut Drafts,
+    ) {
+        let engine = self.engine;
+        // REPLACE and MERGE count as deletes in an outline.
+        let says_delete = |one: &&Statement| plain_words(engine, &one.sql).iter().any(|word| word == "delete");
+        let deleting = statements.iter().filter(|one| one.is_of_upgrade()).filter(says_delete);
+        let writes = Vec::from_iter(deleting.flat_map(|statement| Outline::of(engine, statement).writes));
+        let is_plain = matches!(
+            (statements, &writes[..], &drafts.steps[..]),
+            ([_], [_], [step]) if Clauses::of(engine, &step.step.forward).is_some()
+        );
+
+        for delete in writes.iter().filter(|written| written.write == Write::Delete) {
+            let Some((name, table)) = catalog.schema.tables.iter().find(|(name, _)| delete.is_of(engine, name))
+            else {
+                continue;
+            };
+            if catalog.is_created_here(name) {
+                continue;
+            }
+            let size = catalog.rows(name).map(|rows| format!(" (it has about {rows})")).unwrap_or_default();
+            let reached = || Reached::find(engine, catalog, (name, table), &mut { TABLES_MAX });
+            if let Some(target) = (is_plain && statements[0].deletes_late).then(reached).flatten() {
+                self.postponed.push(Postponed { at, target });
+                drafts.warn(hazard!(RowsDeletedLate { table: name, size }));
+            } else {
+                drafts.warn(hazard!(RowsDeletedEarly { table: name, size }));
+            }
+        }
+    }
+
+    pub(super) fn is_postponed(&self, at: usize) -> bool {
+        self.postponed.iter().any(|postponed| postponed.at == at)
+    }
+
+    /// Moves each such DELETE, and the steps that follow it, behind a switch.
+    pub(super) fn postpone(&self, drafted: &mut Drafted<'_>) {
+        for (index, Postponed { at, target }) in self.postponed.iter().enumerate() {
+            let steps = &mut drafted[*at].1.steps;
+            let number = self.sources.len() + self.deletions.len() + index + 1;
+            let is_guarded = self.is_guarded(*at) && target.children.is_empty();
+            let note = if is_guarded { None } else { self.guard_own_rows(target, number, steps) };
+
+            // `release finish` approves it.
+            steps[0].step.needs_approval = true;
+            let late = steps.drain(..).map(|draft| draft.can_follow_release().finishes(Finish::DeleteRows));
+            let switch = removal::do_without(format!("the deleted rows of {}", target.name));
+            *steps = note.into_iter().flatten().chain([switch]).chain(late).collect();
+        }
+    }
+
+    /// Restricts the DELETE in `steps` to the rows that it would have removed in its place. Returns the steps that note those.
+    fn guard_own_rows(&self, target: &Reached, number: usize, steps: &mut Vec<Draft>) -> Option<[Draft; 2]> {
+        let rows = CopiedRows {
+            engine: self.engine,
+            number,
+            names: [&target.name, &target.name],
+            destination: None,
+            // `Reached` has the digests.
+            table: &Table::default(),
+            renamed: &BTreeMap::new(),
+            columns: Vec::new(),
+            is_whole_table: false,
+            misses_inserts: true,
+            has_own_deletes: true,
+        };
+        let original = steps[0].clone();
+        let clauses = Clauses::of(self.engine, &original.step.forward)?;
+        let written = restrict(self.engine, &original, &mut steps[0], |row| target.was_written(&rows, row))?;
+        steps[0].require([check(&rows, &written)]);
+        steps.push(rows.discard(Phase::Backfill).role(Role::RowWrite));
+        let mut queries = Vec::new();
+        target.note(&rows, &clauses.row, &|list| clauses.select(list), &mut queries);
+        Some(rows.note_by(Phase::Backfill, rows.fill_by(&queries.join(" UNION "))))
+    }
+}
+
+/// The DELETE waits while the query finds a `written` row, until an operator says what becomes of such rows.
+pub(super) fn check(rows: &CopiedRows<'_>, written: &str) -> Assertion {
+    let (keep, is_kept) = rows.keep_written();
+    let claim = format!(
+        "the DELETE removes no row that was written since the upgrade began (as the agent's user, keep such rows: {keep}; or delete them too: DELETE FROM {})",
+        rows.helper()
+    );
+    assertion(claim, format!("{written} AND NOT {is_kept}"))
+}
