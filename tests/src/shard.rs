@@ -252,8 +252,8 @@ impl Shards {
         let sql = match (self.engine, goes_on) {
             (Engine::Postgres, false) => "SELECT pg_wal_replay_pause()",
             (Engine::Postgres, true) => "SELECT pg_wal_replay_resume()",
-            (_, false) => "STOP SLAVE SQL_THREAD",
-            (_, true) => "START SLAVE SQL_THREAD",
+            (_, false) => "STOP REPLICA SQL_THREAD",
+            (_, true) => "START REPLICA SQL_THREAD",
         };
         self.connect(replica).await.batch(sql).await.unwrap_or_else(|error| panic!("{replica}: {error}"));
     }

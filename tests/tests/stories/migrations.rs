@@ -15,7 +15,7 @@ use lockstep_tests::wait;
 use std::path::Path;
 use std::process::{Output, Stdio};
 
-const EMAIL: &str = "ALTER TABLE users ADD COLUMN email text;
+const EMAIL: &str = "ALTER TABLE users ADD COLUMN email varchar(200);
 UPDATE users SET email = lower(mail);
 CREATE INDEX users_by_email ON users (email);";
 
