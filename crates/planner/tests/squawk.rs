@@ -104,11 +104,7 @@ const ALLOWED: [(&str, &str, &[&str]); 52] = [
         &["exchange", "exchange_apart", "rename_table_under_view", "view_again_with_grant", "view_drop_cascade"],
     ),
     ("ban-drop-function", EXCHANGED, &["exchange"]),
-    (
-        "ban-drop-function",
-        OWN,
-        &["update_from_table_of_the_change", "update_new_column_not_null", "update_of_new_column"],
-    ),
+    ("ban-drop-function", OWN, &["update_new_column_not_null"]),
     ("renaming-object", NO_CLIENT, &["replace_unique_index_same_name"]),
     ("ban-drop-not-null", MORE, &["drop_column", "drop_column_revert", "drop_not_null"]),
     (
@@ -134,6 +130,7 @@ const ALLOWED: [(&str, &str, &[&str]); 52] = [
             "drop_table_the_change_made",
             "drop_what_the_change_made",
             "foreign_table",
+            "update_from",
             "update_from_table_of_the_change",
             "update_small_without_key",
         ],

@@ -7,7 +7,7 @@
 //! * `-- nowhere`: queries that return no row in the end, after these writes.
 //!
 //! Lines before the first part say what else is expected: `-- gap: CODE` for each reason why both releases cannot run, `-- refused: TEXT`,
-//! `-- hazard: CODE`, `-- no hazard: CODE`, and `-- steps: NUMBER`. With `-- writes before: STEP`, the application writes before the first step whose name
+//! `-- hazard: CODE`, `-- no hazard: CODE`, `-- advice: TEXT` of a hazard or of a gap's remedy, and `-- steps: NUMBER`. With `-- writes before: STEP`, the application writes before the first step whose name
 //! begins so. With `-- remedy: TEXT`, a step must wait, and the statement behind `TEXT: ` in its obstacle is the repair. Lines `-- rows: TABLE NUMBER` are those of a golden.
 
 use super::{Upgrade, forward, meeting_point, outline};
@@ -83,6 +83,11 @@ impl Case {
         let codes = Vec::from_iter(messages.map(|message| message.code.as_str()));
         ensure!(self.expected("hazard").iter().all(|code| codes.contains(code)), "other hazards: {codes:?}");
         ensure!(!self.expected("no hazard").iter().any(|code| codes.contains(code)), "more hazards: {codes:?}");
+        let hazards =
+            plan.statements.iter().flat_map(|statement| &statement.messages).map(|message| &message.text);
+        let texts = Vec::from_iter(hazards.chain(plan.gaps.iter().map(|gap| &gap.remedy)));
+        let is_given = |advice: &&str| texts.iter().any(|text| text.contains(advice));
+        ensure!(self.expected("advice").iter().all(is_given), "other advice: {texts:#?}");
         let steps = plan.change.steps.len().to_string();
         ensure!(self.expected("steps").iter().all(|count| *count == steps), "{steps} steps");
         Ok(())
@@ -110,7 +115,7 @@ impl Case {
                 finish = rest;
             }
             ensure!(!finish.is_empty(), "no step has waited");
-            if !self.expected("writes before").is_empty() {
+            if !self.expected("writes before").is_empty() && remedy.is_none() {
                 // As if the writes had come after the step's last check.
                 stand.execute(&finish[0].name, &finish[0].forward).await?;
             }

@@ -166,7 +166,7 @@ mod tests {
 
     #[test]
     fn each_reason_for_an_approval_is_shown() {
-        let sql = "ALTER TABLE users ALTER mail TYPE varchar; DELETE FROM users";
+        let sql = "ALTER TABLE users ALTER mail TYPE varchar; UPDATE users SET mail = ''";
         let release = ReleaseName { app: "shop".to_owned(), version: "2".to_owned() };
         let screen = upgrade(&release, &Upgrade::of(sample::upgrade_plan(&[("0002_mail", sql)])), Look::PLAIN);
         assert!(screen.contains("clients have prepared") && screen.contains("it cannot be reverted"), "{screen}");

@@ -41,6 +41,11 @@ impl<'a> Operation<'a> {
         self.drafts.job_tables().is_some()
     }
 
+    /// True when it fills a column for the old release's rows until that release has left.
+    pub(super) fn keeps_filling(&self) -> bool {
+        self.late.iter().any(|placed| matches!(placed.draft.finish, Some(Finish::Fill { .. })))
+    }
+
     pub(super) fn is_postponed_delete(&self) -> bool {
         self.late.iter().any(|placed| placed.draft.finish == Some(Finish::DeleteRows))
     }
@@ -118,11 +123,17 @@ impl<'a> Operation<'a> {
             || finishes.is_some_and(|finishes| finishes.iter().all(|finish| self.suits(finish, earlier)))
     }
 
-    /// True when it works with the rows that `earlier` has yet to delete. Another postponed DELETE only notes its rows meanwhile.
+    /// True when it works with the rows that `earlier` has yet to delete. Another postponed DELETE only notes its own rows meanwhile,
+    /// which must not depend on those of another table.
     fn can_precede_delete(&self, earlier: &Self) -> bool {
         let loses_rows = |table: &str| earlier.written_rows().any(|rows| rows.owner() == table);
-        let checks_values = |edit: &ColumnEdit| {
-            loses_rows(&edit.table) && matches!(edit.kind, Edit::ForbidsNull | Edit::Redefined)
+        if self.is_postponed_delete() {
+            let is_own = |table: &str| self.written_rows().any(|rows| rows.owner() == table);
+            let mut used = self.access.claims().iter().map(|claim| claim.object.owner());
+            return !used.any(|table| loses_rows(table) && !is_own(table));
+        }
+        let depends_on_rows = |edit: &ColumnEdit| {
+            loses_rows(&edit.table) && matches!(edit.kind, Edit::ForbidsNull | Edit::Redefined | Edit::Renamed)
         };
         let is_plain_index = |draft: &Draft| draft.index.as_ref().is_some_and(|work| !work.is_unique);
         let may_add_key = self.written().any(|own| own.kind == "index" && loses_rows(own.owner()))
@@ -130,8 +141,8 @@ impl<'a> Operation<'a> {
         // The DELETE would not know of a new cascade.
         let may_refer_to_rows = self.access.adds_foreign_key
             && self.access.claims().iter().any(|claim| loses_rows(claim.object.owner()));
-        let needs_rows_gone = may_add_key || may_refer_to_rows || self.access.edits.iter().any(checks_values);
-        self.is_postponed_delete() || !(self.is_job() || self.meets(earlier) || needs_rows_gone)
+        let needs_rows_gone = may_add_key || may_refer_to_rows || self.access.edits.iter().any(depends_on_rows);
+        !(self.is_job() || self.meets(earlier) || needs_rows_gone)
     }
 
     /// The object that `earlier` removes, and whose name this operation takes.

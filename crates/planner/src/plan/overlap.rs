@@ -15,7 +15,7 @@ use crate::draft::Effect;
 use crate::footprint::Created;
 use crate::rules::rewrite;
 use crate::script::Statement;
-use crate::wording::{DROP_KEY_EARLY, GapCause, message};
+use crate::wording::{DROP_KEY_EARLY, GapCause, REPEAT_FILL, message};
 use std::ops::RangeInclusive;
 
 /// How often the statements are planned, at most.
@@ -168,5 +168,6 @@ fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked
     let steps = earlier.late.iter().map(|placed| &placed.draft);
     let step = steps.min_by_key(|draft| arrange::is_switch(draft)).map_or("", |draft| &draft.step.name);
     let edit = if compatible::only_drops_indexes(earlier.drafts) { DROP_KEY_EARLY } else { "" };
-    message!(GapCause DependsOnLateStep { step, line, edit })
+    let repeat = if earlier.keeps_filling() { REPEAT_FILL } else { "" };
+    message!(GapCause DependsOnLateStep { step, line, edit, repeat })
 }

@@ -113,7 +113,12 @@ pub(crate) fn written_at_once_because<D: Dialect>(
     let called: BTreeSet<String> = usage::names(&written.behind(&expressions)).collect();
     let is_queried = |table: &str| relations.iter().any(|relation| usage::may_be(engine, relation, table));
     let own = usage::own_name(engine, table);
-    if called.contains(&own) || (is_queried(table) && written.reads_what_it_writes(&expressions)) {
+    // No client writes a new column between the computation and the batches.
+    let is_new = |column: &String| catalog.is_column_created_here(table, column);
+    let is_of_new_columns = !clauses.assigned.is_empty() && clauses.assigned.iter().all(is_new);
+    if called.contains(&own)
+        || (is_queried(table) && !is_of_new_columns && written.reads_what_it_writes(&expressions))
+    {
         return Some(depends_on_others(table));
     }
 

@@ -4,8 +4,8 @@ messages! {
     /// Why a step that the new release needs must wait until the old release has left.
     pub(crate) enum GapCause[2];
 
-    DependsOnLateStep { step, line, edit }: "it depends on `{step}` (line {line}), which would break the running release",
-        "{edit}split the files after line {line}: deploy the first part with one release, and the rest with the next";
+    DependsOnLateStep { step, line, edit, repeat }: "it depends on `{step}` (line {line}), which would break the running release",
+        "{edit}split the files after line {line}: deploy the first part with one release, and the rest with the next{repeat}";
     NameStillInUse { name, line }: "the running release uses {name} until line {line} has run, and the new release means something else by that name",
         "choose another name; or split the files after line {line}: deploy the first part with one release, and the rest with the next";
     NeedsLateStep { step }: "the new release needs `{step}`, which can only run once the running release has left",
@@ -19,3 +19,7 @@ messages! {
 
 /// The `edit` of a gap whose late step drops a unique key.
 pub(crate) const DROP_KEY_EARLY: &str = "if the running release needs that key neither for upserts nor against duplicates, write `-- lockstep: compatible` above its drop; otherwise ";
+
+/// The `repeat` of a gap whose late step belongs to the fill of a new column.
+pub(crate) const REPEAT_FILL: &str =
+    "; begin the second part by filling the rows that were written in between, since the first part misses them";

@@ -52,10 +52,11 @@ messages! {
          until that row is corrected; a key or check of the column can still reject the write";
     ObjectLost: "the last step cannot be reverted, unless `-- lockstep: revert STATEMENT` says how";
     Opaque: "the planner does not know what this statement locks, reads or writes";
-    RowsDeletedEarly { table, size }: "the running release loses these rows of {table}{size} before the deployment";
-    RowsDeletedLate { table, size }: "these rows of {table}{size} are deleted after older releases have left, and the new release sees \
-         them until then; the DELETE waits for your decision if it finds a row that was written meanwhile. If the running release does \
-         not need the rows, `-- lockstep: compatible` deletes them before the deployment";
+    RowsDeletedEarly { table, size, cascades }:
+        "before the deployment, the running release loses the rows that this deletes from {table}{size}{cascades}";
+    RowsDeletedLate { table, size, cascades }: "after older releases have left, this deletes rows from {table}{size}{cascades}. The new \
+         release sees them until then, and the DELETE waits for your decision if it finds a row that was written meanwhile. If the running \
+         release does not need the rows, `-- lockstep: compatible` deletes them before the deployment";
     RowsLost: "the last step cannot be taken back: the rows are gone";
     TriggerFiresForAll { table }: "from this step on, every client's writes to `{table}` fire the trigger";
     TwoFormsBreakInsert { column }: "for a while `SELECT *` shows {column} in two forms, and an INSERT without a list of \

@@ -64,7 +64,7 @@ macro_rules! notice {
 pub use hazards::Hazard;
 pub use notices::Notice;
 pub(crate) use {
-    gaps::{DROP_KEY_EARLY, GapCause},
+    gaps::{DROP_KEY_EARLY, GapCause, REPEAT_FILL},
     hazard, message, notice, refusal,
     refusals::Refused,
 };

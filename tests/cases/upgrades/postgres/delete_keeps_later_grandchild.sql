@@ -1,5 +1,6 @@
 -- A cascade would take a row of the new release along, so the DELETE waits. Its parents stay with it.
 -- hazard: rows_deleted_late
+-- advice: its cascades reach public.prices, public.orders
 -- remedy: keep such rows
 CREATE TABLE plans (id int PRIMARY KEY);
 CREATE TABLE prices (id int PRIMARY KEY, plan_id int, FOREIGN KEY (plan_id) REFERENCES plans (id) ON DELETE CASCADE);

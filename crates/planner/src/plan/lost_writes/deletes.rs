@@ -1,14 +1,14 @@
 //! A DELETE may count on an earlier statement to have saved some rows, by changing them or by copying them. That statement misses the rows
 //! that clients write afterwards. The DELETE waits while it would remove such a row, also by a cascade, and skips one that is written while it runs.
 
-use super::{Copies, Source, postponed};
+use super::{Copies, Source};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Role, assertion};
 use crate::name::joined;
 use crate::plan::drafting::Drafted;
 use crate::rules::copied_rows::CopiedRows;
 use crate::rules::outline::{KeyOutline, Outline, is_table};
-use crate::script::Statement;
+use crate::script::{Line, Statement};
 use crate::tokens::{Reader, plain_words, tokens};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
@@ -63,9 +63,12 @@ impl Copies {
         }
     }
 
-    /// True when the DELETE at this position already compares the rows of its own table.
-    pub(super) fn is_guarded(&self, at: usize) -> bool {
-        self.deletions.iter().any(|deletion| deletion.at == at && deletion.cascade.is_empty())
+    /// The line of the first statement that the DELETE at this position may count on.
+    pub(super) fn line_saving_rows_of(&self, at: usize) -> Option<&Line> {
+        self.deletions
+            .iter()
+            .find(|deletion| deletion.at == at)
+            .map(|deletion| &self.sources[deletion.source].line)
     }
 
     /// Puts the steps that note the rows before each earlier statement, and has the DELETE compare them.
@@ -73,6 +76,7 @@ impl Copies {
         // As written: one DELETE may get several conditions.
         let steps =
             Vec::from_iter(self.deletions.iter().map(|deletion| drafted[deletion.at].1.steps.first().cloned()));
+        let postponed = Vec::from_iter(self.postponed.iter().map(|delete| drafted[delete.at].1.steps[0].clone()));
         let mut notes = Vec::new();
         for (number, (deletion, original)) in self.deletions.iter().zip(steps).enumerate() {
             let (source, Some(original)) = (&self.sources[deletion.source], original) else { continue };
@@ -99,7 +103,6 @@ impl Copies {
             let is_written = |row: &str| deletion.removes_written_row(&rows, row);
             let written = deletion.is_plain.then(|| restrict(self.engine, &original, &mut steps[0], is_written));
             let check = match written.flatten() {
-                Some(written) if self.is_postponed(deletion.at) => postponed::check(&rows, &written),
                 Some(written) => assertion(claim("delete by hand those that should go"), written),
                 // If the DELETE cannot take another condition, as in a block, every written row counts.
                 None => {
@@ -113,7 +116,7 @@ impl Copies {
             let phase = drafted[source.copy].1.steps[0].step.phase;
             notes.push((source.copy, source.note(&rows, phase)));
         }
-        self.postpone(drafted);
+        self.postpone(drafted, postponed);
         for (copy, note) in notes {
             drafted[copy].1.steps.splice(0..0, note);
         }

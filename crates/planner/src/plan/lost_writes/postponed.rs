@@ -12,11 +12,11 @@ use crate::plan::drafting::Drafted;
 use crate::rules::copied_rows::CopiedRows;
 use crate::rules::outline::Outline;
 use crate::rules::strategy::removal;
-use crate::script::Statement;
+use crate::script::{Line, Statement};
 use crate::tokens::plain_words;
 use crate::wording::hazard;
 use lockstep_core::Engine;
-use lockstep_core::schema::{Column, Table};
+use lockstep_core::schema::Table;
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_sql::{Write, quote};
 use std::collections::BTreeMap;
@@ -27,7 +27,7 @@ const TABLES_MAX: usize = 16;
 /// A DELETE that waits for the old release.
 pub(super) struct Postponed {
     /// The position of the statement.
-    at: usize,
+    pub(super) at: usize,
     target: Reached,
 }
 
@@ -36,8 +36,7 @@ struct Reached {
     name: String,
     /// Unique within the DELETE.
     number: usize,
-    /// Those that the old release has.
-    columns: Vec<Column>,
+    columns: Vec<String>,
     /// The tables that its cascades reach, each with the columns of its key.
     children: Vec<(Vec<(String, String)>, Self)>,
 }
@@ -57,15 +56,8 @@ impl Reached {
                 children.push((key, Self::find(engine, catalog, child, left)?));
             }
         }
-        let is_old = |column: &&Column| {
-            catalog.is_created_here(name) || !catalog.is_column_created_here(name, &column.name)
-        };
-        Some(Self {
-            name: name.clone(),
-            number,
-            columns: table.columns.iter().filter(is_old).cloned().collect(),
-            children,
-        })
+        let columns = table.columns.iter().map(|column| column.name.clone()).collect();
+        Some(Self { name: name.clone(), number, columns, children })
     }
 
     fn alias(&self) -> String {
@@ -74,7 +66,7 @@ impl Reached {
 
     /// Of the table, and of a row: all tables share one helper table.
     fn digests(&self, rows: &CopiedRows<'_>, row: &str) -> (String, String) {
-        let columns = self.columns.iter().map(|column| format!("{row}.{}", quote(rows.engine, &column.name)));
+        let columns = self.columns.iter().map(|column| format!("{row}.{}", quote(rows.engine, column)));
         (rows.digest([self.number.to_string()].into_iter()), rows.digest(columns))
     }
 
@@ -133,68 +125,80 @@ impl Copies {
             if catalog.is_created_here(name) {
                 continue;
             }
-            let size = catalog.rows(name).map(|rows| format!(" (it has about {rows})")).unwrap_or_default();
+            let size =
+                catalog.rows(name).map(|rows| format!(", a table of about {rows} rows")).unwrap_or_default();
+            let cascades = cascades(engine, catalog, (name, table));
             let reached = || Reached::find(engine, catalog, (name, table), &mut { TABLES_MAX });
             if let Some(target) = (is_plain && statements[0].deletes_late).then(reached).flatten() {
                 self.postponed.push(Postponed { at, target });
-                drafts.warn(hazard!(RowsDeletedLate { table: name, size }));
+                drafts.warn(hazard!(RowsDeletedLate { table: name, size, cascades }));
             } else {
-                drafts.warn(hazard!(RowsDeletedEarly { table: name, size }));
+                drafts.warn(hazard!(RowsDeletedEarly { table: name, size, cascades }));
             }
         }
     }
 
-    pub(super) fn is_postponed(&self, at: usize) -> bool {
-        self.postponed.iter().any(|postponed| postponed.at == at)
-    }
+    /// Moves each such DELETE behind a switch. `originals` are their steps before any guard has restricted them.
+    pub(super) fn postpone(&self, drafted: &mut Drafted<'_>, originals: Vec<Draft>) {
+        for (index, (Postponed { at, target }, original)) in self.postponed.iter().zip(originals).enumerate() {
+            let rows = CopiedRows {
+                engine: self.engine,
+                number: self.sources.len() + self.deletions.len() + index + 1,
+                names: [&target.name, &target.name],
+                destination: None,
+                // `Reached` has the digests.
+                table: &Table::default(),
+                renamed: &BTreeMap::new(),
+                columns: Vec::new(),
+                is_whole_table: false,
+                misses_inserts: true,
+                has_own_deletes: true,
+            };
+            let (steps, mut delete) = (&mut drafted[*at].1.steps, original.clone());
+            // The note takes the DELETE's place and its restrictions, so a row that an earlier statement has missed is not noted.
+            let in_place = Clauses::of(self.engine, &steps[0].step.forward);
+            let written = restrict(self.engine, &original, &mut delete, |row| target.was_written(&rows, row));
+            let Some((in_place, written)) = in_place.zip(written) else { continue };
+            let mut queries = Vec::new();
+            target.note(&rows, &in_place.row, &|list| in_place.select(list), &mut queries);
+            steps.splice(..1, rows.note_by(Phase::Backfill, rows.fill_by(&queries.join(" UNION "))));
 
-    /// Moves each such DELETE, and the steps that follow it, behind a switch.
-    pub(super) fn postpone(&self, drafted: &mut Drafted<'_>) {
-        for (index, Postponed { at, target }) in self.postponed.iter().enumerate() {
-            let steps = &mut drafted[*at].1.steps;
-            let number = self.sources.len() + self.deletions.len() + index + 1;
-            let is_guarded = self.is_guarded(*at) && target.children.is_empty();
-            let note = if is_guarded { None } else { self.guard_own_rows(target, number, steps) };
-
+            delete.require([check(&rows, &written, self.line_saving_rows_of(*at))]);
             // `release finish` approves it.
-            steps[0].step.needs_approval = true;
-            let late = steps.drain(..).map(|draft| draft.can_follow_release().finishes(Finish::DeleteRows));
-            let switch = removal::do_without(format!("the deleted rows of {}", target.name));
-            *steps = note.into_iter().flatten().chain([switch]).chain(late).collect();
+            delete.step.needs_approval = true;
+            let late = [delete, rows.discard(Phase::Backfill).role(Role::RowWrite)];
+            steps.push(removal::do_without(format!("the deleted rows of {}", target.name)));
+            steps.extend(late.map(|draft| draft.can_follow_release().finishes(Finish::DeleteRows)));
         }
-    }
-
-    /// Restricts the DELETE in `steps` to the rows that it would have removed in its place. Returns the steps that note those.
-    fn guard_own_rows(&self, target: &Reached, number: usize, steps: &mut Vec<Draft>) -> Option<[Draft; 2]> {
-        let rows = CopiedRows {
-            engine: self.engine,
-            number,
-            names: [&target.name, &target.name],
-            destination: None,
-            // `Reached` has the digests.
-            table: &Table::default(),
-            renamed: &BTreeMap::new(),
-            columns: Vec::new(),
-            is_whole_table: false,
-            misses_inserts: true,
-            has_own_deletes: true,
-        };
-        let original = steps[0].clone();
-        let clauses = Clauses::of(self.engine, &original.step.forward)?;
-        let written = restrict(self.engine, &original, &mut steps[0], |row| target.was_written(&rows, row))?;
-        steps[0].require([check(&rows, &written)]);
-        steps.push(rows.discard(Phase::Backfill).role(Role::RowWrite));
-        let mut queries = Vec::new();
-        target.note(&rows, &clauses.row, &|list| clauses.select(list), &mut queries);
-        Some(rows.note_by(Phase::Backfill, rows.fill_by(&queries.join(" UNION "))))
     }
 }
 
-/// The DELETE waits while the query finds a `written` row, until an operator says what becomes of such rows.
-pub(super) fn check(rows: &CopiedRows<'_>, written: &str) -> Assertion {
+/// The part of a hazard that names the other tables which a DELETE from this one changes.
+fn cascades(engine: Engine, catalog: &Catalog, table: (&String, &Table)) -> String {
+    let (mut reached, mut next) = (vec![table], 0);
+    while let Some(parent) = reached.get(next).copied() {
+        let follows = |child: &Table| child.constraints.values().any(|key| cascade(engine, key, parent).is_some());
+        let is_new = |name: &String| reached.iter().all(|(known, _)| *known != name);
+        let children =
+            Vec::from_iter(catalog.schema.tables.iter().filter(|(name, child)| is_new(name) && follows(child)));
+        reached.extend(children);
+        next += 1;
+    }
+    match &reached[1..] {
+        [] => String::new(),
+        others => format!(" (its cascades reach {})", joined(others, ", ", |(name, _)| (*name).clone())),
+    }
+}
+
+/// The DELETE waits while the query finds a `written` row, until an operator says what becomes of such rows. `saved_by` is the line
+/// that has copied or updated the other rows.
+fn check(rows: &CopiedRows<'_>, written: &str, saved_by: Option<&Line>) -> Assertion {
     let (keep, is_kept) = rows.keep_written();
+    let repeat =
+        saved_by.map(|line| format!("line {line} has missed such rows: first repeat it for them; then, "));
     let claim = format!(
-        "the DELETE removes no row that was written since the upgrade began (as the agent's user, keep such rows: {keep}; or delete them too: DELETE FROM {})",
+        "the DELETE removes no row that was written since the upgrade began ({}as the agent's user, keep such rows: {keep}; or delete them too: DELETE FROM {})",
+        repeat.unwrap_or_default(),
         rows.helper()
     );
     assertion(claim, format!("{written} AND NOT {is_kept}"))
