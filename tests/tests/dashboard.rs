@@ -97,5 +97,9 @@ async fn an_operator_unblocks_a_cluster_in_a_browser() {
     assert!(story.kill_on_drop(true).status().await.expect("it starts").success());
     assert!(old.own_end().over.is_some(), "it was evicted");
     new.finish();
+    // The story ends by dropping an index that it made by hand.
+    cluster
+        .wait_status("no node has drift", |status| status.members.iter().all(|member| member.node.drift.is_none()))
+        .await;
     cluster.finish().await;
 }
