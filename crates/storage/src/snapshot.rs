@@ -39,12 +39,14 @@ pub struct SnapshotReader {
 /// Keeps the chunks of a snapshot that was current. The last one to let go has them removed.
 pub(crate) struct SnapshotPin {
     head: SnapshotHead,
+    /// Set for a snapshot that this process wrote: it is current before its description is stored.
+    meta: Option<Vec<u8>>,
     shared: Weak<Shared>,
 }
 
 impl SnapshotPin {
     pub(crate) fn new(head: SnapshotHead, shared: Weak<Shared>) -> Arc<Self> {
-        Arc::new(Self { head, shared })
+        Arc::new(Self { head, meta: None, shared })
     }
 }
 
@@ -151,7 +153,8 @@ impl SnapshotWriter {
             let why = format!("snapshot {}, begun later, is current already", current.id);
             return Err(Error::SnapshotAborted { id, why });
         }
-        let pin = SnapshotPin::new(head.clone(), Arc::downgrade(self.store.shared()));
+        let shared = Arc::downgrade(self.store.shared());
+        let pin = Arc::new(SnapshotPin { head: head.clone(), meta: Some(self.meta.clone()), shared });
         state.head.snapshot = Some(head);
         let replaced = state.snapshot.replace(pin);
         self.finished = true;
@@ -178,7 +181,7 @@ impl SnapshotReader {
     ///
     /// [`Error::Damaged`] when it is not what was stored.
     pub fn meta(&self) -> Result<Vec<u8>, Error> {
-        self.body(Kind::SnapshotMeta, keys::SNAPSHOT_META_CHUNK)
+        self.pin.meta.clone().map_or_else(|| self.body(Kind::SnapshotMeta, keys::SNAPSHOT_META_CHUNK), Ok)
     }
 
     /// Length of the content.
@@ -234,5 +237,21 @@ fn remove_chunks(shared: &Shared, id: u64) {
         drop(state.submit(vec![Change::Remove { range: keys::snapshot(id) }], Vec::new()));
         drop(state);
         shared.work.notify_one();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::store::{OpenOptions, Store};
+
+    #[tokio::test]
+    async fn a_snapshot_can_be_read_as_soon_as_it_is_current() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = Store::open(directory.path(), OpenOptions::default()).unwrap();
+        for number in 0..50 {
+            let (_replaced, stored) = store.begin_snapshot(vec![number]).unwrap().submit_current().unwrap();
+            assert_eq!(store.current_snapshot().unwrap().meta().unwrap(), [number]);
+            stored.await.unwrap();
+        }
     }
 }
