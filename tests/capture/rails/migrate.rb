@@ -8,3 +8,6 @@ unless ActiveRecord::Base.connection.table_exists?("schema_migrations")
 end
 schema_migration = ActiveRecord::VERSION::MAJOR < 7 ? [ActiveRecord::SchemaMigration] : []
 ActiveRecord::MigrationContext.new("#{__dir__}/migrate", *schema_migration).migrate
+# In development, Rails then overwrites the schema file. A capture must not, so this path fails.
+ENV["SCHEMA"] = "#{File::NULL}/schema.rb"
+ActiveRecord::Tasks::DatabaseTasks.dump_schema(ActiveRecord::Base.connection_db_config, :ruby) if ENV["LOCKSTEP_CAPTURE_DATABASE"]

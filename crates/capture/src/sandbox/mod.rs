@@ -139,8 +139,8 @@ impl Server {
             None => log = sqlite::create(&folder.join(&name), &mut address)?,
         }
 
-        let hook = folder.join("without_schema_load.rb");
-        std::fs::write(&hook, include_str!("without_schema_load.rb"))?;
+        let hook = folder.join("without_schema_file.rb");
+        std::fs::write(&hook, include_str!("without_schema_file.rb"))?;
         address
             .variables
             .extend([ruby_requiring(&hook), ("LOCKSTEP_CAPTURE_DATABASE", address.database.clone().into())]);
