@@ -201,8 +201,13 @@ impl Cluster {
     /// When the engine does not replicate, or as [`Cluster::join`].
     pub async fn join_replica(&mut self, name: &str, primary: &str) {
         self.shards.replicate(name, primary).await;
+        self.join_existing(name, &[("LOCKSTEP_DATABASE_ROLE", "replica")]).await;
+    }
+
+    /// As [`Cluster::join_with`], for a database that exists.
+    pub async fn join_existing(&mut self, name: &str, environment: &[(&str, &str)]) {
         let joining = self.joining().await;
-        self.add_agent(name, joining, &[("LOCKSTEP_DATABASE_ROLE", "replica")]).await;
+        self.add_agent(name, joining, environment).await;
     }
 
     /// What the table `cluster` of a joining agent's configuration holds.

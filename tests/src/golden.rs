@@ -20,7 +20,7 @@ use lockstep_core::schema::Column;
 use lockstep_core::step::{Action, Assertion, Step};
 use lockstep_core::{Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection, Value};
-use lockstep_database::{Control, Database, Job, Kind, Limits, Owner, Patience};
+use lockstep_database::{Control, Database, Job, Kind, Limits, Owner, Patience, Subscribers};
 use lockstep_planner::catalog::Size;
 use lockstep_planner::{Catalog, Plan, Target, name, plan, replay, script};
 use lockstep_proto::limits::REHEARSAL_TIMEOUT;
@@ -211,7 +211,7 @@ impl Golden {
     }
 
     /// The catalog as an agent reports it, with the server's facts.
-    async fn introspected(&self, stand: &Stand) -> Result<Catalog> {
+    pub(crate) async fn introspected(&self, stand: &Stand) -> Result<Catalog> {
         let (schema, facts) = stand.database.schema_with_facts().await?;
         Ok(Catalog::of(schema, self.sizes.clone()).with_facts(facts))
     }
@@ -448,6 +448,7 @@ pub struct Stand {
     pub(crate) administrator_dsn: String,
     pub(crate) engine: Engine,
     pub(crate) version: u64,
+    pub(crate) subscribers: Subscribers,
 }
 
 impl Stand {
@@ -629,6 +630,7 @@ impl Stand {
             kind,
             targets: vec![],
             part: None,
+            subscribers: self.subscribers,
             scope: Default::default(),
             patience: Patience::default(),
         };

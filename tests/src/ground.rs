@@ -2,6 +2,7 @@
 
 use crate::golden::{REHEARSAL, Stand};
 use crate::grants::{self, AGENT, OWNER};
+use crate::shard::logical_replication;
 use anyhow::Result;
 use lockstep_core::Engine;
 use lockstep_core::rehearsal::{Change, Outcome};
@@ -45,7 +46,8 @@ impl Ground {
         // A server does not run as root, and must be able to walk down to its data.
         std::fs::set_permissions(directory.path(), std::os::unix::fs::PermissionsExt::from_mode(0o755))
             .expect("the directory is ours");
-        let settings = Settings { fsync: false, ..Settings::default() };
+        let more = if target.engine == Engine::Postgres { logical_replication() } else { Vec::new() };
+        let settings = Settings { fsync: false, more, ..Settings::default() };
         let server = LocalServer::start(target.engine, &directory.path().join("server"), &settings)
             .unwrap_or_else(|error| panic!("{error}"));
         Self {
@@ -75,6 +77,15 @@ impl Ground {
             Some(server) => server.dsn(name),
             None => self.directory.path().join(format!("{name}.sqlite")).display().to_string(),
         }
+    }
+
+    /// The errors that a database's subscriptions have logged.
+    pub(crate) fn errors_in(&self, database: &str) -> String {
+        let log = std::fs::read_to_string(self.directory.path().join("server/log")).unwrap_or_default();
+        Vec::from_iter(
+            log.lines().filter(|line| line.contains(&format!(" {database} ")) && line.contains("worker ERROR")),
+        )
+        .join("\n")
     }
 
     /// Runs a test, then drops the databases that it created: a server with hundreds of them is slow.
@@ -170,6 +181,14 @@ impl Ground {
         }
         let dsn = grants::as_user(&administrator_dsn, AGENT);
         let database = lockstep_database::connect(engine, &dsn)?;
-        Ok(Stand { database, connection, dsn, administrator_dsn, engine, version: 0 })
+        Ok(Stand {
+            database,
+            connection,
+            dsn,
+            administrator_dsn,
+            engine,
+            version: 0,
+            subscribers: Default::default(),
+        })
     }
 }

@@ -13,6 +13,7 @@ mod golden_executor;
 pub mod golden_interrupted;
 pub mod golden_killed;
 pub mod golden_locks;
+pub mod golden_subscribed;
 mod grants;
 mod ground;
 pub mod network;

@@ -4,7 +4,7 @@ use crate::{grants, wait};
 use lockstep_core::Engine;
 use lockstep_database::plain::{Connection, Value, connect};
 use lockstep_rehearsal::local_mysql::replicated;
-use lockstep_rehearsal::local_postgres::LocalPostgres;
+use lockstep_rehearsal::local_postgres::{LocalPostgres, find_programs};
 use lockstep_rehearsal::local_server::{LocalServer, Settings};
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::PermissionsExt as _;
@@ -265,6 +265,44 @@ impl Shards {
         .await;
     }
 
+    /// Starts another PostgreSQL server for node `subscriber`, with the roles and the schema of `publisher`.
+    ///
+    /// # Panics
+    ///
+    /// When the server does not start, or refuses.
+    pub async fn copy_schema(&mut self, subscriber: &str, publisher: &str) {
+        let server = LocalPostgres::start(&self.directory.join(subscriber), &settings(self.engine));
+        let (server, database) = (server.expect("the server starts"), database_name(publisher));
+        server.create_database(&database).await.expect("an administrator may");
+        self.replicas.insert(subscriber.to_owned(), (LocalServer::Postgres(server), publisher.to_owned()));
+        let connection = self.connect(subscriber).await;
+        grants::give(self.engine, &connection, &database).await.expect("the documented grants work");
+
+        let pg_dump = find_programs().expect("a server runs").join("pg_dump");
+        let dump = std::process::Command::new(pg_dump).args(["--schema-only", &self.dsn(publisher)]).output();
+        let dump = String::from_utf8(dump.expect("it runs").stdout).expect("it is text");
+        let is_wanted = |line: &&str| !line.starts_with('\\') && *line != "CREATE SCHEMA lockstep;";
+        connection
+            .batch(&Vec::from_iter(dump.lines().filter(is_wanted)).join("\n"))
+            .await
+            .expect("the dump is valid");
+    }
+
+    /// Creates a role for subscriptions to a node, and returns its data source name. PostgreSQL 16 demands that it logs in with a password.
+    ///
+    /// # Panics
+    ///
+    /// When the role exists already.
+    pub async fn replication_dsn(&self, node: &str) -> String {
+        let file = self.directory.join("server/data/pg_hba.conf");
+        let rules = std::fs::read_to_string(&file).expect("the server is ours");
+        std::fs::write(file, format!("host all replicator 127.0.0.1/32 password\n{rules}"))
+            .expect("the server is ours");
+        let create = "SELECT pg_reload_conf(); CREATE ROLE replicator LOGIN REPLICATION BYPASSRLS PASSWORD 'secret' IN ROLE pg_read_all_data";
+        self.connect(node).await.batch(create).await.expect("an administrator may");
+        format!("{} password=secret", grants::as_user(&self.dsn(node), "replicator"))
+    }
+
     /// The server of a replica.
     ///
     /// # Panics
@@ -367,9 +405,24 @@ fn settings(engine: Engine) -> Settings {
         Engine::Mariadb | Engine::Mysql => {
             [replicated(engine), vec!["log-bin-trust-function-creators=1".to_owned()]].concat()
         }
-        _ => Vec::new(),
+        Engine::Postgres => logical_replication(),
+        Engine::Sqlite => Vec::new(),
     };
     Settings { fsync: false, connections_max: 200, more, ..Settings::default() }
+}
+
+/// Settings with which PostgreSQL can publish and subscribe. Its log names the database and the kind of each process.
+pub(crate) fn logical_replication() -> Vec<String> {
+    let settings = [
+        "wal_level=logical",
+        "wal_retrieve_retry_interval=200ms",
+        "max_worker_processes=20",
+        "max_logical_replication_workers=12",
+        "max_replication_slots=20",
+        "max_wal_senders=20",
+        "log_line_prefix=%m %d %b ",
+    ];
+    settings.map(str::to_owned).into()
 }
 
 fn backup_name(node: &str) -> String {

@@ -64,6 +64,7 @@ impl Solo {
             claimed: Vec::new(),
             objects: database.schema().await?.hashed(),
             command_format: FORMAT,
+            subscriber: None,
         };
         let log = Arc::new(Log {
             state: Mutex::default(),

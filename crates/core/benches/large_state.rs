@@ -46,6 +46,7 @@ impl World {
             claimed: Vec::new(),
             objects: Default::default(),
             command_format: FORMAT,
+            subscriber: None,
         };
         let admin_token_hash = "hash".to_owned();
         let command =

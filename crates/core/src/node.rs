@@ -48,6 +48,16 @@ pub enum Role {
     Replica,
 }
 
+/// How much of its primary a replica receives by PostgreSQL's logical replication.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Subscriber {
+    /// It has the cluster's schema, and can take its primary's place.
+    Full,
+    /// It lacks tables, columns or rows. Its schema is not compared.
+    Partial,
+}
+
 /// What the name of a node must be, for messages.
 pub const NAME_RULE: &str = "1 to 63 letters, digits, `_`, `-` or `.`";
 
@@ -118,6 +128,9 @@ pub struct Node {
     /// Set when it is one schema of a database.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tenant_schema: Option<TenantSchema>,
+    /// Set for a replica that is a logical subscriber. Needs format 17.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subscriber: Option<Subscriber>,
 }
 
 /// Whether a node counts in the gates.
@@ -156,6 +169,12 @@ impl Node {
         self.role == Role::Primary
     }
 
+    /// True for a [partial](Subscriber::Partial) subscriber.
+    #[must_use]
+    pub fn is_partial(&self) -> bool {
+        self.subscriber == Some(Subscriber::Partial)
+    }
+
     /// True when clients may be using its database: it is active, or it was and no gate opens before it is again.
     #[must_use]
     pub fn counts(&self) -> bool {
@@ -192,4 +211,7 @@ pub struct Candidate {
     pub objects: Objects,
     /// A format that the agent reads: [`crate::command::FORMAT`], or the cluster's where the cluster accepts no newer one.
     pub command_format: u32,
+    /// Set for a replica that is a logical subscriber. Needs format 17.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subscriber: Option<Subscriber>,
 }

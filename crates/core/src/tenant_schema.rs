@@ -83,10 +83,10 @@ impl Schema {
 }
 
 impl Node {
-    /// False for an object of the expected schema that only this node's host has.
+    /// False for an object of the expected schema that only this node's host has, and for all objects on a partial subscriber.
     #[must_use]
     pub fn covers(&self, object: &str) -> bool {
-        self.tenant_schema.as_ref().is_none_or(|schema| is_in(object, &schema.template))
+        !self.is_partial() && self.tenant_schema.as_ref().is_none_or(|schema| is_in(object, &schema.template))
     }
 
     /// True when only this node's host executes the step.

@@ -55,8 +55,9 @@ pub trait Database: Debug + Send + Sync {
     /// [`Error::NewerLedger`], [`Error::NoPermission`], [`Error::ReadOnly`], [`Error::Unreachable`] (retryable).
     async fn claim(&self, owner: &Owner) -> Result<Ledger, Error>;
 
-    /// Takes the exclusive right to report for a database that receives its writes by replication, and writes nothing. Held until
-    /// this value is dropped; asking again with the same value finds out whether it still follows a primary.
+    /// Takes the exclusive right to report for a database that receives its writes by replication. Held until this value is
+    /// dropped; asking again with the same value finds out whether it still follows a primary. Writes nothing, except the trigger that a
+    /// logical subscriber needs.
     ///
     /// # Errors
     ///
@@ -189,6 +190,21 @@ pub trait Database: Debug + Send + Sync {
     /// What stands in the way of the step's execution here, now. Empty: nothing. An unreachable database is an obstacle, not an
     /// error. Does not look at the ledger or the fingerprint: the caller knows what they should be.
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle>;
+
+    /// What would keep a replica from replaying the step. Only a logical subscriber has such obstacles.
+    async fn replica_preflight(&self, _step: &Step, _limits: &Limits) -> Vec<Obstacle> {
+        Vec::new()
+    }
+
+    /// Why a logical subscriber is not receiving all published tables. If it `is_caught_up` with its publisher's schema, it
+    /// subscribes to new tables first.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Subscription`], and as [`Database::schema`].
+    async fn sync_subscription(&self, _is_caught_up: bool) -> Result<Option<Obstacle>, Error> {
+        Ok(None)
+    }
 
     /// Executes or reverts one version, exactly once: a version that the ledger already has as wanted is a success at once. Jobs of
     /// different versions may run at the same time.

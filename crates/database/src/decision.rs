@@ -189,6 +189,7 @@ mod tests {
             kind: Kind::from_name(kind).unwrap(),
             targets: vec![],
             part: None,
+            subscribers: Default::default(),
             scope: Default::default(),
             patience: Patience::default(),
         }

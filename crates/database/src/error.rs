@@ -103,6 +103,18 @@ pub enum Error {
         /// How it shows.
         reason: String,
     },
+    /// A logical subscriber cannot be a node.
+    #[error("subscription {name} of database {database} {problem}; {remedy}")]
+    Subscription {
+        /// Where.
+        database: String,
+        /// Name of the subscription.
+        name: String,
+        /// What is wrong with the subscription.
+        problem: &'static str,
+        /// What to do.
+        remedy: &'static str,
+    },
     /// Another agent holds the database. Retryable: it may leave.
     #[error(
         "database {database} is held by the agent of node `{holder}`; one database has one agent: stop that one first{}",

@@ -28,10 +28,24 @@ pub struct Job {
     pub targets: Vec<String>,
     /// [`lockstep_core::Step::part`].
     pub part: Option<Part>,
+    /// Who must receive its DDL.
+    pub subscribers: Subscribers,
     /// The objects that it may change. Other jobs may change all others meanwhile.
     pub scope: Scope,
     /// How long to wait for what.
     pub patience: Patience,
+}
+
+/// The nodes that are logical subscribers of a database.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Subscribers {
+    /// There are none.
+    #[default]
+    None,
+    /// Each has checked the step beforehand.
+    AllActive,
+    /// One is parked or catching up, so the step's assertions travel with the rows.
+    SomeInactive,
 }
 
 /// To or fro.

@@ -58,7 +58,7 @@ pub use dsn::{DataSource, DsnCommand, database_name, redirected};
 pub use error::{Error, Outcome};
 pub use grant::{Grant, Need};
 pub use health::Health;
-pub use job::{Job, Kind, Patience};
+pub use job::{Job, Kind, Patience, Subscribers};
 pub use ledger::{Ledger, Owner};
 pub use options::{HostSchemas, Options};
 pub use postgres::provider::provider_schemas_query;

@@ -17,6 +17,8 @@ pub struct Options {
     pub ignored: Ignored,
     /// Set for a PostgreSQL database with a schema for each tenant.
     pub host_schemas: Option<HostSchemas>,
+    /// For a logical subscriber of PostgreSQL, the name of its subscription.
+    pub subscription: Option<String>,
 }
 
 /// The schemas that belong to such a database's own node, beside those of extensions. It ignores all others.

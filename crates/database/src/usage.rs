@@ -12,6 +12,9 @@ use std::collections::BTreeSet;
 /// A statement that has run less often may be a person's, or a migration's.
 const CALLS_MIN: u64 = 5;
 
+/// One row for each consumer of the database's changes.
+const SLOTS: &str = "SELECT 1 FROM pg_catalog.pg_replication_slots WHERE database = pg_catalog.current_database()";
+
 /// Each published table, also through its parents or children, with a publication. Then each slot that needs no publication, without
 /// a table. Then, without a publication, those of the `tables` that do not exist yet, if the database publishes anything.
 fn published_query(tables: &[String]) -> String {
@@ -38,7 +41,7 @@ WHERE EXISTS (SELECT FROM pg_catalog.pg_publication) AND NOT EXISTS (SELECT FROM
 }
 
 /// One finding for each question, in their order. `users` are those whose statements are the running application's: the statistics
-/// also keep those of people, and of releases that left long ago.
+/// also keep those of people, and of releases that left long ago. `subscribers` counts the nodes that subscribe to the database.
 ///
 /// # Errors
 ///
@@ -47,6 +50,7 @@ pub async fn look_up(
     database: &dyn Database,
     questions: &[Question],
     users: &BTreeSet<String>,
+    subscribers: usize,
 ) -> Result<Vec<Finding>, Error> {
     let engine = database.engine();
     let tables = |is_of_publication: bool| {
@@ -56,6 +60,7 @@ pub async fn look_up(
     };
     let published = match tables(true) {
         tables if tables.is_empty() || engine != Engine::Postgres => Vec::new(),
+        _ if subscribers > 0 && database.text_rows(SLOTS).await?.len() <= subscribers => Vec::new(),
         tables => database.text_rows(&published_query(&tables)).await?,
     };
     let statements = match tables(false) {

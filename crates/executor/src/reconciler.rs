@@ -21,6 +21,7 @@ mod shared;
 mod slot;
 mod soak;
 mod standbys;
+mod subscription;
 mod tenant_schema;
 mod work;
 

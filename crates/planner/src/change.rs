@@ -47,6 +47,7 @@ fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
         left_out: Vec::new(),
         remarks,
         skips: Vec::new(),
+        subscriber_sql: None,
     })
 }
 

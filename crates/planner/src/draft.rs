@@ -534,7 +534,7 @@ impl Draft {
         let why = match (&step.forward, &step.revert) {
             (Action::Nothing, Some(Action::Assert { .. })) => "Nothing is done; a rollback compares here.",
             (Action::Nothing, _) => "Nothing is done; a rollback fills the column here.",
-            _ => "The old form goes piece by piece, in the reverse order of how a rollback would bring it back.",
+            _ => "The old objects are dropped one by one; a rollback restores them in reverse order.",
         };
         self.in_contract().why(why)
     }

@@ -338,6 +338,7 @@ fn member(status: node::Status, raft_role: Option<view::RaftRole>, health: view:
         }),
         labels: ["internal".into()].into(),
         own_indexes: ["by_name".into()].into(),
+        subscriber: Some(lockstep_core::node::Subscriber::Partial),
         tenant_schema: Some(TenantSchema { host: "shop".into(), template: "template".into() }),
     };
     view::Member {

@@ -8,7 +8,7 @@ use lockstep_core::rehearsal::Problem;
 use lockstep_core::step::{Action, Step};
 use lockstep_core::{Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection};
-use lockstep_database::{Blueprint, Control, Database, Error, Job, Kind, Owner, Patience, Volume};
+use lockstep_database::{Blueprint, Control, Database, Error, Job, Kind, Owner, Patience, Subscribers, Volume};
 use lockstep_sql::quote;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -154,6 +154,7 @@ impl Copy {
             kind: Kind::Forward,
             targets: Vec::new(),
             part: step.part.clone(),
+            subscribers: Subscribers::None,
             scope: Default::default(),
             patience: Patience::default(),
         };

@@ -22,6 +22,8 @@ pub struct Explanation {
     pub remarks: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub skips: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub subscriber_sql: Option<plan::SubscriberSql>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -137,7 +139,9 @@ impl From<&script::Line> for Line {
 }
 
 impl From<plan::Plan> for Explanation {
-    fn from(plan::Plan { change, notes, statements, gaps, left_out, remarks, skips, .. }: plan::Plan) -> Self {
+    fn from(
+        plan::Plan { change, notes, statements, gaps, left_out, remarks, skips, subscriber_sql }: plan::Plan,
+    ) -> Self {
         let is_named = |hazard: &Hazard| statements.iter().any(|statement| statement.hazards.contains(hazard));
         let note = |plan::Note { lines, files, why, impact, approves, .. }| Note {
             lines: lines.iter().map(|line| line.number).collect(),
@@ -157,6 +161,7 @@ impl From<plan::Plan> for Explanation {
             left_out: left_out.into_iter().map(not_run).collect(),
             remarks,
             skips,
+            subscriber_sql,
         }
     }
 }

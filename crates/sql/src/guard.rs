@@ -13,6 +13,9 @@ pub const SQLSTATE: &str = "LS001";
 /// The name of the first column of a [`Query`].
 const PROBLEM: &str = "lockstep_problem";
 
+/// How every [`block_body`] begins.
+const BLOCK_HEAD: &str = "\n#variable_conflict use_column\nDECLARE\n  lockstep_found record;\nBEGIN\n";
+
 /// The query of a guard. Each row is a problem and its remedy, and may be shown to operators.
 #[derive(Clone, Copy, Debug)]
 pub struct Query<'a> {
@@ -37,7 +40,7 @@ pub fn block_body(query: &str, table_sql: Option<&str>) -> String {
     let lock =
         table_sql.map(|table| format!("  LOCK TABLE {table} IN ACCESS EXCLUSIVE MODE;\n")).unwrap_or_default();
     format!(
-        "\n#variable_conflict use_column\nDECLARE\n  lockstep_found record;\nBEGIN\n{lock}  \
+        "{BLOCK_HEAD}{lock}  \
          FOR lockstep_found IN ({query}) LOOP\n    \
          RAISE USING ERRCODE = '{SQLSTATE}', MESSAGE = lockstep_found.{PROBLEM}, HINT = lockstep_found.remedy;\n  \
          END LOOP;\nEND "
@@ -68,6 +71,13 @@ impl Form {
             (engine == Engine::Postgres && verb.is_word("do") && raises(sql)).then_some(Self::Block)
         }
     }
+}
+
+/// True for a [`Form::Block`] that does nothing beside its check.
+#[must_use]
+pub fn is_whole_block(sql: &str) -> bool {
+    let body = sql.strip_prefix("DO ").and_then(|quoted| quoted.strip_prefix(crate::dollar_tag(quoted)?));
+    body.is_some_and(|body| body.starts_with(BLOCK_HEAD))
 }
 
 /// True for a [`Query`] of any engine.

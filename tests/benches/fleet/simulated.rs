@@ -88,6 +88,7 @@ fn candidate(name: &str) -> Candidate {
             (0..TABLES).map(|number| (format!("table_{number}"), Fingerprint("0".repeat(16)))).collect(),
         ),
         command_format: FORMAT,
+        subscriber: None,
     }
 }
 

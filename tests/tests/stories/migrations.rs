@@ -41,6 +41,9 @@ pub(crate) async fn a_folder_of_plain_sql_is_applied_in_order_and_once(engine: E
     }
     let applying = apply(&cluster, folder.path());
     let (applied, ()) = tokio::join!(applying, async {
+        for earlier in ["0001_email", "0002_orders"] {
+            cluster.wait_for(earlier, Status::Settled).await;
+        }
         cluster.wait_for("0003_remark", Status::AwaitingApproval).await;
         cluster.client().await.approve("0003_remark").await.expect("an operator may approve");
     });

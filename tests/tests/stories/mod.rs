@@ -24,5 +24,6 @@ pub(crate) mod restored;
 mod schemas;
 pub(crate) mod secrets;
 mod shop;
+mod subscribers;
 pub(crate) mod tenants;
 pub(crate) mod upgrades;

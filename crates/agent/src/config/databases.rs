@@ -3,7 +3,7 @@
 use super::sources::Values;
 use super::{Database, Error, Section};
 use lockstep_core::Engine;
-use lockstep_core::node::{NODES_PER_AGENT_MAX, Role};
+use lockstep_core::node::{NODES_PER_AGENT_MAX, Role, Subscriber};
 use std::collections::BTreeSet;
 use std::ops::{Deref, DerefMut};
 
@@ -38,6 +38,7 @@ impl Databases {
                 return Err(table.invalid("database.engine", "the same for all databases"));
             }
             database.check_tenants(table)?;
+            database.check_subscription(table)?;
             databases.push(database);
         }
         Ok(Self(databases))
@@ -73,6 +74,23 @@ impl Database {
     /// The database or schema that new tenants are copies of.
     pub(crate) fn template(&self) -> Option<&str> {
         self.tenant_template.as_deref().or(self.template_schema.as_deref())
+    }
+
+    pub(crate) fn subscriber(&self) -> Option<Subscriber> {
+        self.subscription.as_ref().map(|_| if self.partial { Subscriber::Partial } else { Subscriber::Full })
+    }
+
+    fn check_subscription(&self, values: &Values) -> Result<(), Error> {
+        let can_subscribe =
+            self.engine == Engine::Postgres && self.role == Role::Replica && !self.has_tenant_schemas();
+        match self.subscription {
+            Some(_) if !can_subscribe => Err(values.invalid(
+                "database.subscription",
+                "set only on PostgreSQL, with `role = \"replica\"`, and not beside `template_schema`",
+            )),
+            None if self.partial => Err(values.invalid("database.partial", "set together with `subscription`")),
+            _ => Ok(()),
+        }
     }
 
     fn check_tenants(&self, values: &Values) -> Result<(), Error> {

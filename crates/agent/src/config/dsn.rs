@@ -22,6 +22,7 @@ impl Config {
             copies_by_triggers: !self.copy.by_log,
             always_copies: self.copy.always,
             ignored: self.ignored(),
+            subscription: database.subscription.clone(),
             host_schemas: database
                 .template_schema
                 .clone()

@@ -88,6 +88,10 @@ settings! {
         dsn_command_timeout: Duration = "10s" where check::at_least_1ms,
         /// `replica` for a database that receives its writes by replication.
         role: Role = "primary",
+        /// For a replica that is a logical subscriber of PostgreSQL, the name of its subscription; see [subscribers.md](guide/subscribers.md).
+        subscription: Option<String>,
+        /// The subscriber lacks some of its publisher's tables, columns or rows. Its schema is not compared, and it cannot take over.
+        partial: bool = "false",
         /// Data source name of the console of a PgBouncer in front of this database, to see its idle clients; see [pgbouncer.md](guide/pgbouncer.md).
         pooler_dsn: Option<DataSource>,
         /// Also look after the databases on its server whose names fit this pattern, e.g. `tenant_*`, with the same login; see [tenants.md](guide/tenants.md).

@@ -174,6 +174,18 @@ fn a_command_that_fails_is_named_without_its_output() {
 }
 
 #[test]
+fn subscriber_settings_that_cannot_work_are_refused() {
+    for (lines, wanted) in [
+        ("engine = 'postgres'\nsubscription = 'shop'", "`database.subscription`"),
+        ("engine = 'mysql'\nrole = 'replica'\nsubscription = 'shop'", "`database.subscription`"),
+        ("engine = 'postgres'\nrole = 'replica'\npartial = true", "`database.partial`"),
+    ] {
+        let error = with_databases(&[&format!("dsn = 'x'\n{lines}")]).load(&[], &[]).unwrap_err().to_string();
+        assert!(error.contains(wanted), "{error}");
+    }
+}
+
+#[test]
 fn an_unusable_data_source_name_is_named_with_its_database() {
     let first = "name = 'a'\nengine = 'postgres'\ndsn = 'host=a'";
     for (lines, wanted) in [

@@ -188,6 +188,7 @@ fn candidate() -> Candidate {
         claimed: Vec::new(),
         objects: Default::default(),
         command_format: 1,
+        subscriber: None,
     }
 }
 

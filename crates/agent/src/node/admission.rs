@@ -173,6 +173,7 @@ pub(super) async fn candidate(
         claimed: versions(ledger::State::Claimed).collect(),
         objects: schema.hashed(),
         command_format: FORMAT,
+        subscriber: settings.subscriber(),
     };
     Ok((candidate, schema))
 }

@@ -13,7 +13,7 @@ use lockstep_core::version::Entry;
 use lockstep_core::{
     AgentId, Command, Drift, Engine, Fence, NodeId, Objects, Position, Refusal, Schema, State, Version,
 };
-use lockstep_database::{Control, Database, Host, Job, Kind, Patience};
+use lockstep_database::{Control, Database, Host, Job, Kind, Patience, Subscribers};
 use tokio::sync::watch;
 
 /// The step's name in the ledger rows of versions that a database had when it joined.
@@ -45,6 +45,7 @@ impl Databases {
     pub(super) async fn try_join(&self, wanted: &Wanted, database: &dyn Database) -> Result<NodeId, Error> {
         let (consensus, agent) = (&self.around.consensus, AgentId(self.identity.node_id));
         let name = self.config.node_name(&wanted.settings);
+        self.check_subscriber(wanted, database)?;
         let mut known = consensus
             .with_state(|state| state.node_named(name).filter(|node| node.agent_id == agent).map(|node| node.id));
         if let Some(node) = known.filter(|_| wanted.generation == 0) {
@@ -77,6 +78,22 @@ impl Databases {
             None => Command::AddNode { agent, candidate },
         };
         Ok(NodeId(self.around.propose_and_await(command).await?.0))
+    }
+
+    /// Fails for a replica that has joined as another kind of node than its settings say: its primary may send it no DDL.
+    fn check_subscriber(&self, Wanted { settings, .. }: &Wanted, database: &dyn Database) -> Result<(), Error> {
+        let Some(name) = settings.subscription.clone() else { return Ok(()) };
+        let node =
+            self.around.consensus.with_state(|state| state.node_named(self.config.node_name(settings)).cloned());
+        if node.is_none_or(|node| node.is_primary() || node.subscriber == settings.subscriber()) {
+            return Ok(());
+        }
+        Err(Error::from(lockstep_database::Error::Subscription {
+            database: database.place().to_owned(),
+            name,
+            problem: "belongs to a node that joined with another `database.subscription` or `database.partial`",
+            remedy: "restore the setting, or remove the node and let it join again",
+        }))
     }
 
     /// Fails for a database without a ledger whose schema or grants do not fit. It gets no ledger: it may be half restored, or no tenant at all.
@@ -265,6 +282,7 @@ fn history(state: &State, offer: &Offer) -> Option<Vec<Job>> {
             action: Action::Nothing,
             targets: Vec::new(),
             part: None,
+            subscribers: Subscribers::None,
             scope: state.scope_of(entry.change),
             fence: Fence(state.confirmation(entry)?.0),
             patience: Patience::default(),

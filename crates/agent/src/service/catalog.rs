@@ -21,7 +21,7 @@ const OLDER_CLIENTS_BYTES_MAX: usize = 16 * 1024 * 1024;
 /// Reads it now. One caller after the other: it is work for the database.
 pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
     let _turn = context.catalog.lock().await;
-    let (node_name, database) = context.planning_node();
+    let (node_name, database) = context.planning_node()?;
     let version = database.ledger().await.map_err(|error| status_of(&error))?.head;
     let (schema, facts) = database.schema_with_facts().await.map_err(|error| status_of(&error))?;
     let mut sizes = database.sizes().await.map_err(|error| status_of(&error))?;

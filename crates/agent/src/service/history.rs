@@ -9,7 +9,7 @@ use tonic::Status;
 /// Reads them now, in turn with those who read the schema.
 pub(super) async fn read(context: &Context) -> Result<v1::ListToolHistoriesResponse, Status> {
     let _turn = context.catalog.lock().await;
-    let (_, database) = &context.planning_node();
+    let (_, database) = &context.planning_node()?;
     let schema = database.schema().await.map_err(|error| status_of(&error))?;
     let mut histories = Vec::new();
     for query in history::queries(database.engine(), &schema) {

@@ -160,7 +160,7 @@ impl Context {
     }
 
     /// The node that changes are planned and rehearsed on: the first of this agent's that is in good order.
-    fn planning_node(&self) -> (String, Arc<dyn Database>) {
+    fn planning_node(&self) -> Result<(String, Arc<dyn Database>), Status> {
         self.look(|state, around| {
             let rank = |(name, _): &&(String, _)| {
                 let node = state
@@ -174,7 +174,11 @@ impl Context {
                     node.is_none_or(|node| node.drift.is_some() || !node.own_indexes.is_empty()),
                 )
             };
-            self.own.databases.borrow().iter().min_by_key(rank).expect("an agent has a database").clone()
+            let has_schema =
+                |(name, _): &&(String, _)| state.node_named(name).is_none_or(|node| !node.is_partial());
+            self.own.databases.borrow().iter().filter(has_schema).min_by_key(rank).cloned().ok_or_else(|| {
+                status::database_unavailable("a partial subscriber lacks the schema; connect to another agent")
+            })
         })
     }
 

@@ -11,7 +11,7 @@ const TABLE_OF_RAILS: &str = "ar_internal_metadata";
 
 /// The tables that Rails reads with `SELECT "table".*`. Empty if the statistics cannot be read: a plan does not depend on them.
 pub(super) async fn tables_selected_whole(context: &Context, schema: &Schema) -> Vec<String> {
-    let (_, database) = context.planning_node();
+    let Ok((_, database)) = context.planning_node() else { return Vec::new() };
     if database.engine() != Engine::Postgres || tables_named(schema, &[TABLE_OF_RAILS].into()).is_empty() {
         return Vec::new();
     }

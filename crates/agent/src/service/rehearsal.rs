@@ -16,7 +16,7 @@ pub(super) type Attempt<T> = Result<Result<T, String>, Status>;
 
 /// Rehearses changes, and remembers those that pass.
 pub(super) async fn rehearse(context: &Context, changes: &[Change], sample_rows: u64) -> Attempt<Outcome> {
-    let ((node, database), shadow) = (&context.planning_node(), shadow(context).await?);
+    let ((node, database), shadow) = (&context.planning_node()?, shadow(context).await?);
     let options =
         Options { sample_rows: sample_rows.min(limits::SAMPLE_ROWS_MAX), ..options(node, shadow.as_deref()) };
     let outcome = attempt(context, lockstep_rehearsal::rehearse(&**database, changes, options)).await?;
@@ -25,7 +25,7 @@ pub(super) async fn rehearse(context: &Context, changes: &[Change], sample_rows:
 
 /// Finds out which statements the code of a script executes.
 pub(super) async fn record(context: &Context, script: &Script) -> Attempt<Vec<Recording>> {
-    let ((node, database), shadow) = (&context.planning_node(), shadow(context).await?);
+    let ((node, database), shadow) = (&context.planning_node()?, shadow(context).await?);
     if database.engine() == Engine::Sqlite {
         return Ok(Err("code cannot be recorded on SQLite".to_owned()));
     }

@@ -11,7 +11,7 @@ use tonic::Status;
 /// Reads it now. One caller after the other: it is work for the database.
 pub(super) async fn read(context: &Context) -> Result<v1::GetSchemaDumpResponse, Status> {
     let _turn = context.catalog.lock().await;
-    let response = dump_of(&*context.planning_node().1).await.map_err(|error| status_of(&error))?;
+    let response = dump_of(&*context.planning_node()?.1).await.map_err(|error| status_of(&error))?;
     match limits::bytes(&response) {
         ..=RESPONSE_BYTES_MAX => Ok(response),
         bytes => Err(status::too_large(&format!(

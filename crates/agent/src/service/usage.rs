@@ -5,6 +5,7 @@ use futures_util::{StreamExt as _, future, stream};
 use lockstep_consensus::{Answerer, Asked};
 use lockstep_core::AgentId;
 use lockstep_core::connection::Attribution;
+use lockstep_core::node::Node;
 use lockstep_core::usage::{Finding, Question};
 use lockstep_database::Database;
 use serde::Deserialize;
@@ -78,15 +79,20 @@ async fn of_own_nodes(context: &Context, questions: &[Question]) -> Vec<Finding>
     let (nodes, users) = context.consensus.with_state(|state| {
         let own =
             state.nodes().values().filter(|node| state.agents()[&node.agent_id].name == context.own.agent_name);
-        let nodes = Vec::from_iter(own.filter(|node| node.tenant_schema.is_none()).map(|node| node.name.clone()));
+        let with_subscribers = |node: &Node| {
+            // A parked one may have lost its slot.
+            (node.name.clone(), state.subscribers_of(node).filter(|subscriber| subscriber.is_active()).count())
+        };
+        let nodes = Vec::from_iter(own.filter(|node| node.tenant_schema.is_none()).map(with_subscribers));
         let present = state.connections().iter().filter(|connections| !connections.is_quiet());
         let clients = present.filter(|connections| state.attribution(&connections.login) != Attribution::Ignored);
         (nodes, BTreeSet::from_iter(clients.map(|connections| connections.login.user.clone())))
     });
 
     let deadline = Instant::now() + LOOK_TIME_MAX;
-    let looks =
-        nodes.into_iter().map(|node| of_node(databases.get(&node).cloned(), node, questions, &users, deadline));
+    let looks = nodes.into_iter().map(|(node, subscribers)| {
+        of_node(databases.get(&node).cloned(), node, subscribers, questions, &users, deadline)
+    });
     let looks = stream::iter(Vec::from_iter(looks)).buffer_unordered(DATABASES_AT_ONCE);
     looks.fold(vec![Finding::Absent; questions.len()], |all, one| future::ready(greatest(all, one))).await
 }
@@ -94,11 +100,12 @@ async fn of_own_nodes(context: &Context, questions: &[Question]) -> Vec<Finding>
 async fn of_node(
     database: Option<Arc<dyn Database>>,
     node: String,
+    subscribers: usize,
     questions: &[Question],
     users: &BTreeSet<String>,
     deadline: Instant,
 ) -> Vec<Finding> {
-    let look = async { lockstep_database::usage::look_up(&*database?, questions, users).await.ok() };
+    let look = async { lockstep_database::usage::look_up(&*database?, questions, users, subscribers).await.ok() };
     let findings = if Instant::now() < deadline { timeout_at(deadline, look).await.ok().flatten() } else { None };
     let Some(findings) = findings else { return unknown(questions, format!("{node} does not answer in time")) };
     let on_node = |finding| match finding {

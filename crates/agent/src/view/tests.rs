@@ -33,6 +33,7 @@ fn candidate(name: &str) -> Candidate {
         claimed: Vec::new(),
         objects: Default::default(),
         command_format: 1,
+        subscriber: None,
     }
 }
 

@@ -12,6 +12,8 @@ pub(crate) fn node(member: &Member, look: Look, now: Timestamp) -> String {
     let (health_tone, health) = status::health(member);
     let role = match node.role {
         node::Role::Primary => "primary",
+        node::Role::Replica if node.is_partial() => "partial subscriber: its schema is not compared",
+        node::Role::Replica if node.subscriber.is_some() => "subscriber: receives DDL with its rows",
         node::Role::Replica => "replica: executes nothing, reports what reached it",
     };
     let mut lines = vec![

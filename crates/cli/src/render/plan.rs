@@ -11,6 +11,7 @@ use lockstep_core::limits::{Limits, Table};
 use lockstep_core::objects::listed;
 use lockstep_core::step::Prediction;
 use lockstep_core::usage::HazardKind;
+use lockstep_planner::plan::SubscriberSql;
 use lockstep_rollout::explanation::{Explained, Note, Stall};
 use lockstep_rollout::risks::{Assessed, Standing};
 
@@ -51,6 +52,8 @@ pub(crate) fn plan(plan: &Plan, detail: Detail, look: Look) -> String {
         let space = if detail == Detail::Statements || index == 0 { "\n" } else { "" };
         parts.push(format!("{space}{}", one_step(index + 1, step, plan.planned.notes.get(index), detail, look)));
     }
+    let subscriber_sql = plan.planned.subscriber_sql.iter().filter(|_| detail == Detail::Statements);
+    parts.extend(subscriber_sql.flat_map(|sql| for_subscribers(sql, look)));
     parts.push(String::new());
     parts.extend(remarks(plan, detail, look));
     parts.push(match &plan.cluster {
@@ -58,6 +61,20 @@ pub(crate) fn plan(plan: &Plan, detail: Detail, look: Look) -> String {
         None => look.paint(Tone::Faint, "checked without a cluster: engine and name may still be refused there"),
     });
     parts.join("\n")
+}
+
+/// The statements are not wrapped, so that they can be pasted.
+fn for_subscribers(SubscriberSql { before, after, to_copy }: &SubscriberSql, look: Look) -> Vec<String> {
+    let mut lines =
+        vec![format!("\n{}", look.paint(Tone::Strong, "For logical subscribers without an agent (docs/cdc.md):"))];
+    for (when, statements) in [("before the first step", before), ("after the last step has arrived", after)] {
+        lines.extend(statements.first().map(|_| look.paint(Tone::Faint, &format!("  -- {when}"))));
+        lines.extend(statements.iter().map(|sql| format!("  {sql};")));
+    }
+    let warning =
+        |table| format!("  -- {table} cannot follow this change: unsubscribe first, and copy it afterwards");
+    lines.extend(to_copy.iter().map(|table| look.paint(Tone::Care, &warning(table))));
+    lines
 }
 
 /// Whether both releases can run, what needs a decision, and how long it takes.

@@ -62,14 +62,19 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
 
     let pause_at = before.iter().take_while(|step| step.requires == ClientRequirement::Nothing).count();
     let older = Vec::from_iter(plan.cluster.iter().flat_map(|check| &check.waits_for).map(String::as_str));
+    let both = if plan.planned.change.has_job() {
+        "both releases run, if the jobs' rows suit both"
+    } else {
+        "both releases run"
+    };
     let deploy = match (plan.has_gap(), &older[..]) {
         (true, _) => format!(
             "after a pause of {} ({}) while neither release runs",
             count((before.len() - pause_at) as u64, "step"),
             plan::duration(&before[pause_at..], &early_notes[pause_at..])
         ),
-        (false, []) => "both releases run".to_owned(),
-        (false, older) => format!("both releases run; the finish waits for {}", older.join(", ")),
+        (false, []) => both.to_owned(),
+        (false, older) => format!("{both}; the finish waits for {}", older.join(", ")),
     };
     [
         (Stretch::Prepare.to_string(), of_steps(before, early_notes)),

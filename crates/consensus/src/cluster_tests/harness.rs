@@ -377,6 +377,7 @@ impl Agent {
             claimed: Vec::new(),
             objects: Default::default(),
             command_format: self.config.format_max,
+            subscriber: None,
         }
     }
 

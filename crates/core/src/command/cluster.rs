@@ -5,7 +5,7 @@ use super::format::RuleChange;
 use crate::event::Event;
 use crate::ids::{AgentId, NodeId, Timestamp, Version};
 use crate::message::{Action, Flaw, JoinProblem, Refusal};
-use crate::node::{Agent, Candidate, NODES_PER_AGENT_MAX, Node, Role, Status, is_name};
+use crate::node::{Agent, Candidate, NODES_PER_AGENT_MAX, Node, Role, Status, Subscriber, is_name};
 use crate::objects::Objects;
 use crate::position::Position;
 use crate::state::{Cluster, Context, State};
@@ -178,6 +178,7 @@ fn add(
         labels: BTreeSet::new(),
         own_indexes: BTreeSet::new(),
         tenant_schema: None,
+        subscriber: candidate.subscriber,
     };
     state.nodes.insert(node);
     context.events.push(Event::NodeJoined { node: id });
@@ -309,10 +310,11 @@ fn require_known_ledger(state: &State, candidate: &Candidate, replaces: bool) ->
         false => state.unexplained(&candidate.objects, &position, &candidate.claimed),
     };
     // A database that was a member before may have drift, as it could then.
-    if differing.is_empty() || replaces {
+    if differing.is_empty() || replaces || candidate.subscriber == Some(Subscriber::Partial) {
         return Ok(());
     }
-    let fits = |node: &&Node| node.is_active() && node.drift.is_none() && node.position == position;
+    let fits =
+        |node: &&Node| node.is_active() && !node.is_partial() && node.drift.is_none() && node.position == position;
     let compare_with =
         state.nodes.values().find(fits).map(|node| state.agents[&node.agent_id].addresses.client.clone());
     Err(refuse(

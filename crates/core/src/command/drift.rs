@@ -181,7 +181,7 @@ impl State {
     /// The objects that differ on all nodes in the same way, and that no confirmed step is changing.
     fn common_drift(&self) -> Delta {
         let nodes = || self.nodes.values().filter(|node| node.counts());
-        let first = nodes().find(|node| node.tenant_schema.is_none());
+        let first = nodes().find(|node| node.tenant_schema.is_none() && !node.is_partial());
         let Some(first) = first.and_then(|node| node.drift.as_ref()) else { return Delta::new() };
         let mut common = first.objects.clone();
         for node in nodes() {

@@ -76,6 +76,11 @@ impl Command {
             {
                 FLEETS_FORMAT
             }
+            Self::JoinNode { candidate, .. } | Self::AddNode { candidate, .. }
+                if candidate.subscriber.is_some() =>
+            {
+                17
+            }
             Self::ReportPromoted { .. } => 15,
             Self::Subscribe { occasions, .. } if occasions.contains(&Occasion::Parked) => FLEETS_FORMAT,
             Self::ExtendBaseline { .. }

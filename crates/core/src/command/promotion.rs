@@ -21,6 +21,7 @@ pub(super) fn report(state: &mut State, context: &mut Context<'_>, id: NodeId) -
     state.nodes.set_status(id, Status::CatchingUp { since: context.at, holds_gates: former.counts() });
     let promoted = state.node_mut(id)?;
     promoted.role = Role::Primary;
+    let subscriber = promoted.subscriber.take();
     promoted.labels.extend(former.labels);
     node::forget_reports(state, id);
 
@@ -30,7 +31,8 @@ pub(super) fn report(state: &mut State, context: &mut Context<'_>, id: NodeId) -
         former.id,
         &Parking { by, reason: reason.clone(), since: context.at, is_automatic: true },
     )?;
-    state.node_mut(former.id)?.role = Role::Replica;
+    let demoted = state.node_mut(former.id)?;
+    (demoted.role, demoted.subscriber) = (Role::Replica, subscriber);
     state.forget_job_runs_of(former.id);
     context.events.push(Event::NodeParked { node: former.id });
     state.post(context.at, Occasion::Parked, &Topic::Node { node: former.name, reason });
@@ -45,11 +47,17 @@ impl State {
         self.nodes_of_database(&replica.database_id).find(|node| node.is_primary() && !replica.is_primary())
     }
 
+    /// The logical subscribers of a primary, including parked ones.
+    pub fn subscribers_of<'a>(&'a self, primary: &'a Node) -> impl Iterator<Item = &'a Node> {
+        self.nodes_of_database(&primary.database_id)
+            .filter(|node| primary.is_primary() && node.subscriber.is_some())
+    }
+
     /// The primary whose place a replica may take. A replica that is parked alone may be a former primary that has come back.
     /// The schemas of tenants cannot move to another agent.
     #[must_use]
     pub fn replaceable_primary(&self, replica: &Node) -> Option<&Node> {
-        let primary = self.primary_of(replica)?;
+        let primary = self.primary_of(replica).filter(|_| !replica.is_partial())?;
         (replica.parking == primary.parking && self.tenants_of(primary).next().is_none()).then_some(primary)
     }
 }

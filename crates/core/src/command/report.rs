@@ -61,7 +61,8 @@ pub(super) fn executed(
 ) -> Result<Reply, Refusal> {
     let (name, flight) = require_reporter(state, context, id, version)?;
     let (change, step) = (flight.change, flight.step);
-    let is_skipped = state.node(id)?.skips(state.step_of(flight));
+    let node = state.node(id)?;
+    let is_compared = !node.skips(state.step_of(flight)) && !node.is_partial();
     let expected = expected_effect(state, flight, &execution.changed);
     match state.stage_mut(version) {
         None | Some(Stage::Preparing { .. }) => return Err(stale(name, version, Staleness::NotConfirmed)),
@@ -78,13 +79,13 @@ pub(super) fn executed(
     let names = names.filter(|name| expected.get(*name) != execution.changed.get(*name));
     let found = |name| execution.changed.get(name).cloned().unwrap_or_else(|| state.objects.0.get(name).cloned());
     let differing: Delta = names.map(|name| (name.clone(), found(name))).collect();
-    if !is_skipped {
+    if is_compared {
         state.patches.insert(version, state.objects.patch_to(expected));
     }
     state.record_mut(change, step).measurements.insert(name.clone(), execution.measurement.clone());
     state.set_held(id, version, true);
     context.events.push(Event::NodeReported { node: id, version });
-    if !is_skipped && !differing.is_empty() {
+    if is_compared && !differing.is_empty() {
         diverge(state, context, (id, name), version, differing);
     }
     Ok(Reply::Done)

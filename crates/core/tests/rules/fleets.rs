@@ -273,6 +273,21 @@ fn a_promoted_replica_holds_the_gates_and_its_former_primary_cannot_take_its_pla
 }
 
 #[test]
+fn a_partial_subscriber_needs_format_17_and_never_takes_over() {
+    let mut world = World::default();
+    world.run(
+        "
+        cluster 1                                  | shard-1 v0
+        join copy replica partial database shard-1 | ok
+        ",
+    );
+    assert_eq!(world.commands.last().unwrap().1.command.format(), 17);
+    world.run("promoted copy | ok");
+    check_replay("subscriber-17.json", &world);
+    assert!(world.state.node_named("shard-1").unwrap().is_primary());
+}
+
+#[test]
 fn the_format_decides_how_many_nodes_an_agent_may_have() {
     for (format, nodes, is_full) in [(13, 1_000, true), (15, 2_500, true), (16, 10_000, false), (16, 12_000, true)]
     {

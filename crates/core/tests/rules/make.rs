@@ -45,6 +45,7 @@ pub(crate) fn candidate(name: &str) -> Candidate {
         claimed: Vec::new(),
         objects: Objects([("users".to_owned(), fingerprint("s0"))].into()),
         command_format: lockstep_core::command::FORMAT,
+        subscriber: None,
     }
 }
 

@@ -389,6 +389,9 @@ impl World {
         if words.flag("replica") {
             candidate.role = lockstep_core::node::Role::Replica;
         }
+        if words.flag("partial") {
+            candidate.subscriber = Some(lockstep_core::node::Subscriber::Partial);
+        }
         if let Some(name) = words.after("database") {
             candidate.database_id = format!("database of {name}");
         }

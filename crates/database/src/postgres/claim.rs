@@ -4,6 +4,7 @@ use super::Postgres;
 use super::connect::{Server, meaning};
 use super::introspect::Session;
 use super::ledger;
+use super::logical::subscriber::{self, Subscription};
 use super::pooler;
 use crate::error::Error;
 use crate::ledger::{Ledger, Owner};
@@ -39,6 +40,7 @@ pub(super) async fn claim(database: &Postgres, owner: &Owner) -> Result<Ledger, 
     let mut kept = database.claim.lock().await;
     let mut client = locked(database, &mut kept).await?;
     let ledger = ledger::take(&database.server, &mut client, owner).await?;
+    subscriber::take_over(&database.server.place, &client).await?;
     *kept = Some(Claim { client, owner: owner.clone() });
     Ok(ledger)
 }
@@ -61,17 +63,28 @@ pub(super) async fn is_free(server: &Server, owner: &Owner) -> Result<bool, Erro
 /// The same lock on a standby: it is no part of what is replicated, so it stands beside that of the primary's agent.
 pub(super) async fn follow(database: &Postgres, owner: &Owner) -> Result<Ledger, Error> {
     let mut kept = database.claim.lock().await;
+    let is_first = kept.as_ref().is_none_or(|claim| claim.client.is_closed());
     let client = locked(database, &mut kept).await?;
-    let place = &database.server.place;
-    let sql = "SELECT pg_is_in_recovery()";
-    let row = client.query_one(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?;
-    if !row.get::<_, bool>(0) {
-        let reason = "its server is not in recovery".to_owned();
-        return Err(Error::NotReplica { database: place.clone(), reason });
+    let subscription = Subscription::of(&database.server);
+    match &subscription {
+        Some(subscription) => subscription.check(&client).await?,
+        None => require_recovery(&database.server.place, &client).await?,
     }
     let ledger = ledger::read_of(&database.server, &client, owner).await?;
+    if let Some(subscription) = subscription.filter(|_| is_first) {
+        subscription.install(&client).await?;
+    }
     *kept = Some(Claim { client, owner: owner.clone() });
     Ok(ledger)
+}
+
+async fn require_recovery(place: &str, client: &Client) -> Result<(), Error> {
+    let sql = "SELECT pg_is_in_recovery()";
+    if client.query_one(sql, &[]).await.map_err(|error| meaning(place, sql, &error))?.get(0) {
+        return Ok(());
+    }
+    let reason = "its server is not in recovery, and `database.subscription` is not set".to_owned();
+    Err(Error::NotReplica { database: place.to_owned(), reason })
 }
 
 /// The connection that holds the lock.

@@ -57,7 +57,7 @@ async fn calls_one_that_commits(place: &str, client: &Client, tokens: &[Token]) 
     Ok(rows.iter().any(|row| commits(row.get(0))))
 }
 
-fn literal_commits(token: &Token) -> bool {
+pub(super) fn literal_commits(token: &Token) -> bool {
     token.kind == Kind::Text && commits(inner(&token.text))
 }
 

@@ -3,6 +3,7 @@
 use super::connect::Server;
 use super::doubt;
 use super::lock_mode::LockMode;
+use super::logical::publisher::{Publisher, send_assertions};
 use super::schemas::shared_writes;
 use super::transaction::{Here, Run, Work};
 use super::{analyze, backfill, commits, one_by_one, preflight};
@@ -48,6 +49,7 @@ async fn carry_out(run: &mut Run<'_>) -> Result<Measurement, Error> {
             for assertion in assertions {
                 run.alone(preflight::assert_one(server, assertion)).await?;
             }
+            send_assertions(run, assertions).await?;
             one_transaction(run, &[]).await
         }
     }
@@ -56,13 +58,15 @@ async fn carry_out(run: &mut Run<'_>) -> Result<Measurement, Error> {
 /// Statements, ledger row and fence check together.
 async fn one_transaction(run: &mut Run<'_>, statements: &[String]) -> Result<Measurement, Error> {
     commits::check(&run.server.place, &run.client, &run.job.step_name, statements).await?;
-    let rows = run.write(&OneTransaction { statements }).await?;
+    let publisher = Publisher::prepare(run, statements).await?;
+    let rows = run.write(&OneTransaction { statements, publisher }).await?;
     analyze::retyped(run, statements).await;
     Ok(run.measurement(rows, 0))
 }
 
 struct OneTransaction<'a> {
     statements: &'a [String],
+    publisher: Option<Publisher<'a>>,
 }
 
 #[async_trait::async_trait]
@@ -86,11 +90,14 @@ impl Work for OneTransaction<'_> {
         if !decision.is_due() {
             return Ok(0);
         }
+        let in_doubt = decision.undoes_unfinished_work(here.job);
+        let published = self.publisher.map(|publisher| publisher.around(self.statements, in_doubt));
+        let statements = published.as_deref().unwrap_or(self.statements);
         if decision == Decision::Run && self.only_defines() && !self.may_write_shared(here) {
             here.finish(0).await?;
-            return here.run_and_commit(self.statements).await;
+            return here.run_and_commit(statements).await;
         }
-        let rows = self.run_all(here, decision.undoes_unfinished_work(here.job)).await?;
+        let rows = run_all(here, statements, in_doubt).await?;
         here.finish(rows).await?;
         Ok(rows)
     }
@@ -104,21 +111,22 @@ impl OneTransaction<'_> {
         };
         !self.statements.is_empty() && self.statements.iter().all(defines)
     }
+}
 
-    async fn run_all(&self, here: &Here<'_>, in_doubt: bool) -> Result<u64, Error> {
-        if !in_doubt && self.statements.iter().all(|statement| can_be_sent_ahead(statement)) {
-            return here.run_together(self.statements).await;
-        }
-        let mut rows = 0;
-        for statement in self.statements {
-            rows += if in_doubt {
-                doubt::run_in_transaction(here, statement).await?
-            } else {
-                here.transaction.execute(statement, &[]).await.map_err(|error| here.meaning(statement, &error))?
-            };
-        }
-        Ok(rows)
+/// Returns the number of written rows.
+pub(super) async fn run_all(here: &Here<'_>, statements: &[String], in_doubt: bool) -> Result<u64, Error> {
+    if !in_doubt && statements.iter().all(|statement| can_be_sent_ahead(statement)) {
+        return here.run_together(statements).await;
     }
+    let mut rows = 0;
+    for statement in statements {
+        rows += if in_doubt {
+            doubt::run_in_transaction(here, statement).await?
+        } else {
+            here.transaction.execute(statement, &[]).await.map_err(|error| here.meaning(statement, &error))?
+        };
+    }
+    Ok(rows)
 }
 
 /// COPY may want rows of ours.

@@ -2,6 +2,7 @@
 
 use super::Postgres;
 use super::connect::meaning;
+use super::logical::subscriber::Subscription;
 use super::standbys;
 use crate::error::Error;
 use crate::health::{Health, Volume, Writes};
@@ -23,7 +24,10 @@ SELECT
     (SELECT setting FROM pg_settings WHERE name = 'data_directory' AND
         (inet_client_addr() IS NULL OR inet_client_addr() = inet_server_addr())),
     count(*) FILTER (WHERE coalesce(state = 'active' OR state_change > clock_timestamp() - interval '1 s', true)),
-    CASE WHEN NOT pg_is_in_recovery() THEN extract(epoch FROM pg_postmaster_start_time())::text END
+    CASE WHEN NOT pg_is_in_recovery() AND NOT coalesce((
+        SELECT option_value FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, pg_options_to_table(setconfig)
+        WHERE d.datname = current_database() AND setrole = 0 AND option_name = 'default_transaction_read_only'
+    ), current_setting('default_transaction_read_only'))::boolean THEN extract(epoch FROM pg_postmaster_start_time())::text END
 FROM pg_stat_activity
 WHERE datname = current_database() AND coalesce(backend_type, 'client backend') = 'client backend' AND pid <> pg_backend_pid()
     AND application_name <> current_setting('application_name')";
@@ -46,7 +50,7 @@ async fn ask(database: &Postgres) -> Result<Health, Error> {
     let row = reader.query_one(SQL, &[]).await.map_err(|error| meaning(&database.server.place, SQL, &error))?;
     let milliseconds = |column: usize| row.get::<_, Option<i64>>(column).map(|ms| u64::try_from(ms).unwrap_or(0));
     let count = |column: usize| u32::try_from(row.get::<_, i64>(column)).ok();
-    Ok(Health {
+    let health = Health {
         reachable: true,
         writes: Writes::of(row.get(6)),
         replication_lag_ms: milliseconds(0),
@@ -57,5 +61,9 @@ async fn ask(database: &Postgres) -> Result<Health, Error> {
         standbys: standbys::read(&database.server, &reader).await?,
         volume: row.get::<_, Option<&str>>(4).and_then(|directory| Volume::of(Path::new(directory))),
         ..Health::default()
-    })
+    };
+    match Subscription::of(&database.server) {
+        Some(subscription) => subscription.correct(&reader, health).await,
+        None => Ok(health),
+    }
 }

@@ -299,10 +299,13 @@ impl Catalogue<'_> {
         })
     }
 
+    /// On a [logical subscriber](super::logical), sync triggers read as on its publisher, although they do not fire for replicated rows.
     fn triggers(&self) -> Section {
         let sql = format!(
             "SELECT c.oid::regclass::text, t.tgname::text, pg_get_triggerdef(t.oid) ||
-                CASE t.tgenabled WHEN 'O' THEN '' WHEN 'D' THEN ' (disabled)' ELSE ' (' || t.tgenabled::text || ')' END
+                CASE t.tgenabled WHEN 'O' THEN CASE WHEN t.tgname ~ '^[~!]lockstep_'
+                    AND EXISTS (SELECT FROM pg_trigger WHERE tgname = 'lockstep_replay') THEN ' (A)' ELSE '' END
+                WHEN 'D' THEN ' (disabled)' ELSE ' (' || t.tgenabled::text || ')' END
              FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid JOIN pg_namespace n ON n.oid = c.relnamespace
              WHERE {} AND NOT t.tgisinternal{}",
             self.visible.relations(),

@@ -21,6 +21,7 @@ mod introspect;
 mod ledger;
 mod liveness;
 mod lock_mode;
+mod logical;
 mod lookout;
 mod one_by_one;
 mod pages;
@@ -69,6 +70,7 @@ use lockstep_core::footprint::Scope;
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
+use logical::subscriber::{self, Subscription};
 use reader::{LedgerReader, Reader};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -84,6 +86,8 @@ pub(crate) struct Postgres {
     /// For the probe. `None` after one that was not answered in time.
     prober: Mutex<Option<Client>>,
     introspection: Spare<introspect::Session>,
+    /// On a logical subscriber, the hash of the last step that passed its trial.
+    tried_step: Mutex<Option<String>>,
 }
 
 impl std::fmt::Debug for Postgres {
@@ -104,6 +108,7 @@ impl Postgres {
             reader: Reader::default(),
             prober: Mutex::new(None),
             introspection: Spare::default(),
+            tried_step: Mutex::new(None),
         }
     }
 
@@ -249,6 +254,15 @@ impl Database for Postgres {
 
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle> {
         schemas::preflight(&self.server, step, limits).await
+    }
+
+    async fn replica_preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle> {
+        subscriber::obstacles(self, step, limits).await
+    }
+
+    async fn sync_subscription(&self, is_caught_up: bool) -> Result<Option<Obstacle>, Error> {
+        let Some(subscription) = Subscription::of(&self.server) else { return Ok(None) };
+        subscription.sync(&*self.reader().await?, is_caught_up).await
     }
 
     async fn execute(

@@ -7,8 +7,10 @@ use super::analyze;
 use super::commits;
 use super::connect::meaning;
 use super::doubt::{self, ConcurrentIndex};
+use super::execute::run_all;
 use super::ledger;
 use super::lock_mode::LockMode;
+use super::logical::publisher::Publisher;
 use super::partitions;
 use super::small_index;
 use super::transaction::{Here, Run, Work, set_lock_timeout};
@@ -25,7 +27,8 @@ use tokio_postgres::error::SqlState;
 
 pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Measurement, Error> {
     commits::check(&run.server.place, &run.client, &run.job.step_name, statements).await?;
-    if small_index::try_build(run, statements).await? {
+    let publisher = Publisher::prepare(run, statements).await?;
+    if publisher.is_none() && small_index::try_build(run, statements).await? {
         return Ok(run.measurement(0, 0));
     }
     let Some(begin) = run.write(&ClaimRow).await? else {
@@ -43,31 +46,59 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
         let in_doubt = undoes_unfinished_work || (resumed && position == done);
         run.attempts.next_transaction();
         let reached = Reached { cursor: Some((position + 1).to_string()), ..Reached::default() };
+        let message = publisher.map(|publisher| publisher.message(statement, in_doubt)).unwrap_or_default();
         if is_generator(statement) {
             for generated in partitions::generated(run, statement).await? {
                 run.attempts.next_transaction();
                 run_one(run, &generated, true).await?;
             }
-            run.write(&Confirm { state: State::Claimed, reached }).await?;
+            run.write(&Note { message, reached }).await?;
         } else if has_generator && partitions::is_for_absent_one(run, statement).await? {
             run.write(&Confirm { state: State::Claimed, reached }).await?;
-        } else if refuses_transactions(statement) {
+        } else if refuses_transactions(statement) && !(publisher.is_some() && is_atomic_block(statement)) {
+            if !message.is_empty() && statement::begins(&tokens(Engine::Postgres, statement), &["drop"]) {
+                // A unique index stops rejecting rows before its drop ends, so subscribers lose it first.
+                let reached =
+                    Reached { cursor: (position > 0).then(|| position.to_string()), ..Reached::default() };
+                run.write(&Note { message: message.clone(), reached }).await?;
+            }
             run_one(run, statement, in_doubt).await?;
-            run.write(&Confirm { state: State::Claimed, reached }).await?;
+            run.write(&Note { message, reached }).await?;
             if let Some(index) = doubt::concurrent_index(statement) {
                 analyze::index(run, &index).await;
             }
         } else {
-            run.write(&OneStatement { sql: statement, reached, in_doubt }).await?;
+            run.write(&OneStatement { sql: statement, publisher, reached, in_doubt }).await?;
         }
     }
     run.write(&Confirm { state: run.job.kind.done(), reached: Reached::default() }).await?;
     Ok(run.measurement(0, 0))
 }
 
+/// Notes how far the step is, in one transaction with a message to subscribers.
+struct Note {
+    message: Vec<String>,
+    reached: Reached,
+}
+
+#[async_trait::async_trait]
+impl Work for Note {
+    type Output = ();
+
+    fn is_of_the_ledger_only(&self) -> bool {
+        true
+    }
+
+    async fn run(&self, here: &Here<'_>) -> Result<(), Error> {
+        here.run_together(&self.message).await?;
+        ledger::write(here, State::Claimed, &self.reached).await
+    }
+}
+
 /// A statement together with the note that it is done.
 struct OneStatement<'a> {
     sql: &'a str,
+    publisher: Option<Publisher<'a>>,
     reached: Reached,
     in_doubt: bool,
 }
@@ -81,15 +112,18 @@ impl Work for OneStatement<'_> {
     }
 
     async fn run(&self, here: &Here<'_>) -> Result<(), Error> {
-        if self.in_doubt {
-            doubt::run_in_transaction(here, self.sql).await?;
-        } else {
-            let done = here.transaction.execute(self.sql, &[]).await;
-            done.map_err(|error| here.meaning(self.sql, &error))?;
-        }
+        let alone = [self.sql.to_owned()];
+        let published = self.publisher.map(|publisher| publisher.around(&alone, self.in_doubt));
+        run_all(here, published.as_deref().unwrap_or(&alone), self.in_doubt).await?;
         // Refuses a stale fence. The ledger stays free while the statement runs, which may take long.
         ledger::write(here, State::Claimed, &self.reached).await
     }
+}
+
+/// True for a block of the planner that does not commit. It may swap columns, so a publisher sends it in the same transaction.
+fn is_atomic_block(sql: &str) -> bool {
+    let tokens = tokens(Engine::Postgres, sql);
+    commits::is_planned_loop(&tokens) && !tokens.iter().any(commits::literal_commits)
 }
 
 /// True for what the server runs outside of transactions only.

@@ -87,7 +87,7 @@ fn read_only(server: &Server) -> Obstacle {
 }
 
 /// Transactions older than the limit that hold a target. An automatic vacuum gives way to the step, unless it prevents a wraparound.
-async fn old_transactions(
+pub(super) async fn old_transactions(
     server: &Server,
     client: &Client,
     targets: &[String],
@@ -152,7 +152,11 @@ pub(super) async fn assert_one(server: &Server, assertion: &Assertion) -> Result
 }
 
 /// Looks for offending rows, in a transaction that can change nothing.
-async fn violation(server: &Server, client: &Client, assertion: &Assertion) -> Result<Option<Violation>, Error> {
+pub(super) async fn violation(
+    server: &Server,
+    client: &Client,
+    assertion: &Assertion,
+) -> Result<Option<Violation>, Error> {
     let query = &assertion.violations_query;
     let failed = |error: tokio_postgres::Error| meaning(&server.place, query, &error);
     client.batch_execute("BEGIN READ ONLY").await.map_err(failed)?;

@@ -54,7 +54,7 @@ impl Work for Build<'_> {
     }
 }
 
-fn without_concurrently(sql: &str) -> String {
+pub(super) fn without_concurrently(sql: &str) -> String {
     let mut pieces = lockstep_sql::pieces(Engine::Postgres, sql).map(|piece| piece.text);
     let mut plain =
         String::from_iter(pieces.by_ref().take_while(|text| !text.eq_ignore_ascii_case("concurrently")));

@@ -3,7 +3,7 @@
 use lockstep_core::step::Action;
 use lockstep_core::version::{Entry, Outcome};
 use lockstep_core::{Fence, LogIndex, State};
-use lockstep_database::job::{Job, Kind, Patience};
+use lockstep_database::job::{Job, Kind, Patience, Subscribers};
 
 pub(super) fn forward(state: &State, entry: &Entry, confirm: LogIndex) -> Job {
     let action = state.record_of(entry).step.forward.clone();
@@ -33,7 +33,7 @@ pub(super) fn revert(state: &State, entry: &Entry, fence: Fence) -> Result<Job, 
     Ok(job(state, entry, Kind::Revert, action, fence))
 }
 
-/// The reconciler replaces its patience with the configured one.
+/// The reconciler sets `patience` and `subscribers`.
 fn job(state: &State, entry: &Entry, kind: Kind, action: Action, fence: Fence) -> Job {
     let step = &state.record_of(entry).step;
     Job {
@@ -45,6 +45,7 @@ fn job(state: &State, entry: &Entry, kind: Kind, action: Action, fence: Fence) -
         action,
         targets: step.targets.clone(),
         part: step.part.clone(),
+        subscribers: Subscribers::None,
         scope: state.scope_of(entry.change),
         fence,
         patience: Patience::default(),

@@ -133,6 +133,7 @@ mod tests {
             action: Action::Nothing,
             targets: Vec::new(),
             part: None,
+            subscribers: Default::default(),
             scope: Default::default(),
             patience: Default::default(),
             fence: Fence(1),

@@ -31,7 +31,7 @@ impl Running {
             // Rows that are copied are only read: nobody waits for them who does not write them.
             patience.batch_target_crowded = patience.batch_target / 2;
         }
-        let configured = Job { patience, ..job.clone() };
+        let configured = Job { patience, subscribers: self.subscribers(), ..job.clone() };
         let rollback = self.rollback_reverted_by(&configured);
         let (database, shared) = (Arc::clone(&self.parts.database), Arc::clone(&self.shared));
         let _turn = match self.lane {

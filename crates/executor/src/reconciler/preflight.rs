@@ -86,7 +86,10 @@ impl Running {
             let change = state.changes().get(&state.flight(version)?.change)?;
             let footprint = change.footprint.as_ref().filter(|_| !change.is_in_effect())?;
             // The plan has seen the shared objects too, so only a host can compare.
-            state.nodes().get(&self.parts.node).filter(|node| node.tenant_schema.is_none())?;
+            state
+                .nodes()
+                .get(&self.parts.node)
+                .filter(|node| node.tenant_schema.is_none() && !node.is_partial())?;
             let outdated = footprint.outdated(schema).into_iter();
             let outdated = outdated.filter(|object| !self.parts.settings.ignored.has(object.owner()));
             let outdated: Vec<String> = outdated.map(ToString::to_string).collect();
@@ -102,16 +105,20 @@ impl Running {
         })
     }
 
-    /// What the database finds in the way. A replica executes nothing: nothing can be in its way.
+    /// What the database finds in the way.
     pub(super) async fn obstacles(&mut self, duty: &Duty, step: &Step) -> Option<Vec<Obstacle>> {
-        if self.member().is_some_and(|node| node.role == Role::Replica) {
-            return Some(Vec::new());
-        }
+        let is_replica = self.member().is_some_and(|node| node.role == Role::Replica);
         let (parts, shared) = (Arc::clone(&self.parts), Arc::clone(&self.shared));
         let liveness = self.liveness.clone();
         let preflight = async {
             let _permit = shared.preflights.acquire().await;
-            obstacles_unless_silent(&liveness, parts.database.preflight(step, &parts.settings.limits)).await
+            let (database, limits) = (&parts.database, &parts.settings.limits);
+            let look = if is_replica {
+                database.replica_preflight(step, limits)
+            } else {
+                database.preflight(step, limits)
+            };
+            obstacles_unless_silent(&liveness, look).await
         };
         self.while_owed(duty, preflight).await
     }

@@ -396,6 +396,9 @@ impl Running {
         if duty.job().is_none() {
             self.tell_doing(None);
         }
+        if let Some(next) = self.await_subscription(duty).await {
+            return next;
+        }
         match duty {
             Duty::Preflight { version, step } => self.preflight(duty, *version, step).await,
             Duty::Observe { version, .. } => self.observe(duty, *version).await,

@@ -77,6 +77,7 @@ pub(crate) fn candidate(name: &str, role: Role, objects: lockstep_core::Objects)
         claimed: Vec::new(),
         objects,
         command_format: command::FORMAT,
+        subscriber: None,
     }
 }
 

@@ -21,6 +21,9 @@ mod replace_index;
 mod replace_object;
 mod schedule;
 mod shared_columns;
+mod subscribers;
+
+pub use subscribers::SubscriberSql;
 
 use crate::catalog::Catalog;
 use crate::draft::{EVERYTHING, Impact};
@@ -67,6 +70,9 @@ pub struct Plan {
     /// Those of the remarks that name code of a migration that is skipped.
     #[serde(skip)]
     pub skips: Vec<String>,
+    /// The SQL for logical subscribers that are no nodes, if they need any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub subscriber_sql: Option<SubscriberSql>,
 }
 
 impl Plan {
@@ -309,6 +315,10 @@ pub(crate) fn plan_script(
     let chosen =
         overlap::search(target, &written, catalog).map_err(|refusals| Error::refused(target, file, refusals))?;
     let Candidate { steps, notes, statements, footprint, gaps, catalog: after } = chosen;
+    let subscriber_sql = match target.engine {
+        Engine::Postgres => SubscriberSql::of(&steps, &statements, catalog, &after),
+        _ => None,
+    };
     *catalog = after;
     let change = Spec { footprint, ..Spec::new(name, target.engine, steps) };
     let mut left_out = left_out.clone();
@@ -324,6 +334,7 @@ pub(crate) fn plan_script(
             left_out,
             remarks: Vec::new(),
             skips: script.skips.clone(),
+            subscriber_sql,
         }),
     }
 }

@@ -12,7 +12,7 @@ pub(super) const PREFIX: &str = "lockstep:";
 
 const FORMS: &str = "
     backfill COLUMN = EXPRESSION           what existing rows get
-    as COLUMN using EXPRESSION back EXPRESSION   name of the new form of a column, and how values go to and fro
+    as COLUMN using EXPRESSION back EXPRESSION   name of the new column, and how values are converted both ways
     revert STATEMENT                       what undoes the statement; several are done in the order in which they stand
     irreversible                           nothing undoes the statement, and that is accepted
     allow CODE, CODE                       these hazards of the statement are accepted

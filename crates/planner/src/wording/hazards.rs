@@ -43,7 +43,7 @@ messages! {
     IrreversibleAccepted { step }: "`{step}` cannot be reverted";
     Job { name }: "the change waits until job {name} has run on every database; the old release must be able to read \
          what the job writes, the job misses rows that the old release writes later, and a rollback does not revert the job";
-    KeepsNewName { column }: "the column is called {column} in the end, so that clients tell the two forms apart";
+    KeepsNewName { column }: "the column is called {column} in the end, so that clients can tell it from the old column";
     KeyActionStarts { name, table, parent, action }: "{name} of {table} also binds the running release: its DELETE from {parent} has the action {action}, and rows without a parent are rejected";
     KeyActionsStop { name }: "the ON DELETE and ON UPDATE actions of {name} go with it, although the running release may rely on them";
     LocksAllRows { because }: "it runs in one transaction, which holds the locks of all its rows: {because}";
@@ -127,7 +127,7 @@ messages! {
     LabelsGoLater { name, labels }: "type {name} keeps {labels} until older releases have left and no row has such a label";
     NeitherName { from, to }: "clients say neither {from} nor {to} until the change is through";
     NoLongerComputed { column }: "between this step and the switch, rows are written without a value in {column}";
-    NullBecomesDefault { column }: "until the old form is gone, a client that inserts NULL into {column} gets the default \
+    NullBecomesDefault { column }: "until the old column is gone, a client that inserts NULL into {column} gets the default \
          there: the two cannot be told apart";
     NullStopsChange { column, name }: "a row with NULL in {column} stops the change, also one that the old release writes \
          later: `-- lockstep: backfill {name} = EXPRESSION` above this statement fills such rows";
@@ -177,7 +177,7 @@ messages! {
     SmallTable { rows }: "one transaction: about {rows} rows here, on other nodes there may be more";
     SubscribersMissRows: "rows that are written until a rollback do not reach subscribers";
     SubscribersNeedColumns { table, columns }: "if {table} is published, subscribers stop unless their table has \
-         {columns}: add that there first";
+         {columns}: -v prints their SQL";
     TriggersOff { triggers, table }: "trigger {triggers} of {table} does not fire until it is enabled again";
     TwinNotDeferred { name }: "meanwhile {name} has a twin that `SET CONSTRAINTS {name} DEFERRED` does not defer: clients \
          must use `SET CONSTRAINTS ALL DEFERRED`, or their writes fail at once (23505 for a unique key, 23503 for a foreign key)";
@@ -214,13 +214,13 @@ messages! {
          break it fails instead of skipping the row";
     CopyFailsOldTransactions { name }: "a transaction that began before the copy can fail when it updates or deletes \
          rows of {name}, and must be retried";
-    CopyHasOtherType { what }: "clients that understand the change read {what} in both forms; until the copy has the \
-         name, only the old form's values fit";
+    CopyHasOtherType { what }: "clients that understand the change read {what} in both types; until the copy has the \
+         name, only the old type's values fit";
     CopyIsIrreversible { name }: "there is no way back once the copy has the name of {name}: it waits for approval";
     CopyMissesTruncate { name }:
         "the copy does not see TRUNCATE of {name}: whoever may do that must not until the copy has the name";
     CopyReusesNumbers { name }: "numbers that failed inserts into {name} use up during the copy may be given again";
-    CopyTakesRoom { name }: "a second {name} takes as much room again until the old form is gone, and each write is done \
+    CopyTakesRoom { name }: "a second {name} takes as much room again until the old table is gone, and each write is done \
          in both until the copy takes the name";
     DefaultComesLate { name }: "until the step `settle`, `SET {name} = DEFAULT` in an UPDATE means NULL: write the value out";
     EventRuns { name }: "event {name} runs by itself on every node, and a rollback does not revert what it writes";
@@ -274,10 +274,10 @@ messages! {
          and one of the two must be retried";
     UpsertDuplicates { name }: "ON DUPLICATE KEY UPDATE and REPLACE that rely on {name} make second rows from here on";
     WiderAfterDrop { column, data_type }:
-        "{column} takes values that do not fit {data_type} only once the old form is gone";
+        "{column} takes values that do not fit {data_type} only once the old column is gone";
 
     // SQLite.
-    BatchesMissWrites: "rows that clients write while the batches run may be missed or met in their new form";
+    BatchesMissWrites: "rows that clients write while the batches run may be missed, or matched by their new values";
     FullTextIndexLosesContent { index, content }: "the full-text index {index} reads {content}, which is gone afterwards: \
         drop the index and create it again";
     GoesWithOldTable { what }:

@@ -42,7 +42,7 @@ messages! {
     // Several engines.
     ChangeUsed { user, name }: "{user} uses {name}",
         "if applications can do without it for a while, drop it in an earlier change and create it again in a later one";
-    ComputedColumn { column }: "{column} is computed", "drop it, and add it again in its new form";
+    ComputedColumn { column }: "{column} is computed", "drop it, and add it again with its new definition";
     DefaultOfSeveralColumns { column, other }: "{column} is made of {other} too, so a client that writes its default \
          would be taken for somebody who left it out",
         "leave the default out here, and set it in a change after this one";
@@ -222,7 +222,7 @@ messages! {
     RewritesTable { form }: "{form}: it rewrites the whole table while nobody can use it",
         "make a new table and move the rows, or accept it with `-- lockstep: opaque` in a window of its own";
     RuleOnUsedTable { name, table }: "rule {name} would make other statements of those of clients, and the triggers that \
-         keep two forms of {table} in step would not see what they wrote",
+         keep the old and the new column of {table} equal would not see what they wrote",
         "write a trigger, or accept the rule with `-- lockstep: opaque` and `-- lockstep: revert DROP RULE ...`";
     SchemaOfRole: "a schema of a role", "create the schema by its name, and give rights on it";
     SecondPrimaryKey { table, name }: "table {table} has a primary key already: {name}",
@@ -348,7 +348,7 @@ messages! {
         "do it {IN_A_WINDOW}";
     CopyLosesKey { table, columns }: "{table} would have no key on {columns} any more, by which its rows are copied",
         "keep that key in this statement, and drop it in one after it";
-    CopyMergesKeys { column }: "{column} identifies the rows, and other texts would be the same in the new form",
+    CopyMergesKeys { column }: "{column} identifies the rows, and other texts would be the same in the new type",
         "name a collation with the same rules, such as utf8mb4_general_ci for utf8mb3_general_ci";
     CopyOfOtherEngine { name }: "{name} is not an InnoDB table, so it can neither be rebuilt nor copied online",
         "do it {IN_A_WINDOW}";
@@ -374,7 +374,7 @@ messages! {
         "add a column that is generated VIRTUAL from the expression, and an index of that column; or make the index \
          together with its table";
     ForeignKeyNeedsType { key, column, parent }: "foreign key {key} needs {column} to be as {parent} is",
-        "{DROP_KEY_FIRST} both sides have their new form";
+        "{DROP_KEY_FIRST} both sides have their new type";
     IndexBesideVector { table, index }: "{table} has the vector index {index}, so the server copies the table to build or drop any index",
         "do it {IN_A_WINDOW}";
     FulltextIndexBlocks { table }: "a FULLTEXT or SPATIAL index on {table} is built while writes wait",
@@ -422,7 +422,7 @@ messages! {
     NarrowerType { to, from, column, name }:
         "{to} cannot hold every {from}: values of {column} that running releases write could be changed or refused",
         "keep the type, and limit the values by a check; or say what becomes of every value, and another name for the \
-         new form, with a line above the statement: `-- lockstep: as {name}_new using ... back ...`";
+         new column, with a line above the statement: `-- lockstep: as {name}_new using ... back ...`";
     NewColumnCopies { column, what }: "adding {column} as {what} rewrites the whole table while writes wait",
         "make a new table with it and move the rows, or accept it {IN_A_WINDOW}";
     NoIndexOfTable { table, name }: "{table} has no index {name}", "{CORRECT_NAME}";
@@ -446,8 +446,8 @@ messages! {
         "drop the table in a statement before, or choose another name";
     RewriteWithFulltext { table, definition }: "{table} has {definition}, and would be rewritten while writes wait",
         "leave it out, or accept it in a window of its own with `-- lockstep: opaque` and `-- lockstep: irreversible`";
-    SameNameForBothForms: "both forms of the column would have one name, and clients could not tell them apart",
-        "give the new form a name of its own in the directive";
+    SameNameForBothForms: "the old and the new column would have one name, and clients could not tell them apart",
+        "give the new column a name of its own in the directive";
     UnreadableLabels { column }: "a label of {column} shows a `?`, which the server also prints for characters such as emoji",
         "add a new column and fill it with `-- lockstep: backfill`, then drop this one";
     ShadowOfAutoIncrement { column }: "{column} counts, which a second column cannot do", "do it {IN_A_WINDOW}";
@@ -467,7 +467,7 @@ messages! {
          COLUMN {column_sql} DROP DEFAULT`";
     TimestampNeedsZone { column, to, name, name_sql, zones, zones_back }:
         "what a value of {column} becomes as {to} depends on the time zone of the session that writes it",
-        "say the time zone, and another name for the new form, with a line above the statement: `-- lockstep: as \
+        "say the time zone, and another name for the new column, with a line above the statement: `-- lockstep: as \
          {name}_new using CONVERT_TZ({name_sql}, {zones}) back CONVERT_TZ({name}_new, {zones_back})`; the server's \
          time zone must have the same offset all year";
     TimestampNotNull { column }:

@@ -2,7 +2,7 @@
 
 use super::{Error, enumeration, list, optional, present, required, same_variants};
 use crate::{v1, view};
-use lockstep_core::node::{Addresses, Agent, Fingerprint, Node, Role, Status};
+use lockstep_core::node::{Addresses, Agent, Fingerprint, Node, Role, Status, Subscriber};
 use lockstep_core::parking::Parking;
 use lockstep_core::tenant_schema::TenantSchema;
 use lockstep_core::{AgentId, Difference, Drift, LogIndex, NodeId, Position, Timestamp, Version};
@@ -55,6 +55,7 @@ impl From<Node> for v1::Node {
             tenant_schema: node
                 .tenant_schema
                 .map(|TenantSchema { host, template }| v1::TenantSchema { host, template }),
+            subscriber: node.subscriber.map(|kind| v1::Subscriber { is_partial: kind == Subscriber::Partial }),
             versions_beyond: node.position.beyond.iter().map(|version| version.0).collect(),
         }
     }
@@ -88,6 +89,9 @@ impl TryFrom<v1::Node> for Node {
             tenant_schema: node
                 .tenant_schema
                 .map(|v1::TenantSchema { host, template }| TenantSchema { host, template }),
+            subscriber: node
+                .subscriber
+                .map(|kind| if kind.is_partial { Subscriber::Partial } else { Subscriber::Full }),
         })
     }
 }

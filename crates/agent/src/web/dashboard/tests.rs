@@ -40,6 +40,7 @@ fn candidate(number: u64) -> Candidate {
         claimed: Vec::new(),
         objects: Default::default(),
         command_format: FORMAT,
+        subscriber: None,
     }
 }
 

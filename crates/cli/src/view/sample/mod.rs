@@ -87,6 +87,7 @@ fn member(name: &str, id: u64, version: u64) -> Member {
             labels: [].into(),
             own_indexes: [].into(),
             tenant_schema: None,
+            subscriber: None,
         },
         agent: node::Agent {
             id: AgentId(id),

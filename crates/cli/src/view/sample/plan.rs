@@ -101,6 +101,7 @@ pub(crate) fn explained_plan() -> Plan {
         left_out: left_out(),
         remarks: remarks(),
         skips: Vec::new(),
+        subscriber_sql: None,
     };
     let basis = Basis::Database { node: "shard-a".to_owned(), version: Version(7), is_complete: true };
     let file = "migrations/0043_users_team/up.sql".to_owned();

@@ -67,7 +67,8 @@ pub(crate) fn adding_again(table: &Table, key: &ForeignKey) -> String {
 /// The step that adds a foreign key by `clause`, to a table whose rows are known to have their parents.
 pub(crate) fn trusted(rule: &RuleContext<'_>, table: &str, key: &ForeignKey, clause: &str) -> Draft {
     let (add, drop) = (unchecked(rule, table, clause), rule.alter(table, key.dropping(), Algorithm::NoCopy));
-    let why = "What points from the old form points from the new one too: both hold the same, so nothing is checked again.";
+    let why =
+        "The new column gets the old column's foreign key. Their values are equal, so no row is checked again.";
     let step = step(format!("add {} of {table}", key.name), Phase::Validate, add, drop);
     step.holds(table, ONLINE).holds(&key.target, EXCLUSIVE).why(why)
 }

@@ -338,7 +338,8 @@ pub(crate) fn column_is_free(found: &TableInfo, column: &str, views: &[String]) 
          WHERE known.refclassid = 'pg_catalog.pg_class'::pg_catalog.regclass AND known.refobjid = {table}::pg_catalog.regclass \
          AND one.attname = {name} AND known.classid NOT IN ('pg_catalog.pg_attrdef'::pg_catalog.regclass, \
          'pg_catalog.pg_constraint'::pg_catalog.regclass, 'pg_catalog.pg_class'::pg_catalog.regclass, \
-         'pg_catalog.pg_statistic_ext'::pg_catalog.regclass)"
+         'pg_catalog.pg_statistic_ext'::pg_catalog.regclass) AND NOT {}",
+        is_own_publication("known")
     );
     if !views.is_empty() {
         let views = joined(views, ", ", |view| format!("pg_catalog.to_regclass({})", literal(view)));
@@ -349,6 +350,14 @@ pub(crate) fn column_is_free(found: &TableInfo, column: &str, views: &[String]) 
     catalog_assertion(
         format!("nothing but keys, indexes and statistics needs {}", found.display_name(column)),
         query,
+    )
+}
+
+/// A condition for a row of `pg_depend`: the dependent is a column list or row filter that the agent may change, and so does.
+pub(crate) fn is_own_publication(link: &str) -> String {
+    format!(
+        "EXISTS (SELECT FROM pg_catalog.pg_publication_rel AS entry JOIN pg_catalog.pg_publication AS whole ON whole.oid = prpubid \
+         WHERE (entry.tableoid, entry.oid) = ({link}.classid, {link}.objid) AND pg_catalog.pg_has_role(pubowner, 'USAGE'))"
     )
 }
 

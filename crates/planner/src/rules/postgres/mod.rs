@@ -31,6 +31,8 @@ mod users;
 mod views_around;
 mod volatility;
 
+pub(crate) use column::types::printed as printed_type;
+pub(crate) use dependents::is_own_publication;
 pub(crate) use procedural::is_self_contained;
 pub(crate) use table::row_security::move_behind_policies as before_row_security;
 pub(crate) use undo_log::set_up_first as set_up_undo_log;

@@ -72,7 +72,7 @@ pub(crate) fn switches(what: &str) -> [Draft; 2] {
 /// Proof that both columns hold the same.
 pub(crate) fn compare(shown: &str, are_equal: Assertion) -> Draft {
     Draft::proof(format!("compare {shown}"), vec![are_equal])
-        .why("Clients are sent to the new form only when it is proven to hold what the old one holds.")
+        .why("Clients switch to the new column only once it matches the old column in every row.")
 }
 
 /// A rollback begins with this: values that the old type does not hold would fail in the middle of it, and so would clients' writes.
@@ -80,7 +80,7 @@ pub(crate) fn fits<D: Dialect>(found: &TableInfo<D>, column: &str, old_type: &st
     let shown = found.display_name(column);
     let check = found.no_row(format!("every value of {shown} is one of {old_type}"), misfits);
     on_rollback(&format!("check the values of {shown}"), check)
-        .why("Nothing is done; a rollback begins here, and only if every value has an old form.")
+        .why("Nothing is done; a rollback begins here, and only if every value fits the old column.")
 }
 
 /// A rollback goes on only if every value of the new column is in the old one.

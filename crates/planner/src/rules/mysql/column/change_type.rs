@@ -217,10 +217,10 @@ fn are_equal(Redefinition { found, there, new, .. }: &Redefinition<'_>, other: &
     let (name, one) = (&there.name, quote(&there.name));
     if types::are_comparable(&there.data_type, &new.data_type) {
         let differs = unequal(there, new, other, &one);
-        return found.no_row(format!("every row has the same in both forms of {name}"), differs);
+        return found.no_row(format!("every row has the same in both copies of {name}"), differs);
     }
     let differs = format!("({other} IS NULL) <> ({one} IS NULL)");
-    found.no_row(format!("every row has a value in both forms of {name}, or in none"), differs)
+    found.no_row(format!("every row has a value in both copies of {name}, or in none"), differs)
 }
 
 /// A rollback goes on only if both forms have the same: before they change places, and after that.
@@ -272,8 +272,7 @@ fn swap(change: &Redefinition<'_>, coming: &NewColumn, going: &NewColumn) -> Dra
         found.no_row(format!("every row has a value in {shown}"), format!("{} IS NULL", quote(&coming.name)));
     draft.require(new.not_null.then_some(no_null));
     (draft.step.restores_at_once, draft.step.needs_approval) = (is_catalog_only, false);
-    let why =
-        "Both names move in the same moment; the triggers go on keeping the old form in step, for a way back.";
+    let why = "Both names move in the same moment; the triggers keep the old column up to date for a rollback.";
     draft.goes_through(found.rows.filter(|_| !is_catalog_only)).why(why)
 }
 

@@ -326,7 +326,7 @@ impl<'a> Both<'a> {
         }
         let is_catalog_only = !new.not_null && there.nullable;
         let algorithm = if is_catalog_only { rule.catalog_only() } else { Algorithm::Inplace };
-        let why = "No client is left that needs the old form: it may be left out from here on, and the new one is what it is to be.";
+        let why = "No client needs the old column any more: it becomes optional, and the new column gets its final definition.";
         let name = format!("settle {}", found.display_name(&new.name));
         let mut draft = rule.altering(found, name, Phase::Contract, clauses, [algorithm; 2]);
         draft.require(new.not_null.then(|| found.no_null(&new.name)));

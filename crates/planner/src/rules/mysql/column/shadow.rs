@@ -47,14 +47,14 @@ impl Shadow<'_> {
         make.extend(default.map(|clause| rule.alter(found, clause, Algorithm::Instant)));
         make.extend(triggers.create.clone());
         let unmake = [triggers.drop.clone(), vec![rule.drop_column(found, &new.name)]].concat();
-        let why = "The new form beside the old one; triggers write each when a client writes the other.";
+        let why = "Adds the new column beside the old one; triggers keep them equal.";
         let add = found.ddl(format!("add {shown}"), Phase::Expand, make, unmake).why(why);
         let add = rule.with_room_for_versions(add.scaffolding().unmerged(), &found.name);
         let write = RowWrite::Set(fill::set(found, &new.name, using, moving));
         let fill = backfill::fill(found, &shown, found.batches(found.batch_key()?, write, Some(only_where)));
         let index = |key: &Key| {
             let (name, clauses) = (format!("index {} of {found}", key.name), [key.adding(), key.dropping()]);
-            let why = "What the old form has, the new one has too; built online.";
+            let why = "The new column gets the old column's index, built online.";
             rule.altering(found, name, Phase::Validate, clauses, [Algorithm::NoCopy; 2]).why(why)
         };
         let foreign = |key| constraint::trusted(rule, &found.name, key, &key.adding()).goes_through(found.rows);

@@ -235,7 +235,7 @@ impl Names {
         let rename =
             format!("RENAME TABLE {} TO {}, {} TO {}", quote(table), quote(old), quote(copy), quote(table));
         let why = "One statement: no client finds the name missing, and no write falls in between. What is written from then on is not \
-                   in the old form any more.";
+                   in the old table any more.";
         let mut swap = self.for_good(&format!("swap {table} with its copy"), rename, why);
         swap.require([come.is_as_long(), self.nobody_reads_what_was()]);
         swap.step.is_point_of_no_return = true;
@@ -258,7 +258,7 @@ impl Names {
     }
 
     fn gone(&self) -> Draft {
-        let why = "Nobody uses the old form; until this is approved, its rows are there as they were when the copy took the name.";
+        let why = "Nobody uses the old table; until this is approved, its rows are there as they were when the copy took the name.";
         let drop = format!("DROP TABLE {}, {}", quote(&self.old), quote(&self.since));
         self.for_good(&format!("drop the original of {}", self.table), drop, why)
     }

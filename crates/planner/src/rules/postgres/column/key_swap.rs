@@ -131,7 +131,7 @@ pub(crate) fn steps(
     };
     let (going, coming) =
         (key.indexes("old_key", &old.name, &old.name), key.indexes("new_key", &old.name, &new.name));
-    let why = "A unique index on the old form, by which a rollback makes it the primary key again.";
+    let why = "A unique index on the old column, by which a rollback makes it the primary key again.";
     let spares = going.iter().map(|index| index.step().why(why).in_contract());
 
     // Each way is one statement, and so one transaction. Run again, it finds no index to exchange and does nothing.

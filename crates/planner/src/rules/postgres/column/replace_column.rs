@@ -331,7 +331,8 @@ fn swap(found: &TableInfo, [old, new]: [&Column; 2], going: &str, [before, after
     // Rights may have been granted while the change waited.
     forward.extend(after.replace().into_iter().chain([shadow::copy_of_grants(found, going, name)]));
     revert.extend(before.replace().into_iter().chain([shadow::copy_of_grants(found, coming, name)]));
-    let why = "Names move in the server's catalog only; the trigger goes on keeping the old form in step, for a way back.";
+    let why =
+        "Names move in the server's catalog only; the trigger keeps the old column up to date for a rollback.";
     found
         .ddl(format!("swap the columns of {}", found.display_name(name)), Phase::Contract, forward, revert)
         .swaps(Swap::Names)

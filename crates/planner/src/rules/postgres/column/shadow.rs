@@ -27,6 +27,7 @@ use crate::rules::strategy::{backfill, guard, removal};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::{Assertion, Phase, RowWrite};
+use lockstep_sql::column_copy::ColumnCopy;
 
 /// A column beside another one.
 pub(crate) struct Shadow<'a> {
@@ -306,7 +307,8 @@ pub(crate) fn build(
     let table = &found.name;
 
     let collation = clause("COLLATE", Attributes::of(new).collation);
-    let column = table.alter(format!("ADD COLUMN {} {}{collation}", quote(&new.name), new.data_type));
+    let copy = ColumnCopy { table: table.sql(), source: there.name.clone(), copy: new.name.clone() };
+    let column = copy.mark(table.alter(format!("ADD COLUMN {} {}{collation}", quote(&new.name), new.data_type)));
     let default = new.default.as_ref().map(|default| table.set_default(&new.name, default));
     let writers = Vec::from_iter(default.into_iter().chain(trigger.create()));
     let mut attributes = vec![copy_of_grants(found, &there.name, &new.name)];
@@ -326,7 +328,7 @@ pub(crate) fn build(
     unmake.push(table.alter_part("DROP COLUMN", &new.name));
     let add = Draft::new(format!("add {shown}"), Phase::Expand, make, Some(together(unmake)))
         .holds(found, ACCESS_EXCLUSIVE)
-        .why("The new form beside the old one; a trigger writes each when a client writes the other.")
+        .why("Adds the new column beside the old one; a trigger keeps them equal.")
         .scaffolding();
     let mut not_null = not_null::step(found, &new.name);
     not_null.step.name = format!("not null {shown}");
@@ -337,12 +339,12 @@ pub(crate) fn build(
         true => partition_index::like(rule.catalog, found, &partitions, name, sql),
         false => build::build(table, sql.clone(), &table.beside(name)).scans(found.rows),
     };
-    let online = |step: Draft| step.why("What the old form has, the new one has too; built online.");
+    let online = |step: Draft| step.why("The new column gets the old column's index, built online.");
     let keys = keys.iter().map(|key| key.step().scans(found.rows));
     let mut attach: Vec<Draft> = indexes.iter().map(index).chain(keys).map(online).collect();
     let constrained = |table: &TableInfo, name: &str, constraint: &Constraint| {
         drop_constraint::added_online(rule.catalog, table, name, constraint)
-            .why("What holds of the old form holds of the new one; proven online.")
+            .why("The new column gets the old column's constraint, validated online.")
     };
     attach.extend(constraints.iter().map(|(name, constraint)| constrained(found, name, constraint)));
     let incoming =

@@ -2,14 +2,15 @@
 
 use lockstep_core::Engine;
 
-/// All that needs the column, except its own default.
+/// All that needs the column, except its own default and the publications that the agent keeps up to date.
 pub(super) fn on_column(table: &str, column: &str) -> String {
     let column = literal(column);
     dependents(
         table,
         &format!(
             "link.refobjsubid = (SELECT attnum FROM pg_catalog.pg_attribute WHERE attrelid = family.id AND attname = {column}) \
-             AND link.deptype IN ('a', 'n') AND (one.type, own.name) <> ('default value', {column})"
+             AND link.deptype IN ('a', 'n') AND (one.type, own.name) <> ('default value', {column}) AND NOT {}",
+            crate::rules::postgres::is_own_publication("link")
         ),
     )
 }

@@ -1,0 +1,209 @@
+//! The subscriber's side: its agent installs `subscriber.sql`, watches the subscription, and refreshes it for new tables.
+
+mod preflight;
+
+pub(in crate::postgres) use preflight::obstacles;
+
+use crate::error::Error;
+use crate::health::{Health, Writes};
+use crate::postgres::connect::{Server, meaning};
+use crate::statement::{literal, quote};
+use lockstep_core::in_flight::{Obstacle, ObstacleKind};
+use tokio_postgres::Client;
+use tokio_postgres::types::Type;
+
+/// An idle worker is not behind, however old its last message is. The worker has the settings of the subscription's owner.
+const STATUS: &str = "
+SELECT subenabled, received_lsn IS NOT NULL AS is_streaming, pg_has_role(subowner, 'USAGE') AS is_owned, subowner::regrole::text AS owner,
+    CASE WHEN backend_xid IS NOT NULL OR wait_event_type = 'Lock'
+        THEN (extract(epoch FROM clock_timestamp() - last_msg_send_time) * 1000)::bigint END AS lag_ms,
+    (SELECT count(*) = 2 FROM pg_subscription_rel JOIN pg_class c ON c.oid = srrelid WHERE srsubid = s.oid
+        AND relnamespace = to_regnamespace('lockstep') AND relname IN ('meta', 'ledger')) AS has_ledger,
+    ARRAY(SELECT srrelid::regclass::text FROM pg_subscription_rel WHERE srsubid = s.oid AND srsubstate <> 'r' ORDER BY 1) AS copying,
+    coalesce((SELECT option_value FROM pg_db_role_setting, pg_options_to_table(setconfig)
+        WHERE option_name = 'default_transaction_read_only' AND setdatabase IN (0, subdbid) AND setrole IN (0, subowner)
+        ORDER BY setrole DESC, setdatabase DESC LIMIT 1), current_setting('default_transaction_read_only'))::boolean AS is_read_only
+FROM pg_subscription s JOIN pg_database d ON d.oid = subdbid
+    LEFT JOIN pg_stat_subscription worker ON subid = s.oid AND relid IS NULL LEFT JOIN pg_stat_activity USING (pid)
+WHERE s.subname = $1 AND d.datname = current_database() ORDER BY received_lsn NULLS LAST LIMIT 1";
+
+/// True when the database has the trigger, and no subscription feeds its ledger any more.
+const WAS_SWITCHED: &str =
+    "SELECT FROM pg_trigger WHERE tgrelid = 'lockstep.ledger'::regclass AND tgname = 'lockstep_replay'
+    AND NOT EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = tgrelid)";
+
+/// Subscribers are often read-only by default.
+const READ_WRITE: &str = "SET default_transaction_read_only = off";
+
+/// The subscription that a database's settings name.
+pub(in crate::postgres) struct Subscription<'a> {
+    server: &'a Server,
+    name: &'a str,
+}
+
+/// A row of [`STATUS`].
+struct Status {
+    is_enabled: bool,
+    is_streaming: bool,
+    is_owned: bool,
+    is_read_only: bool,
+    has_ledger: bool,
+    owner: String,
+    lag_ms: u64,
+    /// The tables whose first copy has not ended.
+    copying: Vec<String>,
+}
+
+impl<'a> Subscription<'a> {
+    pub(in crate::postgres) fn of(server: &'a Server) -> Option<Self> {
+        Some(Self { server, name: server.options.subscription.as_deref()? })
+    }
+
+    /// Fails unless the subscription exists, and has brought the publisher's ledger.
+    pub(in crate::postgres) async fn check(&self, client: &Client) -> Result<(), Error> {
+        let status = self.status(client).await?;
+        if !status.has_ledger {
+            return Err(self.unusable(
+                "does not include lockstep.meta and lockstep.ledger",
+                "create both here, publish them and refresh the subscription: see docs/guide/subscribers.md",
+            ));
+        }
+        if status.copying.iter().any(|table| ["lockstep.meta", "lockstep.ledger"].contains(&table.as_str())) {
+            return Err(self.unusable("is still copying the ledger", "wait; if this lasts, read the server's log"));
+        }
+        Ok(())
+    }
+
+    pub(in crate::postgres) async fn install(&self, client: &Client) -> Result<(), Error> {
+        self.execute(client, READ_WRITE).await?;
+        let installed = client.batch_execute(include_str!("subscriber.sql")).await;
+        installed.map_err(|error| meaning(&self.server.place, "creating the trigger on lockstep.ledger", &error))
+    }
+
+    /// A database counts as a replica for as long as it has its subscription.
+    pub(in crate::postgres) async fn correct(&self, client: &Client, health: Health) -> Result<Health, Error> {
+        let status = match self.status(client).await {
+            Err(Error::Subscription { .. }) => return Ok(health),
+            status => status?,
+        };
+        Ok(Health {
+            writes: Writes::Refused,
+            replication_lag_ms: status.is_streaming.then_some(status.lag_ms),
+            replication_problem: self.stopped(&status).map(|obstacle| obstacle.message),
+            ..health
+        })
+    }
+
+    /// See [`crate::Database::sync_subscription`].
+    pub(in crate::postgres) async fn sync(
+        &self,
+        client: &Client,
+        is_caught_up: bool,
+    ) -> Result<Option<Obstacle>, Error> {
+        let status = self.status(client).await?;
+        if let Some(stopped) = self.stopped(&status) {
+            // A table cannot be dropped while it is being copied. If the publisher has dropped it, a refresh ends the copy.
+            if status.is_enabled && status.is_owned && !status.copying.is_empty() {
+                self.refresh(&[]).await?;
+            }
+            return Ok(Some(stopped));
+        }
+        if !is_caught_up {
+            return Ok(None);
+        }
+
+        self.execute(client, READ_WRITE).await?;
+        let sql = "SELECT table_name, has_rows FROM lockstep.awaiting_refresh()";
+        let rows = client.query_typed(sql, &[]).await.map_err(|error| meaning(&self.server.place, sql, &error))?;
+        if let Some(table) = rows.iter().find(|row| row.get(1)).map(|row| row.get::<_, &str>(0)) {
+            let remedy = format!("save the rows that you need, then run on the subscriber: TRUNCATE {table}");
+            return Ok(Some(self.obstacle(&format!("must copy {table}, which is not empty"), remedy)));
+        }
+        let awaited = Vec::from_iter(rows.iter().map(|row| row.get::<_, String>(0)));
+        if !awaited.is_empty() {
+            if !status.is_owned {
+                let remedy = format!("let {} run on the subscriber: {}", status.owner, self.refresh_sql());
+                return Ok(Some(self.obstacle(&format!("needs a refresh for {}", awaited.join(", ")), remedy)));
+            }
+            self.refresh(&awaited).await?;
+        }
+
+        // Somebody else may have refreshed it just now.
+        let copying = self.status(client).await?.copying;
+        Ok((!copying.is_empty()).then(|| {
+            let remedy = "wait; if this lasts, read the subscriber's server log".to_owned();
+            self.obstacle(&format!("is still copying {}", copying.join(", ")), remedy)
+        }))
+    }
+
+    /// On a connection of its own, because it waits for the publisher.
+    async fn refresh(&self, awaited: &[String]) -> Result<(), Error> {
+        let client = self.server.connect_for_own().await?;
+        self.execute(&client, READ_WRITE).await?;
+        self.execute(&client, &self.refresh_sql()).await?;
+        for table in awaited {
+            self.execute(&client, &format!("CALL lockstep.note_refresh({}, NULL)", literal(table))).await?;
+        }
+        Ok(())
+    }
+
+    fn refresh_sql(&self) -> String {
+        format!("ALTER SUBSCRIPTION {} REFRESH PUBLICATION", quote(self.name))
+    }
+
+    fn stopped(&self, status: &Status) -> Option<Obstacle> {
+        if !status.is_enabled {
+            let remedy = format!("run on the subscriber: ALTER SUBSCRIPTION {} ENABLE", quote(self.name));
+            return Some(self.obstacle("is disabled", remedy));
+        }
+        (!status.is_streaming)
+            .then(|| self.obstacle("is not streaming", "read the subscriber's server log".to_owned()))
+    }
+
+    async fn status(&self, client: &Client) -> Result<Status, Error> {
+        let row = client.query_typed_opt(STATUS, &[(&self.name, Type::TEXT)]).await;
+        let row = row.map_err(|error| meaning(&self.server.place, "reading the subscription", &error))?;
+        let row = row.ok_or_else(|| {
+            self.unusable(
+                "does not exist",
+                "create it, or correct `database.subscription`. After a switch, the node takes over once its publisher is \
+                 read-only or unreachable; a partial subscriber never does",
+            )
+        })?;
+        Ok(Status {
+            is_enabled: row.get("subenabled"),
+            is_streaming: row.get("is_streaming"),
+            is_owned: row.get("is_owned"),
+            is_read_only: row.get("is_read_only"),
+            has_ledger: row.get("has_ledger"),
+            owner: row.get("owner"),
+            lag_ms: row.get::<_, Option<i64>>("lag_ms").and_then(|ms| ms.try_into().ok()).unwrap_or(0),
+            copying: row.get("copying"),
+        })
+    }
+
+    async fn execute(&self, client: &Client, sql: &str) -> Result<(), Error> {
+        client.batch_execute(sql).await.map_err(|error| meaning(&self.server.place, sql, &error))
+    }
+
+    fn obstacle(&self, problem: &str, remedy: String) -> Obstacle {
+        Obstacle {
+            kind: ObstacleKind::Violations,
+            message: format!("subscription {} {problem}", self.name),
+            remedy,
+        }
+    }
+
+    fn unusable(&self, problem: &'static str, remedy: &'static str) -> Error {
+        Error::Subscription { database: self.server.place.clone(), name: self.name.to_owned(), problem, remedy }
+    }
+}
+
+/// Gives a former subscriber the triggers of a primary. Does nothing in any other database.
+pub(in crate::postgres) async fn take_over(place: &str, client: &Client) -> Result<(), Error> {
+    let failed = |error| meaning(place, "taking over from the publisher", &error);
+    if client.query_typed_opt(WAS_SWITCHED, &[]).await.map_err(failed)?.is_some() {
+        client.batch_execute("CALL lockstep.take_over()").await.map_err(failed)?;
+    }
+    Ok(())
+}

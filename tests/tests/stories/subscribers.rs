@@ -1,0 +1,444 @@
+//! Logical subscribers of PostgreSQL, each on a server of its own.
+
+use super::fleet::{has, run, wait_blocker};
+use lockstep_client::view::Member;
+use lockstep_core::Engine;
+use lockstep_core::change::Status;
+use lockstep_core::node::Node;
+use lockstep_database::plain::connect;
+use lockstep_tests::cluster::Cluster;
+use lockstep_tests::{golden_subscribed, wait};
+use std::time::Duration;
+use tokio::task::JoinHandle;
+use tokio_util::sync::CancellationToken;
+
+const PUBLISHER: &str = "shard-1";
+const SUBSCRIBER: &str = "copy";
+
+const FULL: [(&str, &str); 2] =
+    [("LOCKSTEP_DATABASE_ROLE", "replica"), ("LOCKSTEP_DATABASE_SUBSCRIPTION", "shop")];
+const PARTIAL: [(&str, &str); 3] = [FULL[0], FULL[1], ("LOCKSTEP_DATABASE_PARTIAL", "true")];
+
+const SCHEMA: &str = "SET ROLE shop_owner;
+    CREATE TABLE teams (id int PRIMARY KEY);
+    CREATE TABLE items (id int PRIMARY KEY, hits int NOT NULL DEFAULT 0, size int NOT NULL DEFAULT random() * 99,
+        mail text DEFAULT 'a@b', fax text DEFAULT 'none', secret text NOT NULL DEFAULT 'private', team int REFERENCES teams);
+    INSERT INTO items (id, mail) SELECT id, 'mail ' || id FROM generate_series(1, 300) AS id";
+
+/// Each leaves the statements of [`Requests`] working.
+const CHANGES: [(&str, &str); 7] = [
+    (
+        "1_add",
+        "ALTER TABLE items ADD added timestamptz NOT NULL DEFAULT now(); CREATE INDEX by_hits ON items (hits)",
+    ),
+    ("2_fill", "ALTER TABLE items ADD token uuid NOT NULL DEFAULT gen_random_uuid()"),
+    ("3_rename", "ALTER TABLE items RENAME mail TO email"),
+    ("4_retype", "ALTER TABLE items ALTER id TYPE bigint"),
+    ("5_drop", "ALTER TABLE items DROP fax"),
+    (
+        "6_table",
+        "CREATE TABLE tags (id int PRIMARY KEY, team int REFERENCES teams); INSERT INTO tags (id) VALUES (1), (2)",
+    ),
+    ("7_identity", "ALTER TABLE teams REPLICA IDENTITY FULL"),
+];
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_golden_reaches_a_subscriber() {
+    golden_subscribed::run_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_kind_of_change_and_its_rollback_reach_a_subscriber_under_traffic() {
+    let cluster = joined("ALL TABLES", "", &FULL).await;
+    let plan = plan(&cluster, CHANGES[2].1).await.to_string();
+    assert!(plan.contains("subscribers_need_columns"), "{plan}");
+    assert!(!run(&cluster, &format!("change plan {}", file(&cluster)), 0).await.contains("subscribers stop"));
+
+    for (name, sql) in CHANGES {
+        let requests = Requests::start(&cluster).await;
+        apply(&cluster, name, sql).await;
+        requests.finish().await;
+        assert_equal(&cluster, "items", "items").await;
+    }
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT count(*) FROM tags").await, 2);
+
+    let requests = Requests::start(&cluster).await;
+    for (name, _) in CHANGES.iter().rev().filter(|(name, _)| *name != "5_drop") {
+        roll_back(&cluster, name).await;
+    }
+    requests.finish().await;
+    assert_equal(&cluster, "items", "items").await;
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_partial_subscriber_gets_only_the_listed_columns_and_filtered_rows() {
+    let published = "TABLE lockstep.meta, lockstep.ledger, items (id, hits, mail, fax) WHERE (id > 100)";
+    let narrow = "DROP TABLE teams, users CASCADE; ALTER TABLE items DROP secret, DROP team, DROP size";
+    let cluster = joined(published, narrow, &PARTIAL).await;
+    let requests = Requests::start(&cluster).await;
+    let more = [
+        ("8_private", "ALTER TABLE items RENAME secret TO code"),
+        ("9_publish", "ALTER PUBLICATION shop ADD TABLE tags"),
+    ];
+    for (name, sql) in CHANGES.iter().chain(&more) {
+        apply(&cluster, name, sql).await;
+    }
+    requests.finish().await;
+    assert_equal(&cluster, "(SELECT id, hits, email FROM items WHERE id > 100)", "items").await;
+    assert_equal(&cluster, "tags", "tags").await;
+
+    let requests = Requests::start(&cluster).await;
+    for name in ["9_publish", "8_private", "4_retype", "3_rename"] {
+        roll_back(&cluster, name).await;
+    }
+    requests.finish().await;
+    assert_equal(&cluster, "(SELECT id, hits, mail FROM items WHERE id > 100)", "items").await;
+
+    submit(&cluster, "10_publish", more[1].1).await;
+    wait_blocker(&cluster, "TRUNCATE public.tags").await;
+    cluster.sql(SUBSCRIBER, "TRUNCATE tags").await;
+    settle(&cluster, "10_publish").await;
+    assert_equal(&cluster, "tags", "tags").await;
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_subscriber_that_is_down_for_a_minute_blocks_until_it_is_parked_and_then_catches_up() {
+    let mut cluster = joined("ALL TABLES", "", &FULL).await;
+    let requests = Requests::of(&cluster, &[PUBLISHER]).await;
+    let outage = tokio::time::sleep(Duration::from_secs(60));
+    tokio::task::block_in_place(|| cluster.shards.replica(SUBSCRIBER).crash());
+    submit(&cluster, CHANGES[0].0, CHANGES[0].1).await;
+    wait_blocker(&cluster, "copy: ").await;
+
+    run(&cluster, "node park copy --reason down", 0).await;
+    settle(&cluster, CHANGES[0].0).await;
+    for (name, sql) in &CHANGES[2..6] {
+        apply(&cluster, name, sql).await;
+    }
+    outage.await;
+    tokio::task::block_in_place(|| cluster.shards.replica(SUBSCRIBER).restart()).unwrap();
+    run(&cluster, "node unpark copy", 0).await;
+    cluster.wait_active(2).await;
+    requests.finish().await;
+    assert_equal(&cluster, "items", "items").await;
+    assert_equal(&cluster, "tags", "tags").await;
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_subscriber_takes_over_in_the_middle_of_a_rename() {
+    let cluster = joined("ALL TABLES", "", &FULL).await;
+    run(&cluster, "release add shop 1", 0).await;
+    run(&cluster, "release deployed shop 1", 0).await;
+    cluster.apply(CHANGES[2].0, CHANGES[2].1, &["--until-usable"]).await;
+    assert_equal(&cluster, "items", "items").await;
+    let firing_for_replicas =
+        "SELECT count(*) FROM pg_trigger WHERE tgrelid = 'items'::regclass AND tgenabled = 'A'";
+    assert_eq!(cluster.count(SUBSCRIBER, firing_for_replicas).await, 0);
+
+    cluster.sql(PUBLISHER, "ALTER DATABASE shard_1 SET default_transaction_read_only = on").await;
+    cluster.sql(SUBSCRIBER, "DROP SUBSCRIPTION shop").await;
+    cluster.sql(SUBSCRIBER, "SET ROLE shop_app; INSERT INTO items (id, mail) VALUES (-1, 'early')").await;
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT count(*) FROM items WHERE email = 'early'").await, 1);
+    let has_taken_over = |node: &Node| node.is_primary() && node.is_active() && node.drift.is_none();
+    cluster.wait_status("the subscriber is the primary", |status| has(status, SUBSCRIBER, has_taken_over)).await;
+    assert_eq!(cluster.count(SUBSCRIBER, firing_for_replicas).await, 1);
+
+    run(&cluster, "release retire shop 1 --reason replaced", 0).await;
+    settle(&cluster, CHANGES[2].0).await;
+    assert_eq!(
+        cluster.count(SUBSCRIBER, "SELECT count(email) FROM items WHERE NOT to_jsonb(items) ? 'mail'").await,
+        301
+    );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_step_that_would_stop_a_subscriber_or_lose_its_values_waits() {
+    let cluster = joined("ALL TABLES", "", &PARTIAL).await;
+    let read_only = "ALTER ROLE lockstep SET default_transaction_read_only";
+    let cases = [
+        (
+            "ALTER TABLE items ADD a int",
+            "already exists",
+            "ALTER TABLE items DROP a",
+            "ALTER TABLE items ADD a int",
+        ),
+        (
+            "ALTER SUBSCRIPTION shop DISABLE",
+            "is disabled",
+            "ALTER SUBSCRIPTION shop ENABLE",
+            "ALTER TABLE items ADD b int",
+        ),
+        (
+            &format!("{read_only} = on"),
+            "cannot run DDL",
+            &format!("{read_only} = off"),
+            "ALTER TABLE items ADD c int",
+        ),
+        (
+            "INSERT INTO items (id, a) VALUES (-1, 7)",
+            "every row has the same",
+            "UPDATE items SET a = a WHERE id = -1",
+            "ALTER TABLE items ALTER a TYPE bigint",
+        ),
+    ];
+    for (number, (fault, blocker, repair, sql)) in cases.into_iter().enumerate() {
+        let name = format!("{number}_change");
+        cluster.sql(SUBSCRIBER, fault).await;
+        submit(&cluster, &name, sql).await;
+        wait_blocker(&cluster, blocker).await;
+        cluster.sql(SUBSCRIBER, repair).await;
+        settle(&cluster, &name).await;
+    }
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT a FROM items WHERE id = -1").await, 7);
+
+    let mixed = "DO $$ BEGIN ALTER TABLE items ADD d int; UPDATE items SET hits = hits + 1; END $$";
+    for (name, sql, cause) in [
+        ("8_mixed", mixed, "rows twice"),
+        ("9_random", "ALTER TABLE items ADD d float DEFAULT random()", "other values"),
+    ] {
+        submit(
+            &cluster,
+            name,
+            &format!("-- lockstep: opaque\n-- lockstep: revert ALTER TABLE items DROP d\n{sql};"),
+        )
+        .await;
+        let ended = approve_until(&cluster, name, Status::is_final).await;
+        assert!(ended.contains(cause), "{ended}");
+    }
+    assert_equal(&cluster, "items", "(SELECT * FROM items WHERE id > 0)").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_parked_subscriber_stops_before_it_loses_its_own_values() {
+    let cluster = joined("ALL TABLES", "", &FULL).await;
+    cluster.sql(SUBSCRIBER, "INSERT INTO items (id, size) VALUES (-1, 7)").await;
+    run(&cluster, "node park copy --reason test", 0).await;
+    cluster.apply("1_wider", "ALTER TABLE items ALTER size TYPE bigint", &["--until-usable"]).await;
+    wait::until("the subscription stops", async || {
+        errors(&cluster).into_iter().find(|error| error.contains("every row has the same")).ok_or("no such error")
+    })
+    .await;
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT size FROM items WHERE id = -1").await, 7);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lagging_subscriber_throttles_its_publisher() {
+    let cluster = joined("ALL TABLES", "", &FULL).await;
+    let holder = cluster.shards.connect(SUBSCRIBER).await;
+    holder.batch("BEGIN; LOCK TABLE teams IN SHARE MODE").await.unwrap();
+    cluster.sql(PUBLISHER, "INSERT INTO teams VALUES (1)").await;
+    let is_behind = |member: &Member| member.replication_lag_ms > Some(10_000);
+    cluster.wait_status("the subscriber lags", |status| status.members.iter().any(is_behind)).await;
+
+    submit(&cluster, "1_fill", "UPDATE items SET hits = 1").await;
+    cluster.client().await.approve("1_fill").await.unwrap();
+    wait_blocker(&cluster, "replication").await;
+    assert_eq!(cluster.count(PUBLISHER, "SELECT sum(hits) FROM items").await, 0);
+    drop(holder);
+    settle(&cluster, "1_fill").await;
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT sum(hits) FROM items").await, 300);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_database_without_its_subscription_or_the_ledger_cannot_join() {
+    let mut cluster = subscribed("TABLE items", "").await;
+    cluster.join_existing(SUBSCRIBER, &[FULL[0], (FULL[1].0, "other")]).await;
+    cluster.wait_end(SUBSCRIBER).await;
+    assert!(cluster.agent(SUBSCRIBER).log().contains("does not exist; create it"));
+
+    cluster.start_agent(SUBSCRIBER, &FULL);
+    cluster.wait_end(SUBSCRIBER).await;
+    assert!(cluster.agent(SUBSCRIBER).log().contains("does not include lockstep.meta"));
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT count(*) FROM pg_proc WHERE proname = 'replay'").await, 0);
+    cluster.wait_active(1).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_subscriber_without_an_agent_follows_by_the_printed_sql() {
+    let cluster = subscribed("TABLE items", "").await;
+    let sql = "CREATE TYPE mood AS ENUM ('good'); ALTER TABLE items ADD mood mood NOT NULL DEFAULT 'good';
+        ALTER TABLE items RENAME secret TO code; ALTER TABLE items ALTER id TYPE bigint; ALTER TABLE items DROP fax";
+    let plan = plan(&cluster, sql).await;
+    let printed = run(&cluster, &format!("change plan {} -v", file(&cluster)), 0).await;
+    let follow = async |when: &str| {
+        for statement in
+            plan[0]["subscriber_sql"][when].as_array().unwrap().iter().map(|sql| sql.as_str().unwrap())
+        {
+            assert!(printed.contains(statement), "{printed}");
+            cluster.sql(SUBSCRIBER, statement).await;
+        }
+    };
+    let requests = Requests::start(&cluster).await;
+    follow("before").await;
+    apply(&cluster, "1_all", sql).await;
+    requests.finish().await;
+    assert_equal(&cluster, "(SELECT id, hits FROM items)", "(SELECT id, hits FROM items)").await;
+    follow("after").await;
+    assert_equal(&cluster, "items", "items").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_column_list_keeps_helper_columns_from_a_subscriber_without_an_agent() {
+    let cluster = subscribed("TABLE items (id, hits, size, mail)", "ALTER TABLE items ADD email text").await;
+    let requests = Requests::start(&cluster).await;
+    apply(&cluster, "1_both", "ALTER TABLE items ALTER size TYPE bigint; ALTER TABLE items RENAME mail TO email")
+        .await;
+    requests.finish().await;
+    let listed = "(SELECT id, hits, size, email FROM items)";
+    assert_equal(&cluster, listed, listed).await;
+
+    roll_back(&cluster, "1_both").await;
+    cluster.sql(PUBLISHER, "UPDATE items SET mail = 'again', size = size + 1").await;
+    let listed = "(SELECT id, hits, size, mail FROM items)";
+    assert_equal(&cluster, listed, listed).await;
+}
+
+/// A cluster of one node, and a subscriber without an agent. The subscriber gets the node's schema, and then `adapt`.
+async fn subscribed(published: &str, adapt: &str) -> Cluster {
+    let mut cluster = Cluster::start_on_schema(Engine::Postgres, vec![SCHEMA.to_owned()]).await;
+    cluster.shards.copy_schema(SUBSCRIBER, PUBLISHER).await;
+    cluster.sql(SUBSCRIBER, adapt).await;
+    cluster.sql(PUBLISHER, &format!("CREATE PUBLICATION shop FOR {published}")).await;
+    if published != "ALL TABLES" {
+        cluster
+            .sql(
+                PUBLISHER,
+                "GRANT CREATE ON DATABASE shard_1 TO shop_owner; ALTER PUBLICATION shop OWNER TO shop_owner",
+            )
+            .await;
+    }
+    let dsn = cluster.shards.replication_dsn(PUBLISHER).await;
+    cluster
+        .sql(
+            SUBSCRIBER,
+            &format!("CREATE SUBSCRIPTION shop CONNECTION '{dsn}' PUBLICATION shop WITH (enabled = false)"),
+        )
+        .await;
+    let hand_over = "ALTER ROLE lockstep SUPERUSER; ALTER SUBSCRIPTION shop OWNER TO lockstep; ALTER ROLE lockstep NOSUPERUSER;
+        ALTER SUBSCRIPTION shop ENABLE";
+    cluster.sql(SUBSCRIBER, hand_over).await;
+    let copying = "SELECT count(*) FROM pg_subscription_rel WHERE srsubstate <> 'r'";
+    wait::until("the tables are copied", async || match cluster.count(SUBSCRIBER, copying).await {
+        0 => Ok(()),
+        _ => Err(errors(&cluster).join("\n")),
+    })
+    .await;
+    cluster
+}
+
+async fn joined(published: &str, adapt: &str, settings: &[(&str, &str)]) -> Cluster {
+    let mut cluster = subscribed(published, adapt).await;
+    cluster.join_existing(SUBSCRIBER, settings).await;
+    cluster.wait_active(2).await;
+    cluster
+}
+
+fn file(cluster: &Cluster) -> String {
+    cluster.shards.directory().join("planned.sql").display().to_string()
+}
+
+async fn plan(cluster: &Cluster, sql: &str) -> serde_json::Value {
+    std::fs::write(file(cluster), sql).unwrap();
+    serde_json::from_str(&run(cluster, &format!("change plan {} --output json", file(cluster)), 0).await).unwrap()
+}
+
+async fn submit(cluster: &Cluster, name: &str, sql: &str) {
+    cluster.apply(name, sql, &["--detach"]).await;
+}
+
+async fn apply(cluster: &Cluster, name: &str, sql: &str) {
+    submit(cluster, name, sql).await;
+    settle(cluster, name).await;
+}
+
+async fn roll_back(cluster: &Cluster, name: &str) {
+    cluster.client().await.rollback(name, "test", false).await.unwrap();
+    approve_until(cluster, name, |status| status == Status::RolledBack).await;
+}
+
+async fn settle(cluster: &Cluster, name: &str) {
+    approve_until(cluster, name, |status| status == Status::Settled).await;
+}
+
+/// Returns the status of each step.
+async fn approve_until(cluster: &Cluster, name: &str, is_wanted: fn(Status) -> bool) -> String {
+    let client = cluster.client().await;
+    wait::until(name, async || {
+        let view = client.change(name).await.unwrap();
+        let steps = format!("{:?}", Vec::from_iter(view.change.steps.iter().map(|record| &record.status)));
+        assert_eq!(errors(cluster), [""; 0], "{name}");
+        if is_wanted(view.status) && !view.change.steps.iter().any(|record| record.is_unfinished()) {
+            return Ok(steps);
+        }
+        if view.status == Status::AwaitingApproval {
+            client.approve(name).await.unwrap();
+        }
+        Err(format!("{steps}\n{:?}", view.gate))
+    })
+    .await
+}
+
+/// The errors of the subscription's workers.
+fn errors(cluster: &Cluster) -> Vec<String> {
+    let log = std::fs::read_to_string(cluster.shards.directory().join(SUBSCRIBER).join("log")).unwrap();
+    log.lines().filter(|line| line.contains("worker ERROR")).map(str::to_owned).collect()
+}
+
+/// Waits until two tables or subqueries have the same columns and rows.
+async fn assert_equal(cluster: &Cluster, on_publisher: &str, on_subscriber: &str) {
+    let rows = async |node: &str, source: &str| {
+        let query = format!("SELECT to_jsonb(one)::text FROM {source} AS one ORDER BY id");
+        cluster.shards.connect(node).await.query(&query, &[]).await.unwrap()
+    };
+    let wanted = rows(PUBLISHER, on_publisher).await;
+    assert!(!wanted.is_empty());
+    wait::until("the rows are equal", async || {
+        let found = rows(SUBSCRIBER, on_subscriber).await;
+        assert_eq!(errors(cluster), [""; 0]);
+        (found == wanted)
+            .then_some(())
+            .ok_or(format!("{:?}", found.iter().zip(&wanted).find(|(one, other)| one != other)))
+    })
+    .await;
+}
+
+/// The application writes to the publisher, and reads from the subscriber. No request may fail.
+struct Requests {
+    stop: CancellationToken,
+    tasks: Vec<JoinHandle<()>>,
+}
+
+impl Requests {
+    async fn start(cluster: &Cluster) -> Self {
+        Self::of(cluster, &[PUBLISHER, SUBSCRIBER]).await
+    }
+
+    async fn of(cluster: &Cluster, nodes: &[&str]) -> Self {
+        const WRITE: &str = "INSERT INTO items (id) SELECT max(id) + 1 FROM items;
+            UPDATE items SET hits = hits + 1 WHERE id = (SELECT (random() * 150)::int);
+            DELETE FROM items WHERE id > 300 AND id < (SELECT max(id) - 50 FROM items)";
+        let (stop, mut tasks) = (CancellationToken::new(), Vec::new());
+        for &node in nodes {
+            let connection = connect(Engine::Postgres, &cluster.shards.application_dsn(node)).await.unwrap();
+            let (sql, stop) =
+                (if node == PUBLISHER { WRITE } else { "SELECT sum(hits) FROM items" }, stop.clone());
+            tasks.push(tokio::spawn(async move {
+                let mut pace = tokio::time::interval(Duration::from_millis(10));
+                while stop.run_until_cancelled(pace.tick()).await.is_some() {
+                    connection.batch(sql).await.unwrap();
+                }
+            }));
+        }
+        Self { stop, tasks }
+    }
+
+    async fn finish(self) {
+        self.stop.cancel();
+        for task in self.tasks {
+            task.await.unwrap();
+        }
+    }
+}
