@@ -1,4 +1,4 @@
-//! Runs PostgreSQL's goldens on a publisher of all tables. After each step and each revert, its subscriber must equal it.
+//! Runs PostgreSQL's goldens on a publisher. After each step and each revert, its subscriber must equal it.
 
 use crate::golden::{Golden, Ground, Stand};
 use crate::suite::{Outcome, each};
@@ -7,6 +7,12 @@ use anyhow::{Context as _, Result, anyhow, ensure};
 use lockstep_core::{Engine, Step, Version};
 use lockstep_database::{DataSource, Limits, Options, Owner, Subscribers};
 use lockstep_planner::Target;
+
+const TARGET: Target = Target { engine: Engine::Postgres, version: 15 };
+
+/// The application's tables, in the order of their creation.
+const TABLES: &str = "SELECT oid::regclass::text FROM pg_class WHERE relkind IN ('r', 'p') AND NOT relispartition
+    AND oid >= 16384 AND relnamespace <> 'lockstep'::regnamespace ORDER BY pg_class.oid";
 
 /// A published table rejects UPDATE unless it has a replica identity.
 const IDENTIFY_ROWS: &str = "DO $$ DECLARE one regclass; BEGIN
@@ -30,16 +36,49 @@ const TOUCH_ROWS: &str = "SET session_replication_role = replica; DO $$ DECLARE 
 ///
 /// When one does not hold; all that do not are named.
 pub async fn run_all() {
-    let target = Target { engine: Engine::Postgres, version: 15 };
-    let subscribers = Ground::ready(target).await;
-    each(target, async |golden, publishers| match golden.blocked.is_none() {
-        true => subscribers.tidily(async |subscribers| run_one(golden, publishers, subscribers).await).await,
-        false => Ok(Outcome::Skipped),
+    let subscribers = Ground::ready(TARGET).await;
+    each(TARGET, async |golden, publishers| run_tidily(golden, publishers, &subscribers, None).await).await;
+}
+
+/// Runs the goldens that have a foreign key. The subscriber has only the first table, and then only the second.
+///
+/// # Panics
+///
+/// As [`run_all`].
+pub async fn run_partial() {
+    let subscribers = Ground::ready(TARGET).await;
+    each(TARGET, async |golden, publishers| {
+        if !golden.before.contains("REFERENCES") {
+            return Ok(Outcome::Skipped);
+        }
+        run_tidily(golden, publishers, &subscribers, Some(0)).await.context("the first table")?;
+        run_tidily(golden, publishers, &subscribers, Some(1)).await.context("the second table")
     })
     .await;
 }
 
-async fn run_one(golden: &Golden, publishers: &Ground, subscribers: &Ground) -> Result<Outcome> {
+async fn run_tidily(
+    golden: &Golden,
+    publishers: &Ground,
+    subscribers: &Ground,
+    only: Option<u32>,
+) -> Result<Outcome> {
+    if golden.blocked.is_some() {
+        return Ok(Outcome::Skipped);
+    }
+    let with_publisher = async |publishers: &Ground| {
+        subscribers.tidily(async |subscribers| run_one(golden, publishers, subscribers, only).await).await
+    };
+    publishers.tidily(with_publisher).await
+}
+
+/// `only` is the position of a partial subscriber's table.
+async fn run_one(
+    golden: &Golden,
+    publishers: &Ground,
+    subscribers: &Ground,
+    only: Option<u32>,
+) -> Result<Outcome> {
     let prepared = async |ground: &Ground| {
         let stand = ground.stand(golden.name()).await?;
         stand.prepare(&golden.before).await?;
@@ -50,7 +89,7 @@ async fn run_one(golden: &Golden, publishers: &Ground, subscribers: &Ground) -> 
     let Ok(plan) = golden.plan(publishers.target, &mut golden.introspected(&publisher).await?) else {
         return Ok(Outcome::Skipped);
     };
-    let mut pair = Pair::subscribe(golden.name(), publisher, prepared(subscribers).await?).await?;
+    let mut pair = Pair::subscribe(golden.name(), publisher, prepared(subscribers).await?, only).await?;
 
     let reverts = plan.change.steps.iter().rev().map_while(|step| {
         Some(Step::new(format!("revert {}", step.name), step.phase, step.revert.clone()?, None))
@@ -69,13 +108,23 @@ async fn run_one(golden: &Golden, publishers: &Ground, subscribers: &Ground) -> 
 struct Pair {
     publisher: Stand,
     subscriber: Stand,
+    is_partial: bool,
 }
 
 impl Pair {
-    async fn subscribe(slot: &str, publisher: Stand, mut subscriber: Stand) -> Result<Self> {
-        publisher.administer("CREATE PUBLICATION all_tables FOR ALL TABLES").await?;
+    async fn subscribe(slot: &str, publisher: Stand, mut subscriber: Stand, only: Option<u32>) -> Result<Self> {
+        let published = if only.is_some() { "TABLE lockstep.meta, lockstep.ledger" } else { "ALL TABLES" };
+        publisher.administer(&format!("CREATE PUBLICATION shop FOR {published}")).await?;
+        for (position, row) in (0..).zip(publisher.connection.query(TABLES, &[]).await?) {
+            let table = row[0].as_text().context("a name")?;
+            match only.map(|only| only == position) {
+                Some(true) => publisher.administer(&format!("ALTER PUBLICATION shop ADD TABLE {table}")).await?,
+                Some(false) => subscriber.administer(&format!("DROP TABLE {table} CASCADE")).await?,
+                None => {}
+            }
+        }
         let subscribe = format!(
-            "CREATE SUBSCRIPTION shop CONNECTION '{}' PUBLICATION all_tables WITH (copy_data = false, disable_on_error, slot_name = '{slot}')",
+            "CREATE SUBSCRIPTION shop CONNECTION '{}' PUBLICATION shop WITH (copy_data = false, disable_on_error, slot_name = '{slot}')",
             publisher.administrator_dsn
         );
         subscriber.administer(&subscribe).await?;
@@ -85,7 +134,7 @@ impl Pair {
         let owner = Owner { cluster_id: "solo".to_owned(), node_id: None, node_name: "subscriber".to_owned() };
         wait::until("the subscriber is followed", || subscriber.database.follow(&owner)).await;
 
-        let pair = Self { publisher, subscriber };
+        let pair = Self { publisher, subscriber, is_partial: only.is_some() };
         pair.await_subscriber().await?;
         Ok(pair)
     }
@@ -97,9 +146,15 @@ impl Pair {
         self.publisher.execute(&step.name, &step.forward).await?;
         self.await_subscriber().await?;
 
-        let ((schema, rows), (wanted_schema, wanted_rows)) =
+        let ((schema, rows), (wanted_schema, mut wanted_rows)) =
             tokio::try_join!(self.subscriber.look(), self.publisher.look())?;
-        ensure!(schema.diff(&wanted_schema).is_empty(), "{:#?}", schema.diff(&wanted_schema));
+        if self.is_partial {
+            let published =
+                "SELECT format('%I.%I', schemaname, tablename) FROM pg_publication_tables WHERE pubname = 'shop'";
+            let published = self.publisher.connection.query(published, &[]).await?;
+            wanted_rows.retain(|table, _| published.iter().any(|row| row[0].as_text() == Some(table)));
+        }
+        ensure!(self.is_partial || schema.diff(&wanted_schema).is_empty(), "{:#?}", schema.diff(&wanted_schema));
         for (table, wanted) in wanted_rows {
             ensure!(
                 rows[&table] == wanted,

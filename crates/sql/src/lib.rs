@@ -3,6 +3,7 @@
 //! [`postgres`], [`mysql`] and [`sqlite`] read statements into types. [`token`] has the cursor for all other text.
 
 pub mod column_copy;
+pub mod conditional;
 pub mod generator;
 pub mod guard;
 pub mod log_copy;

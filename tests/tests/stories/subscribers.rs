@@ -48,6 +48,11 @@ async fn every_golden_reaches_a_subscriber() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn goldens_with_foreign_keys_reach_a_subscriber_of_one_table() {
+    golden_subscribed::run_partial().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn each_kind_of_change_and_its_rollback_reach_a_subscriber_under_traffic() {
     let cluster = joined("ALL TABLES", "", &FULL).await;
     let plan = plan(&cluster, CHANGES[2].1).await.to_string();
@@ -128,8 +133,8 @@ async fn a_subscriber_that_is_down_for_a_minute_blocks_until_it_is_parked_and_th
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_subscriber_takes_over_in_the_middle_of_a_rename() {
-    let cluster = joined("ALL TABLES", "", &FULL).await;
+async fn a_subscriber_takes_over_in_the_middle_of_a_rename_and_its_publisher_follows() {
+    let mut cluster = joined("ALL TABLES", "", &FULL).await;
     run(&cluster, "release add shop 1", 0).await;
     run(&cluster, "release deployed shop 1", 0).await;
     cluster.apply(CHANGES[2].0, CHANGES[2].1, &["--until-usable"]).await;
@@ -139,6 +144,8 @@ async fn a_subscriber_takes_over_in_the_middle_of_a_rename() {
     assert_eq!(cluster.count(SUBSCRIBER, firing_for_replicas).await, 0);
 
     cluster.sql(PUBLISHER, "ALTER DATABASE shard_1 SET default_transaction_read_only = on").await;
+    cluster.sql(SUBSCRIBER, "CREATE PUBLICATION back FOR ALL TABLES").await;
+    cluster.sql(SUBSCRIBER, "SELECT pg_create_logical_replication_slot('shop', 'pgoutput')").await;
     cluster.sql(SUBSCRIBER, "DROP SUBSCRIPTION shop").await;
     cluster.sql(SUBSCRIBER, "SET ROLE shop_app; INSERT INTO items (id, mail) VALUES (-1, 'early')").await;
     assert_eq!(cluster.count(SUBSCRIBER, "SELECT count(*) FROM items WHERE email = 'early'").await, 1);
@@ -152,6 +159,26 @@ async fn a_subscriber_takes_over_in_the_middle_of_a_rename() {
         cluster.count(SUBSCRIBER, "SELECT count(email) FROM items WHERE NOT to_jsonb(items) ? 'mail'").await,
         301
     );
+
+    cluster
+        .sql(PUBLISHER, "BEGIN READ WRITE; ALTER DATABASE shard_1 RESET default_transaction_read_only; COMMIT")
+        .await;
+    let subscribe = format!(
+        "CREATE SUBSCRIPTION shop CONNECTION '{}' PUBLICATION back WITH (enabled = false, copy_data = false, create_slot = false)",
+        cluster.shards.dsn(SUBSCRIBER)
+    );
+    cluster.sql(PUBLISHER, &subscribe).await;
+    cluster.kill(PUBLISHER);
+    cluster.start_agent(PUBLISHER, &FULL);
+    wait::until("its agent follows", async || match cluster.program(&["node", "show", PUBLISHER]).await {
+        (_, shown) if shown.contains("ENABLE") => Ok(()),
+        (_, shown) => Err(shown),
+    })
+    .await;
+    cluster.sql(PUBLISHER, "ALTER SUBSCRIPTION shop ENABLE").await;
+    cluster.wait_active(2).await;
+    assert_equal(&cluster, "items", "items").await;
+    cluster.finish().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -222,6 +249,21 @@ async fn a_parked_subscriber_stops_before_it_loses_its_own_values() {
     })
     .await;
     assert_eq!(cluster.count(SUBSCRIBER, "SELECT size FROM items WHERE id = -1").await, 7);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn readers_of_a_subscriber_do_not_queue_behind_its_ddl() {
+    let cluster = joined("ALL TABLES", "", &FULL).await;
+    run(&cluster, "node park copy --reason test", 0).await;
+    let holder = cluster.shards.connect(SUBSCRIBER).await;
+    holder.batch("BEGIN; SELECT FROM items").await.unwrap();
+    apply(&cluster, "1_add", "ALTER TABLE items ADD phone text").await;
+    let is_behind = |member: &Member| member.replication_lag_ms > Some(2_000);
+    cluster.wait_status("the DDL waits", |status| status.members.iter().any(is_behind)).await;
+
+    cluster.sql(SUBSCRIBER, "SET lock_timeout = '1min'; SELECT FROM items").await;
+    drop(holder);
+    assert_equal(&cluster, "items", "items").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -51,7 +51,11 @@ pub(super) async fn admit(
             let cluster = &config.cluster;
             let joined = consensus.join(&cluster.join, candidate, &token, cluster.replace).await;
             if let Err(error) = joined {
-                return Err(comparison::explained(error, &schema, &token).await);
+                let error = comparison::explained(error, &schema, &token).await;
+                if matches!(error, Error::SchemaDiffers { .. }) && config.database[0].subscription.is_some() {
+                    tracing::warn!("if the subscriber is meant to differ, set `database.partial = true`");
+                }
+                return Err(error);
             }
             see_oneself(config, consensus).await;
         }

@@ -203,7 +203,11 @@ fn blockers(view: &Change, now: Timestamp) -> Vec<BlockerLine> {
 
 fn is_at_work(reporting: &BTreeSet<NodeId>, blocker: &Blocker, now: Timestamp) -> bool {
     let Subject::Node(node) = blocker.subject else { return false };
-    blocker.is_at_work && (now.since_ms(blocker.since) < AT_WORK_MS || reporting.contains(&node))
+    let is_recent = now.since_ms(blocker.since) < AT_WORK_MS;
+    match blocker.cause {
+        Some(CauseKind::NotReplicated) => is_recent,
+        _ => blocker.is_at_work && (is_recent || reporting.contains(&node)),
+    }
 }
 
 /// What a change that failed or was cancelled left in the databases.

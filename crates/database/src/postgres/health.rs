@@ -11,7 +11,7 @@ use std::time::Instant;
 
 /// What the agent's role may not see of others is NULL: they may be clients, at work.
 /// A standby that has replayed all that it received is not behind, however long ago the last transaction was; but only as long as
-/// it receives: one that is cut off from its primary does not know what it lacks.
+/// it receives: one that is cut off from its primary does not know what it lacks. A database is read-only if the agent's next session would be.
 const SQL: &str = "
 SELECT
     CASE WHEN NOT pg_is_in_recovery() THEN NULL
@@ -25,8 +25,9 @@ SELECT
         (inet_client_addr() IS NULL OR inet_client_addr() = inet_server_addr())),
     count(*) FILTER (WHERE coalesce(state = 'active' OR state_change > clock_timestamp() - interval '1 s', true)),
     CASE WHEN NOT pg_is_in_recovery() AND NOT coalesce((
-        SELECT option_value FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, pg_options_to_table(setconfig)
-        WHERE d.datname = current_database() AND setrole = 0 AND option_name = 'default_transaction_read_only'
+        SELECT option_value FROM pg_db_role_setting, pg_options_to_table(setconfig) WHERE option_name = 'default_transaction_read_only'
+            AND setdatabase IN (0, (SELECT oid FROM pg_database d WHERE d.datname = current_database()))
+            AND setrole IN (0, quote_ident(session_user)::regrole::oid) ORDER BY setrole DESC, setdatabase DESC LIMIT 1
     ), current_setting('default_transaction_read_only'))::boolean THEN extract(epoch FROM pg_postmaster_start_time())::text END
 FROM pg_stat_activity
 WHERE datname = current_database() AND coalesce(backend_type, 'client backend') = 'client backend' AND pid <> pg_backend_pid()

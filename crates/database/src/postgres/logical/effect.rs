@@ -1,19 +1,20 @@
 //! What a statement of a step means for subscribers and publications.
 
-use super::Item;
+use super::{Item, current_settings, jsonb};
 use crate::postgres::commits::is_planned_loop;
 use crate::postgres::small_index::without_concurrently;
 use crate::statement::begins;
 use lockstep_core::Engine;
+use lockstep_sql::conditional::{Conditional, unless};
 use lockstep_sql::generator::is_generator;
 use lockstep_sql::guard;
 use lockstep_sql::postgres::{
-    AlterTable, ColumnChange, Persistence, QualifiedName, Statement, TableAction, parse,
+    AlterTable, ColumnChange, ConstraintRule, Persistence, QualifiedName, Statement, TableAction, parse,
 };
 use lockstep_sql::token::{Token, tokens, verbatim};
 
 /// Beginnings of statements that only write rows, or concern one session or server.
-const LOCAL: [&[&str]; 23] = [
+const LOCAL: [&[&str]; 22] = [
     &["insert"],
     &["update"],
     &["delete"],
@@ -23,7 +24,6 @@ const LOCAL: [&[&str]; 23] = [
     &["set"],
     &["reset"],
     &["discard"],
-    &["lock"],
     &["analyze"],
     &["vacuum"],
     &["reindex"],
@@ -45,13 +45,15 @@ const OF_UNDO_LOG: [&str; 2] = ["SELECT lockstep.", "INSERT INTO lockstep.change
 /// See the module.
 #[derive(Debug, PartialEq)]
 pub(super) enum Effect {
-    /// A check of Lockstep. Only the publisher runs it.
+    /// A lock, or a check of Lockstep. Only the publisher runs it.
     Guard,
     /// Only the publisher runs it. Its rows arrive by replication.
     Local,
     /// It changes which tables are published.
     Publication,
-    /// A block or a call. The publisher runs it to see whether it changes the schema or rows.
+    /// Its statements are sent one by one, because a subscriber may have only some of their tables.
+    Conditional(Conditional),
+    /// Any other block, or a call. The publisher runs it to see whether it changes the schema or rows.
     Code {
         is_planned: bool,
     },
@@ -80,8 +82,11 @@ impl Effect {
         if is_generator(sql) || OF_UNDO_LOG.iter().any(|head| sql.starts_with(head)) {
             return Self::Definition;
         }
-        if guard::is_whole_block(sql) {
+        if guard::is_whole_block(sql) || begins(&tokens, &["lock"]) {
             return Self::Guard;
+        }
+        if let Some(block) = Conditional::parse(sql) {
+            return Self::Conditional(block);
         }
         if LOCAL.iter().any(|words| begins(&tokens, words)) || is_about("subscription") {
             return Self::Local;
@@ -114,8 +119,14 @@ impl Effect {
         let plain = Item { sql: without_concurrently(sql), is_generator: is_generator(sql), ..Item::default() };
         match self {
             Self::Guard | Self::Local | Self::Publication => None,
+            Self::Conditional(Conditional { condition, statements }) => {
+                let effects = Self::of_all(statements).into_iter().zip(statements);
+                let items = Vec::from_iter(effects.filter_map(|(effect, sql)| effect.item(sql)));
+                let run = format!("CALL lockstep.run_items({}, {})", jsonb(&items), current_settings());
+                Some(Item { sql: unless(condition, &[run]), ..plain })
+            }
             Self::CreateTable { has_query: true, .. } => Some(Item { sql: with_no_data(sql), ..plain }),
-            Self::AlterTable(alter) if alter.actions.iter().any(decides_type) => {
+            Self::AlterTable(alter) if alter.actions.iter().any(is_needed_by_rows) => {
                 Some(Item { needed_by: Some(alter.table.printed()), ..plain })
             }
             _ => Some(plain),
@@ -149,13 +160,18 @@ fn is_on_any(statement: &Statement, temporary_tables: &[String]) -> bool {
     }
 }
 
-fn decides_type(action: &TableAction) -> bool {
-    use ColumnChange::{SetCollatedType, SetType};
-    matches!(
-        action,
-        TableAction::AddColumn { .. }
-            | TableAction::AlterColumn { change: SetType { .. } | SetCollatedType { .. }, .. }
-    )
+/// True for an action that decides the type of a column, or how rows are identified.
+fn is_needed_by_rows(action: &TableAction) -> bool {
+    match action {
+        TableAction::AddColumn { .. } | TableAction::ReplicaIdentity(_) => true,
+        TableAction::AlterColumn { change, .. } => {
+            matches!(change, ColumnChange::SetType { .. } | ColumnChange::SetCollatedType { .. })
+        }
+        TableAction::AddConstraint(constraint) => {
+            matches!(constraint.rule, ConstraintRule::KeyUsingIndex { is_primary: true, .. })
+        }
+        _ => false,
+    }
 }
 
 fn with_no_data(create_table_as: &str) -> String {

@@ -12,6 +12,7 @@ use crate::statement::{literal, quote};
 use lockstep_core::Engine;
 use lockstep_core::step::Assertion;
 use lockstep_sql::column_copy::ColumnCopy;
+use lockstep_sql::conditional::{Conditional, dollar_quoted, unless};
 use lockstep_sql::postgres::{
     AlterTable, ColumnDefinition, ConstraintRule, Expression, ExpressionKind, QualifiedName, TableAction,
 };
@@ -58,9 +59,7 @@ impl<'a> Publisher<'a> {
 
         let mut script = Script::new(self, in_doubt);
         script.for_lists(format!("note_column_lists({})", jsonb(&copies)));
-        for (sql, effect) in statements.iter().zip(Effect::of_all(statements)) {
-            script.add(sql, &effect);
-        }
+        script.add_all(statements);
         script.update_lists();
         script.send();
         script.statements
@@ -111,6 +110,22 @@ struct Script<'a> {
 impl<'a> Script<'a> {
     fn new(publisher: Publisher<'a>, in_doubt: bool) -> Self {
         Self { publisher, in_doubt, statements: Vec::new(), added_columns: Vec::new() }
+    }
+
+    fn add_all(&mut self, statements: &[String]) {
+        for (sql, effect) in statements.iter().zip(Effect::of_all(statements)) {
+            match &effect {
+                Effect::Conditional(Conditional { condition, statements }) => {
+                    let start = self.statements.len();
+                    self.add_all(statements);
+                    let inside =
+                        self.statements.drain(start..).map(|sql| format!("EXECUTE {}", dollar_quoted(&sql)));
+                    let block = unless(condition, &Vec::from_iter(inside));
+                    self.statements.push(block);
+                }
+                _ => self.add(sql, &effect),
+            }
+        }
     }
 
     fn add(&mut self, sql: &str, effect: &Effect) {

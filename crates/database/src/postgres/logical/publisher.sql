@@ -118,7 +118,7 @@ $$;
 CREATE OR REPLACE FUNCTION lockstep.published_definition(relation regclass, listed name[]) RETURNS text
 LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
     SELECT format('CALL lockstep.require_table(%L, %L, %L)', relation,
-        jsonb_agg(jsonb_build_object('name', attname, 'type', format_type(atttypid, atttypmod)) ORDER BY attnum),
+        jsonb_agg(jsonb_build_object('name', attname, 'type', format_type(atttypid, atttypmod), 'number', attnum)),
         (SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = relation AND contype = 'p'))
     FROM pg_attribute
     WHERE attrelid = relation AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND (listed IS NULL OR attname = ANY (listed))

@@ -13,7 +13,8 @@ EXCEPTION
     WHEN undefined_table OR undefined_object OR undefined_function OR invalid_schema_name OR invalid_foreign_key
         OR integrity_constraint_violation
     THEN
-        IF is_needed THEN RAISE; END IF;
+        -- With another code, no surrounding statement is skipped for it.
+        IF is_needed AND in_doubt IS NOT TRUE THEN RAISE '%', SQLERRM; END IF;
     WHEN duplicate_table OR duplicate_column OR duplicate_object OR duplicate_schema OR duplicate_function
         OR object_not_in_prerequisite_state OR wrong_object_type OR invalid_table_definition
     THEN
@@ -29,6 +30,15 @@ BEGIN
     FOR violation IN EXECUTE violations_query LOOP
         RAISE '`%` does not hold; correct the rows that this query finds: %', assertion, violations_query;
     END LOOP;
+END $$;
+
+-- False when a query names something that this database lacks.
+CREATE OR REPLACE FUNCTION lockstep.has_objects_of(query text) RETURNS boolean LANGUAGE plpgsql AS $$
+BEGIN
+    EXECUTE pg_catalog.concat('EXPLAIN ', query);
+    RETURN true;
+EXCEPTION WHEN undefined_table OR undefined_column OR undefined_object OR undefined_function OR invalid_schema_name THEN
+    RETURN false;
 END $$;
 
 -- The statements that a generator returns for this database.
@@ -150,8 +160,8 @@ CREATE OR REPLACE PROCEDURE lockstep.require_table(table_name text, columns json
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     missing text[] := ARRAY(
-        SELECT format('%I %s', name, type) FROM jsonb_to_recordset(columns) AS one (name name, type text)
-        WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass(table_name) AND attname = name));
+        SELECT format('%I %s', name, type) FROM jsonb_to_recordset(columns) AS one (name name, type text, number integer)
+        WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = to_regclass(table_name) AND attname = name) ORDER BY number);
 BEGIN
     IF to_regclass(table_name) IS NULL THEN
         EXECUTE format('CREATE TABLE %s (%s)', table_name, array_to_string(missing || primary_key, ', '));

@@ -3,6 +3,7 @@
 use crate::name::{self, quote as q};
 use crate::rules::postgres::dialect::literal;
 use crate::rules::postgres::table_name::Name;
+pub(crate) use lockstep_sql::conditional::{do_block, dollar_quoted, unless};
 
 /// A row trigger before INSERT and UPDATE, and its function.
 pub(crate) struct Trigger {
@@ -90,33 +91,10 @@ pub(crate) fn differs(one: &str, other: &str) -> String {
     format!("ROW({one})::record OPERATOR(pg_catalog.*<>) ROW({other})::record")
 }
 
-/// Text between dollar quotes that do not stand in it.
-pub(crate) fn dollar_quoted(text: &str) -> String {
-    let mut tags = ["$lockstep$".to_owned()].into_iter().chain((2..).map(|number| format!("$lockstep{number}$")));
-    let tag = tags.find(|tag| !text.contains(tag)).unwrap_or_default();
-    format!("{tag}{text}{tag}")
-}
-
-/// An anonymous block with this body.
-pub(crate) fn do_block(body: &str) -> String {
-    format!("DO {}", dollar_quoted(body))
-}
-
 /// A condition that the table has a column of this name.
 pub(crate) fn has_column(table: &Name, column: &str) -> String {
     let [table, column] = [&table.sql(), column].map(literal);
     format!(
         "EXISTS (SELECT FROM pg_catalog.pg_attribute WHERE attrelid = {table}::pg_catalog.regclass AND attname = {column})"
     )
-}
-
-/// The statements as one, which does nothing if the condition holds.
-pub(crate) fn unless(condition: &str, statements: &[String]) -> String {
-    // A block within a block is no statement of the language: its text is run.
-    let say = |statement: &String| match statement.strip_prefix("DO ") {
-        Some(_) => format!("  EXECUTE {};\n", dollar_quoted(statement)),
-        None => format!("  {statement};\n"),
-    };
-    let body: String = statements.iter().map(say).collect();
-    do_block(&format!("\nBEGIN\n  IF {condition} THEN\n    RETURN;\n  END IF;\n{body}END "))
 }

@@ -41,7 +41,10 @@ impl Subscription<'_> {
             return Ok(Some(obstacle));
         }
         for assertion in assertions(step) {
-            if has_objects_of(&client, assertion).await
+            let query = &assertion.violations_query;
+            let applies =
+                client.query_typed_one("SELECT lockstep.has_objects_of($1)", &[(query, Type::TEXT)]).await;
+            if applies.map_err(|error| meaning(&self.server.place, query, &error))?.get(0)
                 && let Some(found) = violation(self.server, &client, assertion).await?
             {
                 return Ok(Some(Violation::into_obstacle(found)));
@@ -121,17 +124,4 @@ fn assertions(step: &Step) -> impl Iterator<Item = &Assertion> {
         _ => &[],
     };
     step.preconditions.iter().filter(|assertion| assertion.names_remedies || step.is_scaffolding).chain(asserted)
-}
-
-/// False when the query names something that a partial subscriber lacks.
-async fn has_objects_of(client: &Client, assertion: &Assertion) -> bool {
-    const ABSENT: [SqlState; 5] = [
-        SqlState::UNDEFINED_TABLE,
-        SqlState::UNDEFINED_COLUMN,
-        SqlState::UNDEFINED_OBJECT,
-        SqlState::UNDEFINED_FUNCTION,
-        SqlState::INVALID_SCHEMA_NAME,
-    ];
-    let prepared = client.prepare(&assertion.violations_query).await;
-    !prepared.is_err_and(|error| error.code().is_some_and(|code| ABSENT.contains(code)))
 }
