@@ -102,7 +102,7 @@ async fn run_one(
     };
     let outcome: Result<Outcome> = ran.await;
     pair.subscriber.administer("DROP SUBSCRIPTION shop").await?;
-    outcome.with_context(|| subscribers.errors_in(golden.name()))
+    outcome.with_context(|| subscribers.replication_errors())
 }
 
 struct Pair {

@@ -79,13 +79,9 @@ impl Ground {
         }
     }
 
-    /// The errors that a database's subscriptions have logged.
-    pub(crate) fn errors_in(&self, database: &str) -> String {
-        let log = std::fs::read_to_string(self.directory.path().join("server/log")).unwrap_or_default();
-        Vec::from_iter(
-            log.lines().filter(|line| line.contains(&format!(" {database} ")) && line.contains("worker ERROR")),
-        )
-        .join("\n")
+    /// The errors that the server's subscriptions have logged.
+    pub(crate) fn replication_errors(&self) -> String {
+        crate::shard::replication_errors(&self.directory.path().join("server")).join("\n")
     }
 
     /// Runs a test, then drops the databases that it created: a server with hundreds of them is slow.

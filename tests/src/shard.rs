@@ -411,7 +411,7 @@ fn settings(engine: Engine) -> Settings {
     Settings { fsync: false, connections_max: 200, more, ..Settings::default() }
 }
 
-/// Settings with which PostgreSQL can publish and subscribe. Its log names the database and the kind of each process.
+/// Settings with which PostgreSQL can publish and subscribe. Its log names the kind of each process.
 pub(crate) fn logical_replication() -> Vec<String> {
     let settings = [
         "wal_level=logical",
@@ -420,9 +420,20 @@ pub(crate) fn logical_replication() -> Vec<String> {
         "max_logical_replication_workers=12",
         "max_replication_slots=20",
         "max_wal_senders=20",
-        "log_line_prefix=%m %d %b ",
+        "log_line_prefix=%m %b ",
     ];
     settings.map(str::to_owned).into()
+}
+
+/// The errors that the subscriptions of the server in this directory have logged.
+///
+/// # Panics
+///
+/// When there is no such server.
+#[must_use]
+pub fn replication_errors(server: &Path) -> Vec<String> {
+    let log = std::fs::read(server.join("log")).expect("the server has a log");
+    String::from_utf8_lossy(&log).lines().filter(|line| line.contains("worker ERROR")).map(str::to_owned).collect()
 }
 
 fn backup_name(node: &str) -> String {

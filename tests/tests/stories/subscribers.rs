@@ -7,7 +7,7 @@ use lockstep_core::change::Status;
 use lockstep_core::node::Node;
 use lockstep_database::plain::connect;
 use lockstep_tests::cluster::Cluster;
-use lockstep_tests::{golden_subscribed, wait};
+use lockstep_tests::{golden_subscribed, shard, wait};
 use std::time::Duration;
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
@@ -333,6 +333,25 @@ async fn a_column_list_keeps_helper_columns_from_a_subscriber_without_an_agent()
     assert_equal(&cluster, listed, listed).await;
 
     roll_back(&cluster, "1_both").await;
+    cluster.apply("2_hidden", "ALTER TABLE items DROP mail", &["--detach", "--retention", "1h"]).await;
+    wait::until("the column is hidden", async || {
+        cluster
+            .program(&[
+                "change",
+                "approve",
+                "2_hidden",
+                "--step",
+                "hide public.items.mail",
+                "--now",
+                "--reason",
+                "test",
+            ])
+            .await;
+        let listed = cluster.count(PUBLISHER, "SELECT cardinality(prattrs) FROM pg_publication_rel").await;
+        (listed == 3).then_some(()).ok_or(listed)
+    })
+    .await;
+    roll_back(&cluster, "2_hidden").await;
     cluster.sql(PUBLISHER, "UPDATE items SET mail = 'again', size = size + 1").await;
     let listed = "(SELECT id, hits, size, mail FROM items)";
     assert_equal(&cluster, listed, listed).await;
@@ -423,10 +442,8 @@ async fn approve_until(cluster: &Cluster, name: &str, is_wanted: fn(Status) -> b
     .await
 }
 
-/// The errors of the subscription's workers.
 fn errors(cluster: &Cluster) -> Vec<String> {
-    let log = std::fs::read_to_string(cluster.shards.directory().join(SUBSCRIBER).join("log")).unwrap();
-    log.lines().filter(|line| line.contains("worker ERROR")).map(str::to_owned).collect()
+    shard::replication_errors(&cluster.shards.directory().join(SUBSCRIBER))
 }
 
 /// Waits until two tables or subqueries have the same columns and rows.
