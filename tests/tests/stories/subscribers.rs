@@ -105,7 +105,13 @@ async fn a_partial_subscriber_gets_only_the_listed_columns_and_filtered_rows() {
     cluster.sql(SUBSCRIBER, "TRUNCATE tags").await;
     settle(&cluster, "10_publish").await;
     assert_equal(&cluster, "tags", "tags").await;
-    cluster.finish().await;
+
+    run(&cluster, "node park copy --reason test", 0).await;
+    cluster.sql(SUBSCRIBER, "ALTER SUBSCRIPTION shop DISABLE").await;
+    roll_back(&cluster, "10_publish").await;
+    apply(&cluster, "11_publish", more[1].1).await;
+    cluster.sql(SUBSCRIBER, "ALTER SUBSCRIPTION shop ENABLE").await;
+    wait_shown(&cluster, SUBSCRIBER, "has missed the writes to public.tags").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -170,11 +176,7 @@ async fn a_subscriber_takes_over_in_the_middle_of_a_rename_and_its_publisher_fol
     cluster.sql(PUBLISHER, &subscribe).await;
     cluster.kill(PUBLISHER);
     cluster.start_agent(PUBLISHER, &FULL);
-    wait::until("its agent follows", async || match cluster.program(&["node", "show", PUBLISHER]).await {
-        (_, shown) if shown.contains("ENABLE") => Ok(()),
-        (_, shown) => Err(shown),
-    })
-    .await;
+    wait_shown(&cluster, PUBLISHER, "ENABLE").await;
     cluster.sql(PUBLISHER, "ALTER SUBSCRIPTION shop ENABLE").await;
     cluster.wait_active(2).await;
     assert_equal(&cluster, "items", "items").await;
@@ -219,7 +221,14 @@ async fn a_step_that_would_stop_a_subscriber_or_lose_its_values_waits() {
         cluster.sql(SUBSCRIBER, repair).await;
         settle(&cluster, &name).await;
     }
-    assert_eq!(cluster.count(SUBSCRIBER, "SELECT a FROM items WHERE id = -1").await, 7);
+    cluster.client().await.rollback("3_change", "test", false).await.unwrap();
+    wait_blocker(&cluster, "came back").await;
+    cluster.sql(SUBSCRIBER, "UPDATE items SET a = a + 1 WHERE id = -1").await;
+    approve_until(&cluster, "3_change", |status| status == Status::RolledBack).await;
+
+    let purge = "DO $$ BEGIN COMMENT ON TABLE items IS 'purged'; DELETE FROM items WHERE id < 0; END $$";
+    apply(&cluster, "4_purge", &format!("-- lockstep: opaque\n{purge};")).await;
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT a FROM items WHERE id = -1").await, 8);
 
     let mixed = "DO $$ BEGIN ALTER TABLE items ADD d int; UPDATE items SET hits = hits + 1; END $$";
     for (name, sql, cause) in [
@@ -249,6 +258,18 @@ async fn a_parked_subscriber_stops_before_it_loses_its_own_values() {
     })
     .await;
     assert_eq!(cluster.count(SUBSCRIBER, "SELECT size FROM items WHERE id = -1").await, 7);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_subscriber_copies_a_partition_again_after_it_was_detached() {
+    let cluster = joined("TABLE lockstep.meta, lockstep.ledger", "", &FULL).await;
+    let create = "CREATE TABLE events (id int PRIMARY KEY) PARTITION BY RANGE (id);
+        CREATE TABLE early PARTITION OF events FOR VALUES FROM (0) TO (9); ALTER PUBLICATION shop ADD TABLE events";
+    apply(&cluster, "1_events", create).await;
+    apply(&cluster, "2_detach", "ALTER TABLE events DETACH PARTITION early").await;
+    cluster.sql(PUBLISHER, "INSERT INTO early VALUES (1)").await;
+    roll_back(&cluster, "2_detach").await;
+    assert_equal(&cluster, "events", "events").await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -294,6 +315,11 @@ async fn a_database_without_its_subscription_or_the_ledger_cannot_join() {
     cluster.start_agent(SUBSCRIBER, &FULL);
     cluster.wait_end(SUBSCRIBER).await;
     assert!(cluster.agent(SUBSCRIBER).log().contains("does not include lockstep.meta"));
+
+    cluster.sql(SUBSCRIBER, "ALTER SUBSCRIPTION shop ADD PUBLICATION more WITH (refresh = false)").await;
+    cluster.start_agent(SUBSCRIBER, &FULL);
+    cluster.wait_end(SUBSCRIBER).await;
+    assert!(cluster.agent(SUBSCRIBER).log().contains("has several publications"));
     assert_eq!(cluster.count(SUBSCRIBER, "SELECT count(*) FROM pg_proc WHERE proname = 'replay'").await, 0);
     cluster.wait_active(1).await;
 }
@@ -314,12 +340,14 @@ async fn a_subscriber_without_an_agent_follows_by_the_printed_sql() {
         }
     };
     let requests = Requests::start(&cluster).await;
+    cluster.sql(SUBSCRIBER, "INSERT INTO items (id, secret) VALUES (-1, 'own')").await;
     follow("before").await;
     apply(&cluster, "1_all", sql).await;
     requests.finish().await;
-    assert_equal(&cluster, "(SELECT id, hits FROM items)", "(SELECT id, hits FROM items)").await;
+    assert_equal(&cluster, "(SELECT id, hits FROM items)", "(SELECT id, hits FROM items WHERE id > 0)").await;
     follow("after").await;
-    assert_equal(&cluster, "items", "items").await;
+    assert_equal(&cluster, "items", "(SELECT * FROM items WHERE id > 0)").await;
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT id FROM items WHERE code = 'own'").await, -1);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -440,6 +468,14 @@ async fn approve_until(cluster: &Cluster, name: &str, is_wanted: fn(Status) -> b
         Err(format!("{steps}\n{:?}", view.gate))
     })
     .await
+}
+
+async fn wait_shown(cluster: &Cluster, node: &str, text: &str) {
+    wait::until(text, async || match cluster.program(&["node", "show", node]).await {
+        (_, shown) if shown.contains(text) => Ok(()),
+        (_, shown) => Err(shown),
+    })
+    .await;
 }
 
 fn errors(cluster: &Cluster) -> Vec<String> {

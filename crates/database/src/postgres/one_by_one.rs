@@ -68,7 +68,11 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
                 analyze::index(run, &index).await;
             }
         } else {
-            run.write(&OneStatement { sql: statement, publisher, reached, in_doubt }).await?;
+            let alone = vec![statement.clone()];
+            // The message commits with the note, so a restart alone puts no subscriber in doubt.
+            let script =
+                publisher.map(|publisher| publisher.around(&alone, undoes_unfinished_work)).unwrap_or(alone);
+            run.write(&OneStatement { sql: statement, script, reached, in_doubt }).await?;
         }
     }
     run.write(&Confirm { state: run.job.kind.done(), reached: Reached::default() }).await?;
@@ -98,7 +102,8 @@ impl Work for Note {
 /// A statement together with the note that it is done.
 struct OneStatement<'a> {
     sql: &'a str,
-    publisher: Option<Publisher<'a>>,
+    /// The statement, with a publisher's calls around it.
+    script: Vec<String>,
     reached: Reached,
     in_doubt: bool,
 }
@@ -112,9 +117,7 @@ impl Work for OneStatement<'_> {
     }
 
     async fn run(&self, here: &Here<'_>) -> Result<(), Error> {
-        let alone = [self.sql.to_owned()];
-        let published = self.publisher.map(|publisher| publisher.around(&alone, self.in_doubt));
-        run_all(here, published.as_deref().unwrap_or(&alone), self.in_doubt).await?;
+        run_all(here, &self.script, self.in_doubt).await?;
         // Refuses a stale fence. The ledger stays free while the statement runs, which may take long.
         ledger::write(here, State::Claimed, &self.reached).await
     }

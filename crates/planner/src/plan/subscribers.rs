@@ -45,6 +45,7 @@ impl SubscriberSql {
                 (None, None) => {}
             }
         }
+        written.iter().for_each(|statement| sql.copy_renamed(statement, old, new));
         (sql != Self::default()).then_some(sql)
     }
 
@@ -97,6 +98,34 @@ impl SubscriberSql {
             && old.schema.tables.contains_key(&alter.table.printed())
         {
             self.to_copy.insert(alter.table.printed());
+        }
+    }
+
+    /// No backfill reaches the rows that only the subscriber has.
+    fn copy_renamed(&mut self, statement: &Explained, old: &Catalog, new: &Catalog) {
+        let Ok(Statement::AlterTable(alter)) = parse(&statement.sql) else { return };
+        let ([TableAction::RenameColumn { from, to }], table) = (&alter.actions[..], alter.table.printed()) else {
+            return;
+        };
+        let type_of = |catalog: &Catalog, name: &str| {
+            Some(
+                catalog
+                    .schema
+                    .tables
+                    .get(&table)?
+                    .columns
+                    .iter()
+                    .find(|column| column.name == name)?
+                    .data_type
+                    .clone(),
+            )
+        };
+        match (type_of(old, from), type_of(old, to), type_of(new, to)) {
+            (None, ..) => {}
+            (Some(before), None, Some(after)) if before == after || widens(&before, &after) => {
+                self.before.push(format!("UPDATE {table} SET {} = {}", quote(to), quote(from)));
+            }
+            _ => drop(self.to_copy.insert(table)),
         }
     }
 

@@ -27,9 +27,9 @@ CREATE OR REPLACE PROCEDURE lockstep.note_column_lists(copies jsonb) LANGUAGE sq
 $$;
 
 -- An empty view of this name records that a hidden column was listed, for a rollback. `FOR ALL TABLES` would publish a table of such notes.
-CREATE OR REPLACE FUNCTION lockstep.unlisted_mark(publication name, hidden_name name) RETURNS text
+CREATE OR REPLACE FUNCTION lockstep.unlisted_mark(publication name, relation regclass, hidden_name name) RETURNS text
 LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
-    SELECT 'lockstep.unlisted_' || left(encode(sha256(textsend(publication || ' ' || hidden_name)), 'hex'), 32)
+    SELECT 'lockstep.unlisted_' || left(encode(sha256(textsend(publication || ' ' || relation || ' ' || hidden_name)), 'hex'), 32)
 $$;
 
 CREATE OR REPLACE PROCEDURE lockstep.set_column_list(publication name, relation regclass, listed name[], row_filter text)
@@ -67,7 +67,7 @@ BEGIN
         FOR one IN
             SELECT attname, mark, EXISTS (SELECT FROM pg_index
                 WHERE indrelid = attrelid AND (indisprimary OR indisreplident) AND attnum = ANY (indkey)) AS is_key
-            FROM pg_attribute, to_regclass(lockstep.unlisted_mark(list.publication, list.names_before[attnum])) AS mark
+            FROM pg_attribute, to_regclass(lockstep.unlisted_mark(list.publication, list.relation, list.names_before[attnum])) AS mark
             WHERE attrelid = list.relation AND attnum > 0 AND NOT attisdropped AND list.listed IS NOT NULL AND (
                 attname = ANY (list.listed || list.new_copies) OR mark IS NOT NULL
                 OR attname = ANY (list.listed_before) AND list.names_before[attnum] ^@ 'lockstep_')
@@ -80,7 +80,7 @@ BEGIN
             IF list.has_ledger OR one.is_key OR NOT one.attname ^@ 'lockstep_' THEN
                 wanted := wanted || one.attname;
             ELSE
-                EXECUTE format('CREATE OR REPLACE VIEW %s AS SELECT', lockstep.unlisted_mark(list.publication, one.attname));
+                EXECUTE format('CREATE OR REPLACE VIEW %s AS SELECT', lockstep.unlisted_mark(list.publication, list.relation, one.attname));
             END IF;
         END LOOP;
 
@@ -98,7 +98,7 @@ DECLARE
     list record;
 BEGIN
     FOR list IN SELECT * FROM lockstep.column_lists() WHERE to_regclass(table_name) IN (relation, pg_partition_root(relation)) LOOP
-        EXECUTE format('DROP VIEW IF EXISTS %s', lockstep.unlisted_mark(list.publication, column_name));
+        EXECUTE format('DROP VIEW IF EXISTS %s', lockstep.unlisted_mark(list.publication, list.relation, column_name));
         IF column_name = ANY (list.listed) THEN
             CALL lockstep.set_column_list(list.publication, list.relation, array_remove(list.listed, column_name), list.row_filter);
         END IF;

@@ -11,7 +11,7 @@ use lockstep_sql::guard;
 use lockstep_sql::postgres::{
     AlterTable, ColumnChange, ConstraintRule, Persistence, QualifiedName, Statement, TableAction, parse,
 };
-use lockstep_sql::token::{Token, tokens, verbatim};
+use lockstep_sql::token::{Token, opened, tokens, verbatim};
 
 /// Beginnings of statements that only write rows, or concern one session or server.
 const LOCAL: [&[&str]; 22] = [
@@ -54,9 +54,7 @@ pub(super) enum Effect {
     /// Its statements are sent one by one, because a subscriber may have only some of their tables.
     Conditional(Conditional),
     /// Any other block, or a call. The publisher runs it to see whether it changes the schema or rows.
-    Code {
-        is_planned: bool,
-    },
+    Code,
     CreateTable {
         name: QualifiedName,
         has_query: bool,
@@ -110,7 +108,8 @@ impl Effect {
             Statement::AlterTable(alter) => Self::AlterTable(alter),
             Statement::CreateTrigger(create) => Self::CreateTrigger { table: create.trigger.table },
             _ if is_ddl(&tokens) && !is_about("table") || begins(&tokens, &["drop"]) => Self::Definition,
-            _ => Self::Code { is_planned: is_planned_loop(&tokens) },
+            _ if is_planned_loop(&tokens) && !may_write_rows(sql) => Self::Definition,
+            _ => Self::Code,
         }
     }
 
@@ -129,6 +128,7 @@ impl Effect {
             Self::AlterTable(alter) if alter.actions.iter().any(is_needed_by_rows) => {
                 Some(Item { needed_by: Some(alter.table.printed()), ..plain })
             }
+            Self::Code => Some(Item { is_code: true, ..plain }),
             _ => Some(plain),
         }
     }
@@ -139,7 +139,7 @@ impl Effect {
         let moves =
             |action: &_| matches!(action, AttachPartition { .. } | DetachPartition(_) | Rewrite(_) | SetSchema(_));
         match self {
-            Self::Publication | Self::CreateTable { .. } | Self::Code { is_planned: false } => true,
+            Self::Publication | Self::CreateTable { .. } | Self::Code => true,
             Self::AlterTable(alter) => alter.actions.iter().any(moves),
             _ => false,
         }
@@ -148,6 +148,12 @@ impl Effect {
 
 fn is_ddl(tokens: &[Token]) -> bool {
     ["create", "alter", "comment", "grant", "revoke", "refresh"].iter().any(|verb| begins(tokens, &[verb]))
+}
+
+fn may_write_rows(block: &str) -> bool {
+    opened(Engine::Postgres, block)
+        .iter()
+        .any(|token| ["insert", "update", "delete"].iter().any(|verb| token.is_word(verb)))
 }
 
 fn is_on_any(statement: &Statement, temporary_tables: &[String]) -> bool {

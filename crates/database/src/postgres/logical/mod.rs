@@ -20,6 +20,8 @@ struct Item {
     needed_by: Option<String>,
     /// True for a [generator](lockstep_sql::generator).
     is_generator: bool,
+    /// True for a block or a call, which may write rows.
+    is_code: bool,
     /// True when the subscriber may have run the statement already.
     in_doubt: bool,
 }

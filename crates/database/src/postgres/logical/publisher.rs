@@ -22,6 +22,7 @@ use lockstep_sql::token::{Token, tokens, verbatim};
 const INSTALL: &str = concat!(
     "SET LOCAL lock_timeout = 0; SELECT pg_catalog.pg_advisory_xact_lock(1886741100, 0);",
     include_str!("column_lists.sql"),
+    include_str!("writes.sql"),
     include_str!("publisher.sql")
 );
 
@@ -70,8 +71,13 @@ impl<'a> Publisher<'a> {
         let mut script = Script::new(self, in_doubt);
         for effect in Effect::of_all(&[sql.to_owned()]) {
             // Code that commits is a loop over rows.
-            if let Some(item) = effect.item(sql).filter(|_| !matches!(effect, Effect::Code { .. })) {
+            if let Some(item) = effect.item(sql).filter(|_| effect != Effect::Code) {
                 script.for_subscribers(format!("queue({})", script.argument(item)));
+                if let Effect::AlterTable(alter) = &effect
+                    && let [TableAction::DetachPartition(partition)] = &alter.actions[..]
+                {
+                    script.for_subscribers(format!("queue_detached({})", literal(&partition.printed())));
+                }
                 script.send();
             }
         }
@@ -130,7 +136,7 @@ impl<'a> Script<'a> {
 
     fn add(&mut self, sql: &str, effect: &Effect) {
         // Rows must reach a subscriber after the DDL before them.
-        if matches!(effect, Effect::Local | Effect::Code { is_planned: false }) {
+        if matches!(effect, Effect::Local | Effect::Code) {
             self.update_lists();
             self.send();
         }
@@ -149,10 +155,10 @@ impl<'a> Script<'a> {
     fn add_sent(&mut self, sql: &str, effect: &Effect, item: &str) {
         match effect {
             Effect::AlterTable(alter) => return self.alter_table(sql, alter, item),
-            Effect::Code { is_planned } => {
+            Effect::Code => {
                 self.for_subscribers("note_writes()".to_owned());
                 self.statements.push(sql.to_owned());
-                return self.for_subscribers(format!("queue_code({item}, {is_planned})"));
+                return self.for_subscribers(format!("queue_code({item})"));
             }
             Effect::CreateTable { name, .. } => {
                 let is_helper = name.schema.as_deref() == Some("lockstep") && name.name != "changed";

@@ -71,23 +71,12 @@ BEGIN
     RETURN item;
 END $$;
 
--- How many rows this transaction has written, in the catalog and in the application's tables.
-CREATE OR REPLACE FUNCTION lockstep.writes(OUT of_catalog numeric, OUT of_tables numeric)
-LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
-    SELECT coalesce(sum(written) FILTER (WHERE oid < 16384 AND relname !~ '^pg_(statistic$|statistic_ext_data|largeobject)'), 0),
-        coalesce(sum(written) FILTER (WHERE oid >= 16384 AND relpersistence = 'p' AND relnamespace <> 'lockstep'::regnamespace), 0)
-    FROM pg_class, LATERAL (
-        SELECT pg_stat_get_xact_tuples_inserted(oid) + pg_stat_get_xact_tuples_updated(oid) + pg_stat_get_xact_tuples_deleted(oid)
-    ) AS counted (written)
-    WHERE relkind = 'r' AND (oid < 16384 OR oid = ANY (ARRAY(SELECT relation FROM pg_locks WHERE pid = pg_backend_pid())))
-$$;
-
 CREATE OR REPLACE PROCEDURE lockstep.note_writes() LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
     SELECT set_config('lockstep.writes', to_jsonb(lockstep.writes())::text, true)
 $$;
 
--- For code that has run since `note_writes`. A block of the planner may find work on a subscriber although it found none here.
-CREATE OR REPLACE PROCEDURE lockstep.queue_code(item jsonb, is_planned boolean) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+-- For code that has run since `note_writes`.
+CREATE OR REPLACE PROCEDURE lockstep.queue_code(item jsonb) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     before jsonb := current_setting('lockstep.writes');
     after jsonb := to_jsonb(lockstep.writes());
@@ -97,7 +86,7 @@ BEGIN
     IF changed_schema AND wrote_rows THEN
         RAISE USING MESSAGE = 'one statement changes both the schema and rows, so subscribers would get those rows twice',
             HINT = 'write separate statements for the schema and for the rows';
-    ELSIF changed_schema OR is_planned AND NOT wrote_rows THEN
+    ELSIF changed_schema THEN
         CALL lockstep.queue(item);
     END IF;
 END $$;
@@ -114,33 +103,48 @@ CREATE OR REPLACE PROCEDURE lockstep.note_tables() LANGUAGE sql SET search_path 
     SELECT set_config('lockstep.tables', coalesce(jsonb_agg(one), '[]')::text, true) FROM lockstep.published_tables() AS one
 $$;
 
--- Gives a subscriber the published columns and the key of a table, unless it has them.
-CREATE OR REPLACE FUNCTION lockstep.published_definition(relation regclass, listed name[]) RETURNS text
-LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $$
-    SELECT format('CALL lockstep.require_table(%L, %L, %L)', relation,
-        jsonb_agg(jsonb_build_object('name', attname, 'type', format_type(atttypid, atttypmod), 'number', attnum)),
-        (SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = relation AND contype = 'p'))
-    FROM pg_attribute
-    WHERE attrelid = relation AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND (listed IS NULL OR attname = ANY (listed))
-$$;
+-- Announces which publications have a table now. Their subscribers get its published columns and its key, unless they have them.
+CREATE OR REPLACE PROCEDURE lockstep.queue_table(changed regclass) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    one record;
+    publications name[] := '{}';
+    primary_key text := (SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = changed AND contype = 'p');
+BEGIN
+    FOR one IN
+        SELECT publication, jsonb_agg(jsonb_build_object('name', attname, 'type', format_type(atttypid, atttypmod), 'number', attnum)) AS columns
+        FROM lockstep.published_tables() JOIN pg_attribute ON attrelid = relation
+        WHERE relation = changed AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND (listed IS NULL OR attname = ANY (listed))
+        GROUP BY publication
+    LOOP
+        publications := publications || one.publication;
+        CALL lockstep.queue(jsonb_build_object('only', ARRAY[one.publication], 'needed_by', 'lockstep.ledger',
+            'sql', format('CALL lockstep.require_table(%L, %L, %L)', changed, one.columns, primary_key)));
+    END LOOP;
+    CALL lockstep.queue(jsonb_build_object('except', publications, 'sql', format('CALL lockstep.note_refresh(%L, ''removes'')', changed)));
+END $$;
 
--- Announces the tables that have entered or left a publication since `note_tables`.
+-- For the tables that have entered or left a publication since `note_tables`.
 CREATE OR REPLACE PROCEDURE lockstep.queue_table_changes() LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    item jsonb;
+    changed oid;
 BEGIN
-    FOR item IN
+    FOR changed IN
         WITH before AS (
             SELECT * FROM jsonb_to_recordset(current_setting('lockstep.tables')::jsonb) AS one (publication name, relation oid, listed name[])
         ), after AS (SELECT * FROM lockstep.published_tables())
-        SELECT jsonb_build_object('sql', lockstep.published_definition(relation, listed), 'only', ARRAY[publication],
-            'needed_by', 'lockstep.ledger')
-        FROM (TABLE after EXCEPT TABLE before) AS entered
-        UNION ALL
-        SELECT jsonb_build_object('sql', format('CALL lockstep.note_refresh(%L, ''removes'')', relation::regclass), 'only', ARRAY[publication],
-            'except', ARRAY(SELECT publication FROM after WHERE after.relation = gone.relation))
-        FROM (TABLE before EXCEPT TABLE after) AS gone JOIN pg_class ON oid = relation
+        SELECT DISTINCT relation FROM ((TABLE after EXCEPT TABLE before) UNION (TABLE before EXCEPT TABLE after)) AS one
+        JOIN pg_class ON oid = relation
     LOOP
-        CALL lockstep.queue(item);
+        CALL lockstep.queue_table(changed);
+    END LOOP;
+END $$;
+
+-- A concurrent detach spans transactions, so `note_tables` cannot precede it.
+CREATE OR REPLACE PROCEDURE lockstep.queue_detached(table_name text) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    changed regclass;
+BEGIN
+    FOR changed IN SELECT oid FROM pg_class WHERE oid = to_regclass(table_name) UNION SELECT relid FROM pg_partition_tree(to_regclass(table_name)) LOOP
+        CALL lockstep.queue_table(changed);
     END LOOP;
 END $$;

@@ -18,7 +18,7 @@ SELECT subenabled, received_lsn IS NOT NULL AS is_streaming, pg_has_role(subowne
     CASE WHEN backend_xid IS NOT NULL OR wait_event_type = 'Lock'
         THEN (extract(epoch FROM clock_timestamp() - last_msg_send_time) * 1000)::bigint END AS lag_ms,
     (SELECT count(*) = 2 FROM pg_subscription_rel JOIN pg_class c ON c.oid = srrelid WHERE srsubid = s.oid
-        AND relnamespace = to_regnamespace('lockstep') AND relname IN ('meta', 'ledger')) AS has_ledger,
+        AND relnamespace = to_regnamespace('lockstep') AND relname IN ('meta', 'ledger')) AS has_ledger, cardinality(subpublications) AS publications,
     ARRAY(SELECT srrelid::regclass::text FROM pg_subscription_rel WHERE srsubid = s.oid AND srsubstate <> 'r' ORDER BY 1) AS copying,
     coalesce((SELECT option_value FROM pg_db_role_setting, pg_options_to_table(setconfig)
         WHERE option_name = 'default_transaction_read_only' AND setdatabase IN (0, subdbid) AND setrole IN (0, subowner)
@@ -31,6 +31,10 @@ WHERE s.subname = $1 AND d.datname = current_database() ORDER BY received_lsn NU
 const WAS_SWITCHED: &str =
     "SELECT FROM pg_trigger WHERE tgrelid = 'lockstep.ledger'::regclass AND tgname = 'lockstep_replay'
     AND NOT EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = tgrelid)";
+
+/// A table that has missed rows, and the view that says so.
+const MISSED_ROWS: &str = "SELECT srrelid::regclass::text, note.oid::regclass::text FROM pg_subscription_rel
+    JOIN pg_class note ON relname = ('missed_rows_' || srrelid)::name AND relnamespace = 'lockstep'::regnamespace LIMIT 1";
 
 /// Subscribers are often read-only by default.
 const READ_WRITE: &str = "SET default_transaction_read_only = off";
@@ -48,6 +52,7 @@ struct Status {
     is_owned: bool,
     is_read_only: bool,
     has_ledger: bool,
+    publications: i32,
     owner: String,
     lag_ms: u64,
     /// The tables whose first copy has not ended.
@@ -62,6 +67,12 @@ impl<'a> Subscription<'a> {
     /// Fails unless the subscription exists, and has brought the publisher's ledger.
     pub(in crate::postgres) async fn check(&self, client: &Client) -> Result<(), Error> {
         let status = self.status(client).await?;
+        if status.publications > 1 {
+            // The publisher lists helper columns only in a publication that has the ledger.
+            return Err(
+                self.unusable("has several publications", "put its tables and the ledger into one publication")
+            );
+        }
         if !status.has_ledger {
             return Err(self.unusable(
                 "does not include lockstep.meta and lockstep.ledger",
@@ -76,7 +87,8 @@ impl<'a> Subscription<'a> {
 
     pub(in crate::postgres) async fn install(&self, client: &Client) -> Result<(), Error> {
         self.execute(client, READ_WRITE).await?;
-        let installed = client.batch_execute(include_str!("subscriber.sql")).await;
+        let installed =
+            client.batch_execute(concat!(include_str!("writes.sql"), include_str!("subscriber.sql"))).await;
         installed.map_err(|error| meaning(&self.server.place, "creating the trigger on lockstep.ledger", &error))
     }
 
@@ -112,6 +124,19 @@ impl<'a> Subscription<'a> {
             return Ok(None);
         }
 
+        let missed = client.query_typed_opt(MISSED_ROWS, &[]).await;
+        if let Some(row) = missed.map_err(|error| meaning(&self.server.place, MISSED_ROWS, &error))? {
+            let (table, note): (&str, &str) = (row.get(0), row.get(1));
+            let remedy = format!("copy the table again, then run on the subscriber: DROP VIEW {note}");
+            return Ok(Some(
+                self.obstacle(&format!("has missed the writes to {table} while it was not published"), remedy),
+            ));
+        }
+        self.copy_new_tables(client, &status).await
+    }
+
+    /// Refreshes the subscription if a step has changed its publication.
+    async fn copy_new_tables(&self, client: &Client, status: &Status) -> Result<Option<Obstacle>, Error> {
         self.execute(client, READ_WRITE).await?;
         let sql = "SELECT table_name, has_rows FROM lockstep.awaiting_refresh()";
         let rows = client.query_typed(sql, &[]).await.map_err(|error| meaning(&self.server.place, sql, &error))?;
@@ -176,6 +201,7 @@ impl<'a> Subscription<'a> {
             is_owned: row.get("is_owned"),
             is_read_only: row.get("is_read_only"),
             has_ledger: row.get("has_ledger"),
+            publications: row.get("publications"),
             owner: row.get("owner"),
             lag_ms: row.get::<_, Option<i64>>("lag_ms").and_then(|ms| ms.try_into().ok()).unwrap_or(0),
             copying: row.get("copying"),

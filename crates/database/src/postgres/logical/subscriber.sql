@@ -22,6 +22,19 @@ EXCEPTION
         IF in_doubt IS NOT TRUE OR SQLSTATE = '55P03' THEN RAISE; END IF;
 END $$;
 
+-- Code that wrote no rows on the publisher may still find some here. It is then undone.
+CREATE OR REPLACE PROCEDURE lockstep.run_code(statement text, settings jsonb) LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    before numeric := (lockstep.writes()).of_tables;
+BEGIN
+    CALL lockstep.run_statement(statement, settings, false, false);
+    IF (lockstep.writes()).of_tables > before THEN
+        RAISE SQLSTATE 'LS002';
+    END IF;
+EXCEPTION WHEN SQLSTATE 'LS002' THEN
+    RAISE WARNING 'lockstep has skipped a statement that would write rows on this subscriber: %', statement;
+END $$;
+
 -- It has the search path of its step.
 CREATE OR REPLACE PROCEDURE lockstep.assert(assertion text, violations_query text) LANGUAGE plpgsql AS $$
 DECLARE
@@ -66,6 +79,8 @@ BEGIN
             FOR statement IN SELECT * FROM lockstep.generated(item ->> 'sql') LOOP
                 CALL lockstep.run_statement(statement, settings, false, true);
             END LOOP;
+        ELSIF item -> 'is_code' = 'true' THEN
+            CALL lockstep.run_code(item ->> 'sql', settings);
         ELSE
             CALL lockstep.run_statement(item ->> 'sql', settings, to_regclass(item ->> 'needed_by') IS NOT NULL,
                 item -> 'in_doubt' = 'true');
@@ -149,6 +164,12 @@ END $$;
 CREATE OR REPLACE PROCEDURE lockstep.note_refresh(relation regclass, effect text) LANGUAGE plpgsql
 SET search_path = pg_catalog, pg_temp SET client_min_messages = warning AS $$
 BEGIN
+    -- No refresh came between the table's leaving and its return, so no refresh will copy the rows of that time.
+    IF effect = 'adds' AND EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = relation)
+        AND EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('lockstep.refresh_removes_' || relation::oid) AND age(xmin) > 0)
+    THEN
+        EXECUTE format('CREATE OR REPLACE VIEW lockstep.missed_rows_%s AS SELECT', relation::oid);
+    END IF;
     EXECUTE format('DROP VIEW IF EXISTS lockstep.refresh_adds_%1$s, lockstep.refresh_removes_%1$s', relation::oid);
     IF effect IS NOT NULL THEN
         EXECUTE format('CREATE VIEW lockstep.refresh_%s_%s AS SELECT', effect, relation::oid);
@@ -181,7 +202,9 @@ BEGIN
         WHERE relnamespace = 'lockstep'::regnamespace AND relname ~ '^refresh_(adds|removes)_\d+$'
     LOOP
         IF NOT EXISTS (SELECT FROM pg_class WHERE oid = note.relation)
-            OR note.is_added = EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = note.relation)
+            OR note.is_added = EXISTS (
+                SELECT FROM pg_subscription_rel own JOIN pg_subscription_rel ledger USING (srsubid)
+                WHERE own.srrelid = note.relation AND ledger.srrelid = 'lockstep.ledger'::regclass)
         THEN
             CALL lockstep.note_refresh(note.relation, NULL);
         ELSE

@@ -89,7 +89,7 @@ impl Subscription<'_> {
     async fn try_statements(&self, client: &Client, step: &Step) -> Result<Option<Obstacle>, Error> {
         let Action::Statements { statements, transactional } = &step.forward else { return Ok(None) };
         let effects = Effect::of_all(statements).into_iter().zip(statements);
-        let known = effects.take_while(|(effect, _)| *effect != Effect::Code { is_planned: false });
+        let known = effects.take_while(|(effect, _)| *effect != Effect::Code);
         let items =
             known.filter_map(|(effect, sql)| effect.item(sql)).take(if *transactional { usize::MAX } else { 1 });
         let items = Vec::from_iter(items);
