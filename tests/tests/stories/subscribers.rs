@@ -1,7 +1,7 @@
 //! Logical subscribers of PostgreSQL, each on a server of its own.
 
 use super::fleet::{has, run, wait_blocker};
-use lockstep_client::view::Member;
+use lockstep_client::view::{Change, Member};
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
 use lockstep_core::node::Node;
@@ -227,7 +227,7 @@ async fn a_step_that_would_stop_a_subscriber_or_lose_its_values_waits() {
     approve_until(&cluster, "3_change", |status| status == Status::RolledBack).await;
 
     let purge = "DO $$ BEGIN COMMENT ON TABLE items IS 'purged'; DELETE FROM items WHERE id < 0; END $$";
-    apply(&cluster, "4_purge", &format!("-- lockstep: opaque\n{purge};")).await;
+    apply(&cluster, "4_purge", &format!("-- lockstep: opaque\n-- lockstep: irreversible\n{purge};")).await;
     assert_eq!(cluster.count(SUBSCRIBER, "SELECT a FROM items WHERE id = -1").await, 8);
 
     let mixed = "DO $$ BEGIN ALTER TABLE items ADD d int; UPDATE items SET hits = hits + 1; END $$";
@@ -452,22 +452,25 @@ async fn settle(cluster: &Cluster, name: &str) {
     approve_until(cluster, name, |status| status == Status::Settled).await;
 }
 
-/// Returns the status of each step.
+/// Returns the status of each step. Each step has its own deadline.
 async fn approve_until(cluster: &Cluster, name: &str, is_wanted: fn(Status) -> bool) -> String {
-    let client = cluster.client().await;
-    wait::until(name, async || {
-        let view = client.change(name).await.unwrap();
-        let steps = format!("{:?}", Vec::from_iter(view.change.steps.iter().map(|record| &record.status)));
-        assert_eq!(errors(cluster), [""; 0], "{name}");
+    let statuses =
+        |view: &Change| format!("{:?}", Vec::from_iter(view.change.steps.iter().map(|record| &record.status)));
+    let mut seen = None;
+    loop {
+        let moves = |view: &Change| {
+            assert_eq!(errors(cluster), [""; 0], "{name}");
+            seen != Some((view.status, statuses(view)))
+        };
+        let view = cluster.wait_change(name, "it moves", moves).await;
         if is_wanted(view.status) && !view.change.steps.iter().any(|record| record.is_unfinished()) {
-            return Ok(steps);
+            return statuses(&view);
         }
         if view.status == Status::AwaitingApproval {
-            client.approve(name).await.unwrap();
+            cluster.client().await.approve(name).await.unwrap();
         }
-        Err(format!("{steps}\n{:?}", view.gate))
-    })
-    .await
+        seen = Some((view.status, statuses(&view)));
+    }
 }
 
 async fn wait_shown(cluster: &Cluster, node: &str, text: &str) {
