@@ -524,7 +524,8 @@ impl Requests {
             let (sql, stop) =
                 (if node == PUBLISHER { WRITE } else { "SELECT sum(hits) FROM items" }, stop.clone());
             tasks.push(tokio::spawn(async move {
-                let mut pace = tokio::time::interval(Duration::from_millis(10));
+                let mut pace = tokio::time::interval(Duration::from_millis(40));
+                pace.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
                 while stop.run_until_cancelled(pace.tick()).await.is_some() {
                     connection.batch(sql).await.unwrap();
                 }
