@@ -8,7 +8,9 @@ use crate::wording::Hazard;
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};
-use lockstep_sql::postgres::{ColumnChange, ObjectChange, ObjectKind, Statement, TableAction, parse};
+use lockstep_sql::postgres::{
+    ColumnChange, Expression, ExpressionKind, ObjectChange, ObjectKind, Statement, TableAction, parse,
+};
 use lockstep_sql::token::{Token, tokens};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -89,7 +91,7 @@ impl SubscriberSql {
         }
         let moves_or_converts = |action: &TableAction| match action {
             TableAction::AlterColumn { column, change: ColumnChange::SetType { using: Some(using), .. } } => {
-                !is_plain_cast(&using.to_string(), column)
+                !is_plain_cast(using, column)
             }
             _ => matches!(action, TableAction::Rename(_) | TableAction::SetSchema(_)),
         };
@@ -189,10 +191,9 @@ fn primary_key(table: &Table) -> Option<&Vec<String>> {
 }
 
 /// True for `column::type`, which frameworks write for every type change.
-fn is_plain_cast(using: &str, column: &str) -> bool {
-    using.split_once("::").is_some_and(|(operand, data_type)| {
-        [column, &quote(column)].contains(&operand.trim()) && lockstep_sql::postgres::parse_type(data_type).is_ok()
-    })
+fn is_plain_cast(using: &Expression, column: &str) -> bool {
+    let ExpressionKind::Cast { operand, .. } = &using.kind else { return false };
+    matches!(&tokens(Engine::Postgres, &operand.to_string())[..], [only] if only.name().as_deref() == Some(column))
 }
 
 /// True when the new type reads the text of every old value as the cast does.
