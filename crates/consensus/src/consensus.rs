@@ -522,7 +522,7 @@ impl Inner {
         self.certificates.check(&identity)?;
         self.peers.identify(identity.clone(), self.certificates.current());
         let log = LogStore::new(self.store.clone());
-        let machine = Machine { store: self.store.clone(), replica: Arc::clone(&self.replica) };
+        let machine = Machine::new(self.store.clone(), Arc::clone(&self.replica));
         let network = Network {
             peers: Arc::clone(&self.peers),
             replica: Arc::clone(&self.replica),

@@ -11,7 +11,7 @@ use openraft::EntryPayload;
 use openraft::storage::{ApplyResponder, EntryResponder, RaftStateMachine};
 use std::io;
 use std::sync::{Arc, RwLock, RwLockReadGuard, RwLockWriteGuard};
-use tokio::sync::{broadcast, watch};
+use tokio::sync::{Mutex, broadcast, watch};
 
 /// Entries applied under one lock.
 const APPLY_BATCH: usize = 256;
@@ -36,8 +36,16 @@ struct Held {
 /// openraft's handle on the replica.
 #[derive(Clone)]
 pub(crate) struct Machine {
-    pub(crate) store: Store,
-    pub(crate) replica: Arc<Replica>,
+    store: Store,
+    replica: Arc<Replica>,
+    /// Held to replace the store's snapshot. openraft may build one while it installs another.
+    snapshot_lock: Arc<Mutex<()>>,
+}
+
+impl Machine {
+    pub(crate) fn new(store: Store, replica: Arc<Replica>) -> Self {
+        Self { store, replica, snapshot_lock: Arc::default() }
+    }
 }
 
 impl Default for Replica {
@@ -154,10 +162,16 @@ impl RaftStateMachine<TypeConfig> for Machine {
 
     async fn get_snapshot_builder(&mut self) -> Builder {
         let held = self.replica.read();
-        Builder { store: self.store.clone(), meta: held.meta(), state: Arc::clone(&held.state) }
+        Builder {
+            store: self.store.clone(),
+            meta: held.meta(),
+            state: Arc::clone(&held.state),
+            snapshot_lock: Arc::clone(&self.snapshot_lock),
+        }
     }
 
     async fn install_snapshot(&mut self, meta: &SnapshotMeta, body: Body) -> io::Result<()> {
+        let _guard = self.snapshot_lock.lock().await;
         let state = snapshot::load(&self.store, body).await?;
         self.replica.replace(meta, state);
         Ok(())

@@ -9,7 +9,7 @@ use openraft::storage::RaftSnapshotBuilder;
 use serde::{Deserialize, Serialize};
 use std::io;
 use std::sync::Arc;
-use tokio::sync::mpsc;
+use tokio::sync::{Mutex, mpsc};
 
 /// Chunks on their way from the serialiser to the store.
 const CHUNKS_AHEAD: usize = 4;
@@ -39,13 +39,18 @@ pub(crate) struct Builder {
     pub(crate) store: Store,
     pub(crate) meta: SnapshotMeta,
     pub(crate) state: Arc<State>,
+    pub(crate) snapshot_lock: Arc<Mutex<()>>,
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for Builder {
     type SnapshotData = Body;
 
     async fn build_snapshot(&mut self) -> io::Result<Snapshot> {
-        write(&self.store, &self.meta, Arc::clone(&self.state)).await?;
+        let _guard = self.snapshot_lock.lock().await;
+        // The leader's snapshot may have arrived since, and the log before it is then purged.
+        if current(&self.store)?.is_none_or(|current| current.meta.last_log_id <= self.meta.last_log_id) {
+            write(&self.store, &self.meta, Arc::clone(&self.state)).await?;
+        }
         current(&self.store)?.ok_or_else(|| io::Error::other("the snapshot just written is not there"))
     }
 }
@@ -151,5 +156,33 @@ impl<Chunks: Iterator<Item = io::Result<Vec<u8>>>> io::Read for ChunkReader<Chun
             let Some(chunk) = self.chunks.next() else { return Ok(0) };
             self.current = io::Cursor::new(chunk?);
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::Machine;
+    use lockstep_storage::OpenOptions;
+    use openraft::storage::RaftStateMachine;
+
+    #[tokio::test]
+    async fn the_leaders_snapshot_outlasts_older_ones_that_are_built_meanwhile() {
+        let directory = tempfile::tempdir().unwrap();
+        let store = Store::open(directory.path(), OpenOptions::default()).unwrap();
+        let mut machine = Machine::new(store.clone(), Arc::default());
+        let (mut early, mut late) = (machine.get_snapshot_builder().await, machine.get_snapshot_builder().await);
+
+        let last_log_id = Some(openraft::testing::log_id::<TypeConfig>(1, 1, 9));
+        let meta = SnapshotMeta { last_log_id, ..early.meta.clone() };
+        let mut received = begin(&store, format::encode_snapshot_meta(&meta, FORMAT).unwrap()).unwrap();
+        let content = serde_json::to_vec(&ContentRef { format: FORMAT, state: &State::default() }).unwrap();
+        received.write(&content).await.unwrap();
+
+        let (built, installed) =
+            tokio::join!(early.build_snapshot(), machine.install_snapshot(&meta, Body::Received(received)));
+        built.and(installed).unwrap();
+        assert_eq!(late.build_snapshot().await.unwrap().meta.last_log_id, last_log_id);
+        assert_eq!(current(&store).unwrap().unwrap().meta.last_log_id, last_log_id);
     }
 }

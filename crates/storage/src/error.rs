@@ -93,14 +93,6 @@ pub enum Error {
         /// Its longest length.
         limit_bytes: usize,
     },
-    /// The snapshot being written was given up, or has been finished already.
-    #[error("snapshot {id} cannot be finished: {why}")]
-    SnapshotAborted {
-        /// Id of the snapshot in this store.
-        id: u64,
-        /// Why.
-        why: String,
-    },
     /// An input or output operation of the file system failed. The store stops at the first one that concerns
     /// durability, because a failed barrier says nothing about what is on disk.
     #[error("cannot {action} {}: {source}", .path.display())]

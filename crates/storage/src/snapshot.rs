@@ -119,8 +119,7 @@ impl SnapshotWriter {
     ///
     /// # Errors
     ///
-    /// Every error of writing; the old snapshot then stays current. [`Error::SnapshotAborted`] when a snapshot
-    /// that was begun later has become current meanwhile.
+    /// Every error of writing; the old snapshot then stays current.
     pub async fn finish(mut self) -> Result<(), Error> {
         if !self.buffer.is_empty() {
             self.submit_chunk()?.await?;
@@ -149,10 +148,6 @@ impl SnapshotWriter {
         let (id, chunks, bytes) = (self.id, self.chunks, self.bytes);
         let head = SnapshotHead { id, chunks, bytes, meta: Digest::of(&[&record]), content };
         let mut state = self.store.running()?;
-        if let Some(current) = state.head.snapshot.as_ref().filter(|current| current.id > id) {
-            let why = format!("snapshot {}, begun later, is current already", current.id);
-            return Err(Error::SnapshotAborted { id, why });
-        }
         let shared = Arc::downgrade(self.store.shared());
         let pin = Arc::new(SnapshotPin { head: head.clone(), meta: Some(self.meta.clone()), shared });
         state.head.snapshot = Some(head);

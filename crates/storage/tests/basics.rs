@@ -182,15 +182,15 @@ async fn a_snapshot_that_was_given_up_leaves_the_old_one() {
 }
 
 #[tokio::test]
-async fn of_two_snapshots_the_one_begun_later_stays() {
+async fn of_two_snapshots_the_one_finished_later_stays() {
     let directory = tempfile::tempdir().unwrap();
     let store = open(directory.path());
     let earlier = store.begin_snapshot(b"earlier".to_vec()).unwrap();
     let later = store.begin_snapshot(b"later".to_vec()).unwrap();
     later.finish().await.unwrap();
-    let refused = earlier.finish().await.unwrap_err();
-    assert!(matches!(refused, Error::SnapshotAborted { .. }), "{refused}");
-    assert_eq!(store.current_snapshot().unwrap().meta().unwrap(), b"later");
+    earlier.finish().await.unwrap();
+    drop(store);
+    assert_eq!(open(directory.path()).current_snapshot().unwrap().meta().unwrap(), b"earlier");
 }
 
 #[tokio::test]

@@ -13,7 +13,7 @@ impl StoreBuilder<TypeConfig, LogStore, Machine, tempfile::TempDir> for Builder 
     async fn build(&self) -> Result<(tempfile::TempDir, LogStore, Machine), openraft::StorageError<TypeConfig>> {
         let directory = tempfile::tempdir().expect("a temporary directory");
         let store = Store::open(directory.path(), OpenOptions::default()).expect("a new store");
-        let machine = Machine { store: store.clone(), replica: Arc::default() };
+        let machine = Machine::new(store.clone(), Arc::default());
         Ok((directory, LogStore::new(store), machine))
     }
 }
