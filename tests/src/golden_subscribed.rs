@@ -128,7 +128,11 @@ impl Pair {
             publisher.administrator_dsn
         );
         subscriber.administer(&subscribe).await?;
-        let options = Options { subscription: Some("shop".to_owned()), ..Options::default() };
+        let options = Options {
+            subscription: Some("shop".to_owned()),
+            is_partial_subscriber: only.is_some(),
+            ..Options::default()
+        };
         subscriber.database =
             lockstep_database::connect_with(Engine::Postgres, &DataSource::fixed(&subscriber.dsn), &options)?;
         let owner = Owner { cluster_id: "solo".to_owned(), node_id: None, node_name: "subscriber".to_owned() };

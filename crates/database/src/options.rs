@@ -19,6 +19,8 @@ pub struct Options {
     pub host_schemas: Option<HostSchemas>,
     /// For a logical subscriber of PostgreSQL, the name of its subscription.
     pub subscription: Option<String>,
+    /// True for a subscriber that may have tables of its own.
+    pub is_partial_subscriber: bool,
 }
 
 /// The schemas that belong to such a database's own node, beside those of extensions. It ignores all others.

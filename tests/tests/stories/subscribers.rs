@@ -248,6 +248,53 @@ async fn a_step_that_would_stop_a_subscriber_or_lose_its_values_waits() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_subscriber_keeps_its_own_table_that_has_the_name_of_an_unpublished_one() {
+    let cluster = joined("TABLE lockstep.meta, lockstep.ledger, teams", "", &PARTIAL).await;
+    apply(&cluster, "1_empty", "ALTER TABLE items ADD phone text").await;
+    cluster.sql(SUBSCRIBER, "INSERT INTO items (id, phone) VALUES (1, 'own')").await;
+
+    submit(&cluster, "2_column", "ALTER TABLE items RENAME phone TO mobile").await;
+    wait_blocker(&cluster, "public.items, whose rows did not come from the publisher").await;
+    cluster.sql(SUBSCRIBER, "ALTER TABLE items RENAME TO own_items").await;
+    settle(&cluster, "2_column").await;
+
+    cluster.sql(SUBSCRIBER, "ALTER TABLE own_items RENAME TO items").await;
+    run(&cluster, "node park copy --reason test", 0).await;
+    submit(&cluster, "3_table", "DROP TABLE items").await;
+    wait::until("the subscription stops", async || {
+        cluster.program(&["change", "approve", "3_table"]).await;
+        errors(&cluster).into_iter().find(|error| error.contains("rename that table")).ok_or("no such error")
+    })
+    .await;
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT count(phone) FROM items").await, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_table_that_was_published_does_not_become_the_subscribers_own() {
+    let published = "TABLE lockstep.meta, lockstep.ledger, items WITH (publish_via_partition_root)";
+    let cluster = joined(published, "", &PARTIAL).await;
+    let create = "CREATE TABLE events (id int PRIMARY KEY) PARTITION BY RANGE (id);
+        CREATE TABLE early PARTITION OF events FOR VALUES FROM (0) TO (9); ALTER PUBLICATION shop ADD TABLE events";
+    apply(&cluster, "1_events", create).await;
+    cluster.sql(PUBLISHER, "INSERT INTO events VALUES (1)").await;
+    apply(&cluster, "2_detach", "ALTER TABLE events DETACH PARTITION early").await;
+    apply(&cluster, "3_unpublish", "ALTER PUBLICATION shop DROP TABLE items").await;
+    apply(&cluster, "4_add", "ALTER TABLE early ADD a int; ALTER TABLE items ADD a int").await;
+    assert_equal(&cluster, "early", "early").await;
+    assert_equal(&cluster, "items", "items").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_subscriber_cannot_restart_as_another_kind() {
+    let mut cluster = joined("ALL TABLES", "", &PARTIAL).await;
+    cluster.kill(SUBSCRIBER);
+    cluster.start_agent(SUBSCRIBER, &FULL);
+    let has_refused = || cluster.agent(SUBSCRIBER).log().contains("joined with another `database.subscription`");
+    wait::until("the agent refuses", async || has_refused().then_some(()).ok_or("no such line")).await;
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT lockstep.is_partial()::int").await, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_parked_subscriber_stops_before_it_loses_its_own_values() {
     let cluster = joined("ALL TABLES", "", &FULL).await;
     cluster.sql(SUBSCRIBER, "INSERT INTO items (id, size) VALUES (-1, 7)").await;

@@ -23,6 +23,7 @@ impl Config {
             always_copies: self.copy.always,
             ignored: self.ignored(),
             subscription: database.subscription.clone(),
+            is_partial_subscriber: database.partial,
             host_schemas: database
                 .template_schema
                 .clone()

@@ -12,6 +12,9 @@ use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use tokio_postgres::Client;
 use tokio_postgres::types::Type;
 
+const PROCEDURES: &str =
+    concat!(include_str!("writes.sql"), include_str!("subscriber/own_tables.sql"), include_str!("subscriber.sql"));
+
 /// An idle worker is not behind, however old its last message is. The worker has the settings of the subscription's owner.
 const STATUS: &str = "
 SELECT subenabled, received_lsn IS NOT NULL AS is_streaming, pg_has_role(subowner, 'USAGE') AS is_owned, subowner::regrole::text AS owner,
@@ -87,8 +90,11 @@ impl<'a> Subscription<'a> {
 
     pub(in crate::postgres) async fn install(&self, client: &Client) -> Result<(), Error> {
         self.execute(client, READ_WRITE).await?;
-        let installed =
-            client.batch_execute(concat!(include_str!("writes.sql"), include_str!("subscriber.sql"))).await;
+        let is_partial = format!(
+            "CREATE OR REPLACE FUNCTION lockstep.is_partial() RETURNS boolean LANGUAGE sql AS 'SELECT {}';",
+            self.server.options.is_partial_subscriber
+        );
+        let installed = client.batch_execute(&(is_partial + PROCEDURES)).await;
         installed.map_err(|error| meaning(&self.server.place, "creating the trigger on lockstep.ledger", &error))
     }
 

@@ -111,7 +111,7 @@ BEGIN
     LOOP
         BEGIN
             CALL lockstep.displace_autovacuum(message -> 'tables');
-            CALL lockstep.run_items(message -> 'items', '{}');
+            CALL lockstep.run_message(message -> 'items', '{}');
             RETURN NEW;
         EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
             -- Only a restart of the subscription releases the locks of this transaction's earlier messages.
@@ -169,6 +169,9 @@ BEGIN
         AND EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('lockstep.refresh_removes_' || relation::oid) AND age(xmin) > 0)
     THEN
         EXECUTE format('CREATE OR REPLACE VIEW lockstep.missed_rows_%s AS SELECT', relation::oid);
+    END IF;
+    IF effect = 'removes' AND lockstep.is_partial() AND EXISTS (SELECT FROM pg_subscription_rel WHERE srrelid = relation) THEN
+        CALL lockstep.note_formerly_published(coalesce(pg_partition_root(relation), relation));
     END IF;
     EXECUTE format('DROP VIEW IF EXISTS lockstep.refresh_adds_%1$s, lockstep.refresh_removes_%1$s', relation::oid);
     IF effect IS NOT NULL THEN

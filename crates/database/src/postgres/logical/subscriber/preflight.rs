@@ -98,7 +98,7 @@ impl Subscription<'_> {
         }
         let trial = format!(
             "BEGIN READ WRITE; CALL lockstep.displace_autovacuum({}); SET LOCAL statement_timeout = '1s';
-             CALL lockstep.run_items({}, {}); ROLLBACK",
+             CALL lockstep.run_message({}, {}); ROLLBACK",
             jsonb(&step.targets),
             jsonb(&items),
             current_settings()
