@@ -186,7 +186,8 @@ fn moved(flight: &InFlight, to: &str) -> Event {
 
 fn settle(state: &mut State, context: &mut Context<'_>, flight: &InFlight, confirm: LogIndex) {
     let (&InFlight { change, step, version, .. }, at) = (flight, context.at);
-    state.objects.apply(&state.patches.entry(version).or_default().after);
+    let after = state.patches.entry(version).or_default().after.clone();
+    state.change_objects(context, &after);
     let outcome = Outcome::Settled { at, confirm, fingerprint: state.objects.fingerprint() };
     end(state, flight, StepStatus::Settled { version, at }, outcome);
     context.events.push(moved(flight, "settled"));
@@ -210,7 +211,7 @@ fn finish_reverting(state: &mut State, context: &mut Context<'_>, flight: &InFli
     state.patches.remove(&version);
     // The version is no gap in the nodes' positions any more.
     for id in state.nodes.keys().copied().collect::<Vec<_>>() {
-        state.set_held(id, version, false);
+        state.set_held(context, id, version, false);
     }
     // A forward step that fails leaves the rollback of the settled ones to go on; a reverting step that fails stops it all.
     let stops_all = is_accepted || state.changes[&change].steps[step].is_rollback();

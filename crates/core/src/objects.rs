@@ -5,7 +5,7 @@ use crate::footprint::Scope;
 use crate::ids::{LogIndex, Version};
 use crate::node::Fingerprint;
 use crate::position::Position;
-use crate::state::State;
+use crate::state::{Context, State};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -58,6 +58,13 @@ impl Objects {
         }
     }
 
+    /// A copy, after [`Objects::apply`].
+    pub(crate) fn with(&self, delta: &Delta) -> Self {
+        let mut objects = self.clone();
+        objects.apply(delta);
+        objects
+    }
+
     /// The patch that leads from here to `after`.
     pub(crate) fn patch_to(&self, after: Delta) -> Patch {
         Patch { before: after.keys().map(|name| (name.clone(), self.0.get(name).cloned())).collect(), after }
@@ -93,9 +100,20 @@ impl State {
         self.patches.get(&version)
     }
 
+    /// Changes the expected schema.
+    pub(crate) fn change_objects(&mut self, context: &mut Context<'_>, delta: &Delta) {
+        self.objects.apply(delta);
+        context.fingerprints.clear();
+    }
+
     /// The expected schema of a database at this position, as far as the patches of its versions are known.
     #[must_use]
     pub fn objects_at(&self, position: &Position) -> Objects {
+        self.objects.with(&self.delta_at(position))
+    }
+
+    /// What turns [`State::objects`] into [`State::objects_at`].
+    pub(crate) fn delta_at(&self, position: &Position) -> Delta {
         let missing = self.entries_after(position.version).iter();
         let missing = missing.filter(|entry| entry.is_settled() && !position.holds(entry.version));
         let steps =
@@ -104,14 +122,15 @@ impl State {
         let mut later: Vec<_> =
             steps.chain(adoptions.map(|adoption| (adoption.index, false, &adoption.patch))).collect();
         later.sort_by_key(|(index, is_step, _)| (*index, *is_step));
-        let mut objects = self.objects.clone();
+        let mut delta = Delta::new();
         for (_, is_step, patch) in later.into_iter().rev() {
             // The database may hold a step that has changed an adopted object again.
-            objects.apply(&if is_step { patch.before.clone() } else { objects.undoing(patch) });
+            let undone = if is_step { patch.before.clone() } else { self.objects.with(&delta).undoing(patch) };
+            delta.extend(undone);
         }
         let held = self.flights.keys().filter(|version| position.holds(**version));
-        held.filter_map(|version| self.patch(*version)).for_each(|patch| objects.apply(&patch.after));
-        objects
+        held.filter_map(|version| self.patch(*version)).for_each(|patch| delta.extend(patch.after.clone()));
+        delta
     }
 
     /// The objects of a database that its ledger does not explain. `unsteady` are versions that were being executed or reverted while

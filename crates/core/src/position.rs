@@ -1,7 +1,8 @@
 //! Which versions a database holds. Independent steps end in any order, so that is a low watermark and a set: "41, and 43".
 
 use crate::ids::{NodeId, Version};
-use crate::state::State;
+use crate::objects::Delta;
+use crate::state::{Context, State};
 use crate::version::Entry;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -67,7 +68,7 @@ impl State {
     }
 
     /// Notes whether a node holds a version that is in flight, or has just ended.
-    pub(crate) fn set_held(&mut self, id: NodeId, version: Version, is_held: bool) {
+    pub(crate) fn set_held(&mut self, context: &mut Context<'_>, id: NodeId, version: Version, is_held: bool) {
         let (Some(node), Some(entry)) = (self.nodes.get(&id), self.entry(version)) else { return };
         let holds = |entry: &Entry| match entry.version == version {
             true => is_held,
@@ -75,16 +76,18 @@ impl State {
         };
         let position = self.position(node.position.version.min(entry.base), holds);
         if position != node.position {
-            self.set_position(id, position);
+            self.set_position(context, id, position);
         }
     }
 
     /// Notes where a node stands, and which schema it has there.
-    pub(crate) fn set_position(&mut self, id: NodeId, position: Position) {
-        let mut objects = self.objects_at(&position);
+    pub(crate) fn set_position(&mut self, context: &mut Context<'_>, id: NodeId, position: Position) {
+        let mut delta = self.delta_at(&position);
         let Some(node) = self.nodes.get_mut(&id) else { return };
-        node.drift.iter().for_each(|drift| objects.apply(&drift.objects));
+        node.drift.iter().for_each(|drift| delta.extend(drift.objects.clone()));
         node.position = position;
-        node.fingerprint = objects.fingerprint();
+        let hash = |delta: &Delta| self.objects.with(delta).fingerprint();
+        debug_assert!(context.fingerprints.get(&delta).is_none_or(|known| *known == hash(&delta)));
+        node.fingerprint.clone_from(context.fingerprints.entry(delta).or_insert_with_key(hash));
     }
 }

@@ -12,10 +12,10 @@ use crate::gate;
 use crate::ids::{AgentId, ChangeId, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
 use crate::in_flight::{InFlight, Stage};
 use crate::message::{Action, Objection, Reason, Refusal, Situation, Verb};
-use crate::node::{Agent, Node};
+use crate::node::{Agent, Fingerprint, Node};
 use crate::nodes::Nodes;
 use crate::notice::{self, Channel, Noticed, Outbox};
-use crate::objects::{Adoption, Objects, Patch};
+use crate::objects::{Adoption, Delta, Objects, Patch};
 use crate::release::Release;
 use crate::request;
 use crate::session::{Session, Usage};
@@ -152,6 +152,8 @@ pub(crate) struct Context<'a> {
     pub(crate) stamp: Timestamp,
     pub(crate) actor: &'a Actor,
     pub(crate) events: Vec<Event>,
+    /// The schemas that this command has hashed, by their difference from the expected one. A fleet's reports share a few.
+    pub(crate) fingerprints: BTreeMap<Delta, Fingerprint>,
 }
 
 impl State {
@@ -177,7 +179,8 @@ impl State {
             return answer;
         }
         let (at, stamp) = (self.clock, stamped.at);
-        let mut context = Context { index, at, stamp, actor: &stamped.actor, events: Vec::new() };
+        let mut context =
+            Context { index, at, stamp, actor: &stamped.actor, events: Vec::new(), fingerprints: BTreeMap::new() };
         let result = stamped.command.apply(self, &mut context);
         if result.is_ok() {
             gate::advance(self, &mut context);

@@ -54,7 +54,7 @@ pub(super) fn bootstrap(
 /// Does nothing once the cluster has a change or a second node: it may be a late repeat.
 pub(super) fn extend_baseline(
     state: &mut State,
-    context: &Context<'_>,
+    context: &mut Context<'_>,
     objects: &Objects,
 ) -> Result<Reply, Refusal> {
     context.require_agent(&Action::Report)?;
@@ -62,7 +62,7 @@ pub(super) fn extend_baseline(
         && state.changes.is_empty()
         && state.adoptions.is_empty()
     {
-        state.objects.0.extend(objects.0.clone());
+        state.change_objects(context, &objects.delta_from(&Objects::default()));
         state.node_mut(first)?.fingerprint = state.objects.fingerprint();
     }
     Ok(Reply::Done)

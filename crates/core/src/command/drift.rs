@@ -60,7 +60,7 @@ pub(super) fn set_drift(state: &mut State, context: &mut Context<'_>, id: NodeId
         });
         state.nodes.set_drift(id, drift);
     }
-    state.set_position(id, position);
+    state.set_position(context, id, position);
 }
 
 /// Replaces the part of a node's drift that concerns the objects of one step.
@@ -155,7 +155,7 @@ fn adopt(state: &mut State, context: &mut Context<'_>, objects: Delta) {
         }
     }
     let patch = state.objects.patch_to(objects);
-    state.objects.apply(&patch.after);
+    state.change_objects(context, &patch.after);
     state.adoptions.push(Adoption { index: context.index, version: state.version, patch });
     let drifts: Vec<_> = state.nodes.values().filter_map(|node| Some((node.id, node.drift.clone()?))).collect();
     drifts.into_iter().for_each(|(id, drift)| set_drift(state, context, id, drift));

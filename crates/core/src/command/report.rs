@@ -83,7 +83,7 @@ pub(super) fn executed(
         state.patches.insert(version, state.objects.patch_to(expected));
     }
     state.record_mut(change, step).measurements.insert(name.clone(), execution.measurement.clone());
-    state.set_held(id, version, true);
+    state.set_held(context, id, version, true);
     context.events.push(Event::NodeReported { node: id, version });
     if is_compared && !differing.is_empty() {
         diverge(state, context, (id, name), version, differing);
@@ -175,7 +175,7 @@ pub(super) fn reverted(
         failures.insert(id, Failure { message, at: context.at });
         reverted.remove(&id);
     }
-    state.set_held(id, version, false);
+    state.set_held(context, id, version, false);
     context.events.push(Event::NodeReported { node: id, version });
     if let Some(flight) = accepted {
         set_drift_of_step(state, context, id, &flight, changed.clone());
