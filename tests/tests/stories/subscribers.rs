@@ -289,8 +289,11 @@ async fn a_subscriber_cannot_restart_as_another_kind() {
     let mut cluster = joined("ALL TABLES", "", &PARTIAL).await;
     cluster.kill(SUBSCRIBER);
     cluster.start_agent(SUBSCRIBER, &FULL);
-    let has_refused = || cluster.agent(SUBSCRIBER).log().contains("joined with another `database.subscription`");
-    wait::until("the agent refuses", async || has_refused().then_some(()).ok_or("no such line")).await;
+    wait::until("the agent refuses", || {
+        let log = cluster.agent(SUBSCRIBER).log();
+        std::future::ready(log.contains("joined with another `database.subscription`").then_some(()).ok_or(log))
+    })
+    .await;
     assert_eq!(cluster.count(SUBSCRIBER, "SELECT lockstep.is_partial()::int").await, 1);
 }
 
