@@ -86,6 +86,26 @@ pub(crate) async fn an_upgrade_without_overlap_is_deployed_with_a_pause(engine: 
     shop.cluster.finish().await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rollback_during_a_pause_returns_to_the_release_that_was_stopped() {
+    let shop = Shop::start(Engine::Postgres).await;
+    shop.write("0001_notes", NOTES);
+    shop.run("release prepare shop 2 FOLDER", 0).await;
+    shop.run("release deployed shop 2", 0).await;
+    shop.run("release finish shop 2", 0).await;
+
+    shop.write("0002_mail", "ALTER TABLE users DROP COLUMN mail; ALTER TABLE users ADD COLUMN mail integer;");
+    let said = shop.run("release prepare shop 3 FOLDER --with-pause", NEEDS_DECISION).await;
+    shop.run(&format!("release prepare shop 3 FOLDER --with-pause {}", flags_to_add(&said)), BLOCKED).await;
+    shop.run("change pause upgrade-0002_mail --reason stuck", 0).await;
+    shop.run("release retire shop 2 --reason stopped", 0).await;
+    for _ in 0..2 {
+        shop.run("release rollback shop 3 --yes --reason stuck", 0).await;
+        shop.query("SELECT body, lower(mail) FROM notes, users").await;
+    }
+    shop.cluster.finish().await;
+}
+
 pub(crate) async fn a_release_is_rolled_back_through_the_meeting_point(engine: Engine) {
     let shop = Shop::start(engine).await;
     shop.write("0001_notes", NOTES);

@@ -121,7 +121,7 @@ impl fmt::Display for Target {
             Self::AwaitingApproval => "awaiting approval",
             Self::Reverted => "reverted",
             Self::RolledBack | Self::RollbackParked => "rolled back",
-            Self::Waiting => "waiting",
+            Self::Waiting => "done",
             Self::Done | Self::Ended => "ended",
         })
     }
