@@ -12,9 +12,14 @@ use crate::rules::rule::{anywhere, on};
 use crate::script::Statement;
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::postgres::{
-    self as sql, AlterObject, Definition, ObjectChange, ObjectKind, ObjectName, TableAction,
+    self as sql, AlterObject, Definition, ObjectChange, ObjectKind, ObjectName, RowSecurity, TableAction,
 };
 use lockstep_sql::token::Reader;
+
+/// An agent may log in as the owner of all tables. Unless their policies are forced, no view of that owner obeys them anyway.
+const UNLESS_SOLE_OWNER: &str = " AND (SELECT bool_and(relowner = pg_roles.oid AND NOT relforcerowsecurity) FROM pg_catalog.pg_class \
+    WHERE relkind IN ('r', 'p') AND oid >= 16384 AND relnamespace::regnamespace::text <> 'lockstep' \
+    AND pg_has_role(relowner, 'USAGE')) IS NOT TRUE";
 
 /// The object and the role of `ALTER ... OWNER TO role`.
 fn handed_over<'a>(rule: &RuleContext<'_>, statement: &'a sql::Statement) -> Option<(Object, &'a sql::Role)> {
@@ -165,15 +170,15 @@ fn without_data(statement: &sql::Statement) -> Option<String> {
     Some(format!("{sql_without_data_clause}\nWITH NO DATA"))
 }
 
-/// True when the statement may enable row security. A block, or one that could not be read, is judged by its tokens.
-fn enables_row_security(statement: &Statement) -> bool {
+/// True when the statement may enable or force row security. A block, or one that could not be read, is judged by its tokens.
+fn sets_row_security(statement: &Statement, mode: RowSecurity) -> bool {
     match statement.parsed() {
-        Some(sql::Statement::AlterTable(alter)) => {
-            alter.actions.contains(&TableAction::RowSecurity(sql::RowSecurity::Enable))
-        }
+        Some(sql::Statement::AlterTable(alter)) => alter.actions.contains(&TableAction::RowSecurity(mode)),
         Some(sql::Statement::Do { .. }) | None => {
             let tokens = body::tokens(&statement.sql);
-            (0..tokens.len()).any(|at| Reader::new(&tokens[at..]).is_word("ENABLE ROW LEVEL SECURITY"))
+            let words =
+                if mode == RowSecurity::Force { "FORCE ROW LEVEL SECURITY" } else { "ENABLE ROW LEVEL SECURITY" };
+            (0..tokens.len()).any(|at| Reader::new(&tokens[at..]).is_word(words))
         }
         Some(_) => false,
     }
@@ -181,8 +186,10 @@ fn enables_row_security(statement: &Statement) -> bool {
 
 /// The query that finds an agent whose role bypasses row security, in a database that has some or is about to.
 fn bypassing(rule: &RuleContext<'_>, acting: &Object, exists: bool) -> String {
+    let will = |mode| rule.later.iter().any(|later| sets_row_security(later, mode));
+    let unless_owner = if will(RowSecurity::Force) { "" } else { UNLESS_SOLE_OWNER };
     let is_planned = rule.catalog.schema.tables.values().any(|table| Options::of(table).has_row_security)
-        || rule.later.iter().any(enables_row_security);
+        || will(RowSecurity::Enable);
     let in_use =
         if is_planned { "" } else { " AND EXISTS (SELECT FROM pg_catalog.pg_class WHERE relrowsecurity)" };
     let has_choice = acting.kind == ObjectKind::View && rule.target.version >= 15;
@@ -191,11 +198,11 @@ fn bypassing(rule: &RuleContext<'_>, acting: &Object, exists: bool) -> String {
         format!("`ALTER {} {} OWNER TO ...` with the owner of your tables", acting.kind.keywords(), acting.key());
     let (remedy, switches) = match exists {
         true => (format!("apply {alter} in an earlier change"), format!(" AND EXISTS ({})", as_invoker(acting))),
-        false => (format!("add {alter} to the file{invoker}"), String::new()),
+        false => (format!("roll this change back, and add {alter} to the file{invoker}"), String::new()),
     };
     format!(
         "SELECT 'it would belong to ' || rolname || ', which bypasses row policies' AS problem, {} AS remedy \
-         FROM pg_catalog.pg_roles WHERE rolname = current_user AND (rolbypassrls OR rolsuper){in_use}{switches}",
+         FROM pg_catalog.pg_roles WHERE rolname = current_user AND (rolbypassrls OR rolsuper){in_use}{switches}{unless_owner}",
         literal(&remedy)
     )
 }
@@ -217,7 +224,7 @@ fn as_invoker(Object { kind, name, .. }: &Object) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::enables_row_security;
+    use super::{RowSecurity, sets_row_security};
     use crate::rules::postgres::syntax;
 
     #[test]
@@ -229,7 +236,7 @@ mod tests {
             ("PERFORM 1 AS \"enable row level security\"", false),
         ] {
             let block = syntax::statement(&format!("DO $$ BEGIN {body}; END $$")).unwrap();
-            assert_eq!(enables_row_security(&block), enables, "{body}");
+            assert_eq!(sets_row_security(&block, RowSecurity::Enable), enables, "{body}");
         }
     }
 }
