@@ -84,3 +84,16 @@ fn no_index_changes_in_place_beside_a_vector_index() {
         assert!(said.contains(expected), "{change}: {said}");
     }
 }
+
+#[test]
+fn an_object_in_pg_temp_is_temporary() {
+    for change in [
+        "CREATE FUNCTION pg_temp.one() RETURNS int LANGUAGE sql AS 'SELECT 1';",
+        "CREATE TABLE pg_temp.ids (id int);",
+    ] {
+        let mut catalog = Catalog::of(Default::default(), Default::default());
+        let planned =
+            plan(Target { engine: Engine::Postgres, version: 15 }, "change.sql", "change", change, &mut catalog);
+        assert!(planned.unwrap_err().to_string().contains("is gone with the session"), "{change}");
+    }
+}

@@ -19,8 +19,8 @@ const UNUSED: &str = "Nobody uses what was not there.";
 pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateObject) -> Planned {
     let new = &Object::of(rule.catalog, &create.object, create.if_not_exists);
     match create.persistence {
-        Persistence::Permanent => {}
-        Persistence::Temporary => return Err(refusal!(Temporary { kind: new.noun() })),
+        Persistence::Permanent if new.name.schema != "pg_temp" => {}
+        Persistence::Permanent | Persistence::Temporary => return Err(refusal!(Temporary { kind: new.noun() })),
         Persistence::Unlogged => return Err(Unreadable),
     }
 

@@ -71,7 +71,9 @@ fn check_name(
 ) -> Result<ControlFlow<Drafts, Drafts>, Refused> {
     let drafts = on(name, Vec::new());
     match rule.catalog.table(&name.key()) {
-        _ if persistence == Persistence::Temporary => Err(refusal!(Temporary { kind: "table" })),
+        _ if persistence == Persistence::Temporary || name.schema == "pg_temp" => {
+            Err(refusal!(Temporary { kind: "table" }))
+        }
         Known::Table(_) if if_not_exists => {
             Ok(ControlFlow::Break(nothing(name, notice!(Exists { kind: "table", name }))))
         }
