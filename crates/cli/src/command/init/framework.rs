@@ -55,7 +55,7 @@ const FRAMEWORKS: [Framework; 4] = [
 ];
 
 /// Where Prisma, Drizzle, Flyway and the tools with numbered SQL files keep them by default.
-const SQL_FOLDERS: [&str; 8] = [
+const SQL_FOLDERS: [&str; 9] = [
     "prisma/migrations",
     "drizzle",
     "src/main/resources/db/migration",
@@ -64,6 +64,7 @@ const SQL_FOLDERS: [&str; 8] = [
     "db/migration",
     "database/migrations",
     "sql/migrations",
+    "supabase/migrations",
 ];
 
 /// How a project migrates.
@@ -166,6 +167,7 @@ mod tests {
             ("knexfile.ts migrations/1_a.ts", None, "`npx knex migrate:latest`; its SQL goes into sql-migrations"),
             ("prisma/migrations/1_a/migration.sql migrations/.gitkeep", None, "are in prisma/migrations"),
             ("manage.py alembic.ini", None, "has files of both Django and Alembic"),
+            ("supabase/migrations/1_a.sql", None, "are in supabase/migrations"),
             ("drizzle/0_a.sql migrations/1_a.sql", None, "both drizzle and migrations may hold"),
             ("drizzle/0_a.sql migrations/1_a.sql", Some("drizzle"), "SQL migrations are in drizzle"),
             ("migrations/1_a.sql", Some("migratoins"), "there is no folder migratoins"),
