@@ -89,6 +89,7 @@ pub(crate) async fn an_upgrade_without_overlap_is_deployed_with_a_pause(engine: 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_rollback_during_a_pause_returns_to_the_release_that_was_stopped() {
     let shop = Shop::start(Engine::Postgres).await;
+    shop.run("release add shop abandoned", 0).await;
     shop.write("0001_notes", NOTES);
     shop.run("release prepare shop 2 FOLDER", 0).await;
     shop.run("release deployed shop 2", 0).await;
@@ -99,6 +100,7 @@ async fn a_rollback_during_a_pause_returns_to_the_release_that_was_stopped() {
     shop.run(&format!("release prepare shop 3 FOLDER --with-pause {}", flags_to_add(&said)), BLOCKED).await;
     shop.run("change pause upgrade-0002_mail --reason stuck", 0).await;
     shop.run("release retire shop 2 --reason stopped", 0).await;
+    shop.run("release retire shop abandoned --reason unused", 0).await;
     for _ in 0..2 {
         shop.run("release rollback shop 3 --yes --reason stuck", 0).await;
         shop.query("SELECT body, lower(mail) FROM notes, users").await;

@@ -51,6 +51,7 @@ impl<'a> Releases<'a> {
             nodes: self.nodes.get(&release.id).into_iter().flatten().copied().cloned().collect(),
             sessions,
             blocks: blocked.map(|change| change.name.clone()).collect(),
+            start_revision: release.started_at.filter(|_| release.declared_by.is_none()).map(|index| index.0),
         }
     }
 }

@@ -111,6 +111,7 @@ impl From<view::Release> for v1::Release {
             nodes: release.nodes,
             sessions: release.sessions,
             blocks: release.blocks,
+            start_revision: release.start_revision,
         }
     }
 }
@@ -128,6 +129,7 @@ impl TryFrom<v1::Release> for view::Release {
             nodes: message.nodes,
             sessions: message.sessions,
             blocks: message.blocks,
+            start_revision: message.start_revision,
         })
     }
 }

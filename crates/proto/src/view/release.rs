@@ -27,6 +27,9 @@ pub struct Release {
     pub sessions: u64,
     /// Names of the unfinished changes that wait, or will wait, for it.
     pub blocks: Vec<String>,
+    /// The revision at which it first ran or was last deployed. `None` if it has not run, or if only its sessions have declared it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub start_revision: Option<u64>,
 }
 
 /// Whether a release may start.

@@ -37,11 +37,10 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let (name, client) = (arguments.name.release(context)?, context.client().await?);
     let (releases, position) = lineage(&client, &name).await?;
     let (newer, release, older) = (&releases[..position], &releases[position], &releases[position + 1..]);
-    let needed = needed_changes(&client, release).await?;
-    let previous = previous(&client, release, older, needed.first()).await?;
+    let previous = previous(&client, &name, older).await?;
 
     let mut changes = Vec::new();
-    for change in own_changes(needed, &previous.name, &previous.declaration)? {
+    for change in own_changes(needed_changes(&client, release).await?, &previous.name, &previous.declaration)? {
         changes.push(client.change(&change.name).await?);
     }
     refuse_if_needed_by(newer, &changes)?;
@@ -84,35 +83,25 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
 /// The release to go back to, among the `older` ones, newest first. A release that was added and never ran does not count.
 async fn previous<'a>(
     client: &Client,
-    release: &view::Release,
+    name: &ReleaseName,
     older: &'a [view::Release],
-    newest_change: Option<&view::ChangeSummary>,
 ) -> Result<&'a view::Release, Failure> {
-    let name = &release.name;
     let deployed = older.iter().find(|release| release.mark == Some(Mark::Deployed));
     let has_run =
         |release: &&view::Release| release.liveness.is_some_and(|liveness| liveness != Liveness::Reserved);
-    if let Some(release) = deployed.or_else(|| older.iter().find(has_run)) {
+    let ran_last = older
+        .iter()
+        .filter(|release| release.start_revision.is_some())
+        .max_by_key(|release| release.start_revision);
+    if let Some(release) = deployed.or_else(|| older.iter().find(has_run)).or(ran_last) {
         return Ok(release);
     }
-    // After `release finish`, no older release is kept. The cluster still knows which one ran before the newest.
+    // Older agents report no `start_revision`, but know which release ran before the newest.
     let ran_before =
         match client.start_blockers(&ReleaseName { app: name.app.clone(), version: String::new() }).await {
             Err(error) if error.kind() == Kind::NotFound => None,
             start => Some(start?.release),
         };
-    // During a pause, this release has not run yet. The newest one that has is the one that was retired for the pause.
-    if let Some(change) = newest_change
-        && !is_live(release)
-        && let Some(stopped) = older
-            .iter()
-            .take_while(|release| Some(&release.name) != ran_before.as_ref())
-            .filter(|release| release.mark == Some(Mark::Retired))
-            .filter(|release| !release.declaration.compatibility.needs_any(&change.name, &change.files))
-            .max_by_key(|release| release.since)
-    {
-        return Ok(stopped);
-    }
     older.iter().find(|release| Some(&release.name) == ran_before.as_ref()).ok_or_else(|| {
         Failure::new(
             Exit::Failed,

@@ -19,6 +19,7 @@ fn release(version: &str, liveness: Liveness, blocks: &[&str]) -> Release {
         nodes: Vec::new(),
         sessions: 6,
         blocks: blocks.iter().map(ToString::to_string).collect(),
+        start_revision: None,
     }
 }
 
