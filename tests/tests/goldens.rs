@@ -113,13 +113,17 @@ async fn views_and_routines_do_not_bypass_row_security() {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_agent_that_owns_all_tables_may_own_a_view_unless_row_security_is_forced() {
     const TABLE: &str = "CREATE TABLE users (id int PRIMARY KEY); ALTER TABLE users ENABLE ROW LEVEL SECURITY;";
+    const VIEW: &str = "CREATE VIEW ids AS SELECT id FROM users;";
     const FORCE: &str = "ALTER TABLE users FORCE ROW LEVEL SECURITY;";
     let target = Target { engine: Engine::Postgres, version: 15 };
     let ground = tokio::task::spawn_blocking(move || Ground::start(target)).await.unwrap();
-    for (database, before, after, count) in
-        [("plain", "", "", 0), ("forced", FORCE, "", 1), ("later", "", FORCE, 1)]
-    {
-        let change = format!("CREATE VIEW ids AS SELECT id FROM users; {after}");
+    for (database, before, change, count) in [
+        ("plain", "", [VIEW, ""], 0),
+        ("forced", FORCE, [VIEW, ""], 1),
+        ("later", "", [VIEW, FORCE], 1),
+        ("earlier", "", [FORCE, VIEW], 1),
+    ] {
+        let change = change.join("\n");
         let (stand, plan) =
             Golden::of("change", &format!("{TABLE}{before}"), &change).stand(&ground, database).await.unwrap();
         let administrator = ground.administrator(database).await.unwrap();
@@ -127,7 +131,8 @@ async fn an_agent_that_owns_all_tables_may_own_a_view_unless_row_security_is_for
             .batch("ALTER ROLE lockstep BYPASSRLS; REASSIGN OWNED BY shop_owner TO lockstep")
             .await
             .unwrap();
-        let obstacles = stand.database().preflight(&plan.change.steps[0], &Limits::default()).await;
+        let step = plan.change.steps.iter().find(|step| step.name.contains("ids")).unwrap();
+        let obstacles = stand.database().preflight(step, &Limits::default()).await;
         assert_eq!(obstacles.len(), count, "{database}: {obstacles:?}");
     }
 }

@@ -25,6 +25,7 @@ pub(crate) struct Options<'a> {
     pub(crate) query: Option<&'a str>,
     pub(crate) is_foreign: bool,
     pub(crate) has_row_security: bool,
+    pub(crate) forces_row_security: bool,
     pub(crate) replica_identity: Identity<'a>,
     /// MariaDB and MySQL: the storage engine.
     pub(crate) engine: Option<&'a str>,
@@ -74,6 +75,7 @@ impl<'a> Options<'a> {
             query: option(DEFINITION).filter(|text| *text != FOREIGN),
             is_foreign: option(DEFINITION) == Some(FOREIGN),
             has_row_security: option(ROW_SECURITY).is_some(),
+            forces_row_security: matches!(option(ROW_SECURITY), Some("forced" | "forced once enabled")),
             replica_identity: match option(REPLICA_IDENTITY).unwrap_or_default() {
                 "full" => Identity::Full,
                 "nothing" => Identity::Nothing,

@@ -187,9 +187,10 @@ fn sets_row_security(statement: &Statement, mode: RowSecurity) -> bool {
 /// The query that finds an agent whose role bypasses row security, in a database that has some or is about to.
 fn bypassing(rule: &RuleContext<'_>, acting: &Object, exists: bool) -> String {
     let will = |mode| rule.later.iter().any(|later| sets_row_security(later, mode));
-    let unless_owner = if will(RowSecurity::Force) { "" } else { UNLESS_SOLE_OWNER };
-    let is_planned = rule.catalog.schema.tables.values().any(|table| Options::of(table).has_row_security)
-        || will(RowSecurity::Enable);
+    let tables = || rule.catalog.schema.tables.values().map(Options::of);
+    let is_forced = tables().any(|table| table.forces_row_security) || will(RowSecurity::Force);
+    let unless_owner = if is_forced { "" } else { UNLESS_SOLE_OWNER };
+    let is_planned = tables().any(|table| table.has_row_security) || will(RowSecurity::Enable);
     let in_use =
         if is_planned { "" } else { " AND EXISTS (SELECT FROM pg_catalog.pg_class WHERE relrowsecurity)" };
     let has_choice = acting.kind == ObjectKind::View && rule.target.version >= 15;
