@@ -250,6 +250,7 @@ async fn a_step_that_would_stop_a_subscriber_or_lose_its_values_waits() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_subscriber_keeps_its_own_table_that_has_the_name_of_an_unpublished_one() {
     let cluster = joined("TABLE lockstep.meta, lockstep.ledger, teams", "", &PARTIAL).await;
+    cluster.sql(SUBSCRIBER, "ALTER TABLE items ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY").await;
     apply(&cluster, "1_empty", "ALTER TABLE items ADD phone text").await;
     cluster.sql(SUBSCRIBER, "INSERT INTO items (id, phone) VALUES (1, 'own')").await;
 
@@ -258,11 +259,19 @@ async fn a_subscriber_keeps_its_own_table_that_has_the_name_of_an_unpublished_on
     cluster.sql(SUBSCRIBER, "ALTER TABLE items RENAME TO own_items").await;
     settle(&cluster, "2_column").await;
 
-    cluster.sql(SUBSCRIBER, "ALTER TABLE own_items RENAME TO items").await;
+    let slow_ddl = "ALTER TABLE own_items RENAME TO items; ALTER TABLE items DISABLE ROW LEVEL SECURITY;
+        CREATE FUNCTION slow() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(2); END';
+        CREATE EVENT TRIGGER slow ON ddl_command_end WHEN TAG IN ('ALTER TABLE') EXECUTE FUNCTION slow()";
+    cluster.sql(SUBSCRIBER, slow_ddl).await;
+    submit(&cluster, "3_slow", "ALTER TABLE items ADD pager text").await;
+    wait_blocker(&cluster, "rename that table").await;
+    cluster.client().await.cancel("3_slow", "test").await.unwrap();
+    approve_until(&cluster, "3_slow", Status::is_final).await;
+
     run(&cluster, "node park copy --reason test", 0).await;
-    submit(&cluster, "3_table", "DROP TABLE items").await;
+    submit(&cluster, "4_table", "DROP TABLE items").await;
     wait::until("the subscription stops", async || {
-        cluster.program(&["change", "approve", "3_table"]).await;
+        cluster.program(&["change", "approve", "4_table"]).await;
         errors(&cluster).into_iter().find(|error| error.contains("rename that table")).ok_or("no such error")
     })
     .await;

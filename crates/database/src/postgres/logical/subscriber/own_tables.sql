@@ -32,15 +32,33 @@ CREATE OR REPLACE FUNCTION lockstep.table_shape(relation oid) RETURNS text LANGU
     FROM pg_class WHERE oid = relation
 $$;
 
+CREATE OR REPLACE PROCEDURE lockstep.refuse_own_rows(relations regclass[]) LANGUAGE plpgsql
+SET search_path = pg_catalog, pg_temp SET lock_timeout = '100ms' AS $$
+DECLARE
+    one regclass;
+    has_rows boolean;
+BEGIN
+    FOR one IN SELECT own FROM lockstep.own_tables() AS own WHERE own = ANY (relations) LOOP
+        EXECUTE format('LOCK TABLE %s IN SHARE MODE', one);
+        IF row_security_active(one) THEN
+            has_rows := pg_relation_size(one) > 0 OR EXISTS (SELECT FROM pg_partition_tree(one) WHERE pg_relation_size(relid) > 0);
+        ELSE
+            EXECUTE format('SELECT EXISTS (SELECT FROM %s)', one) INTO has_rows;
+        END IF;
+        IF has_rows THEN
+            RAISE 'the step changes %, whose rows did not come from the publisher; rename that table, or move it to another schema', one;
+        END IF;
+    END LOOP;
+END $$;
+
 -- Only running the items shows which tables they change. If they change an own table, they are undone, to see whether it has rows.
 CREATE OR REPLACE PROCEDURE lockstep.run_message(items jsonb, default_settings jsonb) LANGUAGE plpgsql
-SET search_path = pg_catalog, pg_temp SET lock_timeout = '100ms' SET row_security = off AS $$
+SET search_path = pg_catalog, pg_temp SET jit = off AS $$
 DECLARE
     shapes jsonb;
     children oid[];
     changed regclass[];
     one regclass;
-    has_rows boolean;
 BEGIN
     IF NOT lockstep.is_partial() THEN
         CALL lockstep.run_items(items, default_settings);
@@ -55,13 +73,7 @@ BEGIN
             AND shapes ->> relation::text IS DISTINCT FROM lockstep.table_shape(relation));
         IF changed <> '{}' THEN RAISE SQLSTATE 'LS003'; END IF;
     EXCEPTION WHEN SQLSTATE 'LS003' THEN
-        FOREACH one IN ARRAY changed LOOP
-            EXECUTE format('LOCK TABLE %s IN SHARE MODE', one);
-            EXECUTE format('SELECT EXISTS (SELECT FROM %s)', one) INTO has_rows;
-            IF has_rows THEN
-                RAISE 'the step changes %, whose rows did not come from the publisher; rename that table, or move it to another schema', one;
-            END IF;
-        END LOOP;
+        CALL lockstep.refuse_own_rows(changed);
         CALL lockstep.run_items(items, default_settings);
     END;
 

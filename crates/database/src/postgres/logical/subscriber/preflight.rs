@@ -8,6 +8,7 @@ use crate::postgres::logical::effect::Effect;
 use crate::postgres::logical::{current_settings, jsonb};
 use crate::postgres::preflight::{old_transactions, violation};
 use crate::preflight::{Limits, Violation, failed_look};
+use crate::statement::literal;
 use lockstep_core::Step;
 use lockstep_core::in_flight::Obstacle;
 use lockstep_core::step::{Action, Assertion};
@@ -103,9 +104,14 @@ impl Subscription<'_> {
             jsonb(&items),
             current_settings()
         );
-        let Err(error) = client.batch_execute(&trial).await else { return Ok(None) };
+        let outcome = match client.batch_execute(&trial).await {
+            Err(error) if error.code() == Some(&SqlState::QUERY_CANCELED) => {
+                self.check_targets(client, step).await
+            }
+            outcome => outcome,
+        };
+        let Err(error) = outcome else { return Ok(None) };
         match error.code() {
-            Some(&SqlState::QUERY_CANCELED) => Ok(None),
             code if is_lost(&error) || code == Some(&SqlState::LOCK_NOT_AVAILABLE) => {
                 Err(meaning(&self.server.place, &step.name, &error))
             }
@@ -114,6 +120,20 @@ impl Subscription<'_> {
                 Ok(Some(self.obstacle(&format!("would stop at this step: {}", describe(&error)), remedy)))
             }
         }
+    }
+
+    /// A trial that timed out has not shown which tables the step changes. Fails if any target has the subscriber's own rows.
+    async fn check_targets(&self, client: &Client, step: &Step) -> Result<(), tokio_postgres::Error> {
+        if !self.server.options.is_partial_subscriber {
+            return Ok(());
+        }
+        let tables = step.targets.iter().map(|table| format!("pg_catalog.to_regclass({})", literal(table)));
+        let tables = format!("ARRAY[{}]::pg_catalog.regclass[]", Vec::from_iter(tables).join(", "));
+        client
+            .batch_execute(&format!(
+                "ROLLBACK; BEGIN READ WRITE; CALL lockstep.refuse_own_rows({tables}); ROLLBACK"
+            ))
+            .await
     }
 }
 
