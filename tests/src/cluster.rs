@@ -541,9 +541,18 @@ impl Cluster {
         .await
     }
 
-    /// Waits until a change has come to this status.
+    /// Waits until a change has come to this status. The deadline starts over whenever a backfill has advanced by a thousand rows.
     pub async fn wait_for(&self, change: &str, status: Status) -> view::Change {
-        self.wait_change(change, status.name(), |change| change.status == status).await
+        let rows = |view: &view::Change| view.progress.iter().map(|node| node.work.rows_done).sum::<u64>();
+        let mut rows_seen = 0;
+        loop {
+            let has_moved = |view: &view::Change| view.status == status || rows(view) >= rows_seen + 1_000;
+            let view = self.wait_change(change, status.name(), has_moved).await;
+            if view.status == status {
+                return view;
+            }
+            rows_seen = rows(&view);
+        }
     }
 
     /// Waits until the step in flight of a change is in this stage of the step with this name.
