@@ -58,8 +58,10 @@ pub struct Catalog {
     created: BTreeSet<String>,
     /// Columns that this change adds, with their tables: no client uses them yet.
     created_columns: BTreeSet<(String, String)>,
-    /// Objects that are no tables and that this change makes, by kind and name: no client uses them yet.
+    /// Objects that are no tables and that this change makes, by kind and name.
     created_objects: BTreeSet<(String, String)>,
+    /// The views and functions in use that this change has dropped, without arguments. Running releases use whatever takes such a name.
+    pub(crate) names_in_use: BTreeSet<String>,
     /// The new tables that share rows with tables in use. `None`: not worked out since the schema last changed.
     pub(crate) sharing_rows: Option<Vec<String>>,
     /// Tables that exist, but whose columns are unknown.
@@ -297,6 +299,7 @@ impl Catalog {
         self.sharing_rows = None;
         self.created_columns.clear();
         self.created_objects.clear();
+        self.names_in_use.clear();
         self.dropped.clear();
         self.outgoing.clear();
         self.log_copies.clear();

@@ -37,6 +37,9 @@ pub(crate) fn drop(rule: &mut RuleContext<'_>, old: &Object, cascade: bool) -> P
     if let Some(user) = users::of_function(rule.catalog, &key).filter(|_| !old.is_new(rule)) {
         return Err(refusal!(DropUsed { user, name: key }));
     }
+    if !old.is_new(rule) {
+        rule.catalog.names_in_use.insert(old.name.key());
+    }
     let back = old.definition(rule).map(Sql::statements);
     all.append(object::dropping(rule, old, old.drop(), back).drop_object("function", &key, None));
     Ok(all)

@@ -159,6 +159,11 @@ impl Object {
             || (self.is_table() && rule.catalog.is_created_here(key))
     }
 
+    /// True when this change made it, under a name that no running release uses.
+    pub(crate) fn is_unused(&self, rule: &RuleContext<'_>) -> bool {
+        self.is_new(rule) && !rule.catalog.names_in_use.contains(&self.name.key())
+    }
+
     /// The plan, if IF EXISTS passes over it.
     pub(crate) fn skipped(&self, rule: &RuleContext<'_>) -> Option<Drafts> {
         let is_there = self.definition(rule).is_some() || (self.is_table() && rule.has_table(&self.name));
@@ -250,7 +255,7 @@ pub(crate) fn dropping_by(what: impl Display, forward: Vec<String>, back: Back) 
         .with_hazards(is_lost.then(|| hazard!(ObjectLost { object: what })))
 }
 
-/// As [`dropping`], for an object of the catalog: one that this change made goes at once.
+/// As [`dropping`], for an object of the catalog: an [unused](Object::is_unused) one goes at once.
 pub(crate) fn dropping_known(
     rule: &mut RuleContext<'_>,
     kind: &str,
@@ -259,7 +264,7 @@ pub(crate) fn dropping_known(
     back: Back,
 ) -> Drafts {
     let mut drafts = dropping(rule, format!("{kind} {key}"), sql, back);
-    if rule.catalog.is_object_created_here(kind, key) {
+    if rule.catalog.is_object_created_here(kind, key) && !rule.catalog.names_in_use.contains(key) {
         drafts.steps = drafts.steps.pop().into_iter().map(at_once).collect();
     }
     drafts

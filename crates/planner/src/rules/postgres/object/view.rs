@@ -129,6 +129,9 @@ fn drop_and_back(rule: &RuleContext<'_>, name: &Name, materialized: bool) -> (St
 
 fn drop_one(rule: &mut RuleContext<'_>, name: &Name, materialized: bool) -> Drafts {
     let (key, (drop, back)) = (name.key(), drop_and_back(rule, name, materialized));
+    if !rule.catalog.is_object_created_here("view", &key) && !rule.catalog.is_created_here(&key) {
+        rule.catalog.names_in_use.insert(key.clone());
+    }
     let drafts = object::dropping_known(rule, "view", &key, drop, back);
     let drafts = if materialized || rule.has_table(name) { object::locking(drafts, name) } else { drafts };
     for (kind, key, _) in attached(rule, name) {
