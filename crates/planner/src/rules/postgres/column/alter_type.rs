@@ -5,7 +5,7 @@ use crate::catalog::column::{Attributes, set_collation};
 use crate::catalog::postgres::is_same_sql;
 use crate::draft::{Draft, Drafts, Swap};
 use crate::name::{joined, quote};
-use crate::rules::postgres::column::conversion::{self, is_assignable, is_widening, is_zoned};
+use crate::rules::postgres::column::conversion::{self, is_assignable, is_widening, moves_zone};
 use crate::rules::postgres::column::replace_column::{self, Replacement, Ways};
 use crate::rules::postgres::column::{altered, move_sequence, shadow, time_zone, types};
 use crate::rules::postgres::constraint::foreign_key;
@@ -377,11 +377,6 @@ pub(crate) fn is_cast(column: &str, using: &Expression) -> bool {
         ExpressionKind::Name(name) => name == column,
         _ => false,
     }
-}
-
-/// True between `timestamp` and `timestamptz`.
-fn moves_zone(from: &str, to: &str) -> bool {
-    from.starts_with("timestamp") && to.starts_with("timestamp") && is_zoned(from) != is_zoned(to)
 }
 
 /// What a plain conversion means in the time zone that the file has set.

@@ -63,6 +63,11 @@ pub(crate) fn changes_zone(from: &str, to: &str) -> bool {
     is_of_time(from) && is_of_time(to) && is_zoned(from) != is_zoned(to)
 }
 
+/// True between `timestamp` and `timestamptz`.
+pub(crate) fn moves_zone(from: &str, to: &str) -> bool {
+    from.starts_with("timestamp") && to.starts_with("timestamp") && is_zoned(from) != is_zoned(to)
+}
+
 /// True when the time zone, or how a session prints times and bytes, decides about the new value.
 fn depends_on_session(from: &str, to: &str) -> bool {
     let is_printed_by_setting = ["bytea", "money", "real", "double precision"].contains(&from) || is_of_time(from);

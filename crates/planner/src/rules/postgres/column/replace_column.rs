@@ -4,7 +4,7 @@
 use crate::draft::{Draft, Drafts, Swap, add_missing, assertion, step};
 use crate::name::quote;
 use crate::rules::postgres::column::conversion::Kind::{Number, Time};
-use crate::rules::postgres::column::conversion::{self, family, is_citext, is_zoned, kind};
+use crate::rules::postgres::column::conversion::{self, family, is_citext, kind};
 use crate::rules::postgres::column::misfits::{self, Search};
 use crate::rules::postgres::column::own_indexes::{Columns, OwnIndexes};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
@@ -199,7 +199,7 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     built.add.require(merging);
     await_decision(found, change, &mut built);
     let mut differs = sync::differs(&quote(coming), &format!("({})::{to}", ways.using));
-    if is_zoned(&there.data_type) != is_zoned(to) {
+    if conversion::moves_zone(&there.data_type, to) {
         // Where clocks are put forward, an hour has no moment of its own.
         differs +=
             &format!(" OR {}", sync::differs(&quote(name), &format!("({back_from_new})::{}", there.data_type)));
