@@ -44,7 +44,7 @@ pub(super) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Sta
 
     let (mut simplified, mut rest) = (Vec::new(), statements);
     while let Some(statement) = rest.first() {
-        let found = Replacement::read(rest).or_else(|| Replacement::through_text(rest, catalog));
+        let found = Replacement::read(rest, catalog);
         if let Some(found) = &found
             && let Some((at, create)) = found.of_new_type(&simplified)
         {
@@ -130,12 +130,12 @@ impl Enum {
 }
 
 impl Replacement {
-    /// The replacement that begins with the first statement.
-    fn read(statements: &[Statement]) -> Option<Self> {
+    /// The replacement that begins with the first statement. Columns may go to the new type by way of text, as Drizzle's do.
+    fn read(statements: &[Statement], catalog: &Catalog) -> Option<Self> {
         // The first and the present name of the old type, and the present name of the new one.
         let (mut old, mut new): (Option<[Name; 2]>, Option<Name>) = (None, None);
         let (mut labels, mut defaults, mut is_dropped) = (Vec::new(), BTreeMap::new(), false);
-        let (mut writes, mut has_converted) = (Vec::new(), false);
+        let (mut writes, mut converted, mut texts) = (Vec::new(), BTreeSet::new(), BTreeSet::new());
         for (at, statement) in statements.iter().enumerate() {
             match statement.parsed().filter(|_| statement.directives.is_empty())? {
                 sql::Statement::CreateObject(create) if new.is_none() => {
@@ -161,8 +161,9 @@ impl Replacement {
                     is_dropped = old.get_or_insert_with(|| [name.clone(), name.clone()])[1] == name;
                     is_dropped.then_some(())?;
                 }
-                _ if at == 0 => return None,
-                sql::Statement::Update(_) | sql::Statement::Delete(_) if !has_converted && defaults.is_empty() => {
+                sql::Statement::Update(_) | sql::Statement::Delete(_)
+                    if converted.is_empty() && defaults.is_empty() =>
+                {
                     let mut types = new.iter().chain(old.iter().flatten());
                     writes.push(
                         Some(statement.clone()).filter(|_| !types.any(|name| may_cast_to(statement, name)))?,
@@ -170,16 +171,32 @@ impl Replacement {
                 }
                 _ => {
                     for part in by_action(statement).unwrap_or_else(|| vec![statement.clone()]) {
-                        match default_of(&part) {
-                            Some(column) => _ = defaults.insert(column, without_cast(part, new.as_ref())),
-                            None if converts_to(&part, new.as_ref()?) => has_converted = true,
-                            None => return None,
+                        if let Some(column) = default_of(&part) {
+                            defaults.insert(column, without_cast(part, new.as_ref()));
+                            continue;
                         }
+                        let (column, to) = cast_of(&part, catalog)?;
+                        converted.insert(column.clone());
+                        let belongs = match (&old, is_dropped) {
+                            (_, false) if to == "text" => texts.insert(column),
+                            (Some([name, _]), true) => {
+                                converts_to(&part, new.as_ref()?)
+                                    && may_have_type(&column, name, catalog)
+                                    && texts.remove(&column)
+                            }
+                            _ => converts_to(&part, new.as_ref()?),
+                        };
+                        belongs.then_some(())?;
                     }
                 }
             }
 
-            let Some([name, _]) = old.clone().filter(|[name, _]| is_dropped && new.as_ref() == Some(name)) else {
+            if old.is_none() && new.is_none() && texts.is_empty() {
+                return None;
+            }
+            let Some([name, _]) =
+                old.clone().filter(|[name, _]| is_dropped && texts.is_empty() && new.as_ref() == Some(name))
+            else {
                 continue;
             };
             let mut length = at + 1;
@@ -195,7 +212,7 @@ impl Replacement {
                 tokens.iter().any(|token| token.is_symbol(":"))
                     && !tokens.iter().any(|token| token.names(&name.name))
             };
-            let is_plain = !defaults.values().any(names_other_type);
+            let is_plain = !converted.iter().filter_map(|column| defaults.get(column)).any(names_other_type);
             let kept = writes.into_iter().chain(defaults.into_values()).collect();
             return is_plain.then_some(Self { name, labels, length, kept });
         }
@@ -227,63 +244,23 @@ impl Replacement {
             .filter(|_| !earlier[at + 1..].iter().chain(&self.kept).any(may_depend))
             .map(|create| (at, create))
     }
+}
 
-    /// Drizzle's form: the columns become text, the type is dropped and created again, and the columns go back to it.
-    fn through_text(statements: &[Statement], catalog: &Catalog) -> Option<Self> {
-        let retyped = |statement| match single_action(statement)? {
-            (table, TableAction::AlterColumn { column, change: ColumnChange::SetType { data_type, using } }) => {
-                let is_cast = using.as_ref().is_none_or(|using| alter_type::is_cast(column, using));
-                is_cast.then(|| ((table.key(), column), types::printed(catalog, data_type)))
-            }
-            _ => None,
-        };
-        let becomes_text = |statement| retyped(statement).filter(|(_, to)| to == "text").map(|(column, _)| column);
-        becomes_text(statements.first()?)?;
-        let count = statements
-            .iter()
-            .take_while(|statement| becomes_text(*statement).is_some() || default_of(statement).is_some())
-            .count();
-        let (first, rest) = statements.split_at(count);
-        let [Some(sql::Statement::DropObjects(drop)), Some(sql::Statement::CreateObject(create))] =
-            [rest.first()?.parsed(), rest.get(1)?.parsed()]
-        else {
-            return None;
-        };
-        let (name, [dropped], Definition::Enum(labels)) =
-            (Name::of(&create.object.name), &drop.objects[..], &create.definition)
-        else {
-            return None;
-        };
-        let mut away = BTreeSet::from_iter(first.iter().filter_map(becomes_text));
-        let has_type = |(table, column): &(String, &String)| {
-            let known = catalog
-                .schema
-                .tables
-                .get(table)
-                .and_then(|table| table.columns.iter().find(|one| one.name == **column));
-            known.is_none_or(|known| known.data_type == name.key())
-        };
-        if Name::of(&dropped.name) != name || drop.cascade || !away.iter().all(has_type) {
-            return None;
-        }
+/// The table, the column and the new type, if a statement only casts a column.
+fn cast_of(statement: &Statement, catalog: &Catalog) -> Option<((String, String), String)> {
+    let (table, TableAction::AlterColumn { column, change: ColumnChange::SetType { data_type, using } }) =
+        single_action(statement)?
+    else {
+        return None;
+    };
+    let is_cast = using.as_ref().is_none_or(|using| alter_type::is_cast(column, using));
+    is_cast.then(|| ((table.key(), column.clone()), types::printed(catalog, data_type)))
+}
 
-        let (mut length, mut defaults) = (first.len() + 2, BTreeMap::new());
-        while !away.is_empty() {
-            let next = statements.get(length)?;
-            match default_of(next) {
-                Some(column) => _ = defaults.insert(column, next.clone()),
-                None => away.remove(&retyped(next).filter(|_| converts_to(next, &name))?.0).then_some(())?,
-            }
-            length += 1;
-        }
-        // A default of the text, or none, must not be what a column ends with.
-        let following = statements[length..].iter().map_while(default_of);
-        let is_restored =
-            |column| defaults.contains_key(&column) || following.clone().any(|later| later == column);
-        first.iter().filter_map(default_of).all(is_restored).then_some(())?;
-        let labels = labels.iter().map(ToString::to_string).collect();
-        Some(Self { name, labels, length, kept: defaults.into_values().collect() })
-    }
+/// True unless the catalog has the column with another type.
+fn may_have_type((table, column): &(String, String), name: &Name, catalog: &Catalog) -> bool {
+    let mut columns = catalog.schema.tables.get(table).into_iter().flat_map(|table| &table.columns);
+    columns.find(|known| known.name == *column).is_none_or(|known| known.data_type == name.key())
 }
 
 /// The table and the column whose default a statement sets or drops.
