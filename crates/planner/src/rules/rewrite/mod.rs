@@ -2,6 +2,7 @@
 
 pub(crate) mod edit;
 mod renames;
+pub(crate) mod replaced_key;
 mod truncate;
 
 use crate::catalog::Catalog;

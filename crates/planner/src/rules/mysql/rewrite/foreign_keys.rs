@@ -2,8 +2,10 @@
 
 use super::alteration;
 use crate::catalog::Catalog;
+use crate::name::has_word;
 use crate::rules::mysql::column::in_catalog;
 use crate::rules::mysql::schema;
+use crate::rules::rewrite::replaced_key::ReplacedKey;
 use crate::script::Statement;
 use lockstep_core::Engine;
 use lockstep_sql::mysql as syntax;
@@ -39,44 +41,74 @@ pub(super) fn dropped_before_tables(
     all
 }
 
-/// Tools drop a foreign key, make its column NOT NULL, and add the key again. NOT NULL waits for the old release, so the key is added
-/// right after its drop: the server changes the column online while the key is in force.
-pub(super) fn exchanged_at_once(
-    engine: Engine,
-    mut statements: Vec<Statement>,
-    catalog: &Catalog,
-) -> Vec<Statement> {
-    for add in 0..statements.len() {
-        let Some((table, clauses)) = alteration(&statements[add]) else { continue };
-        let [Clause::AddForeignKey(key)] = clauses else { continue };
-        let drops_it = |statement: &Statement| {
-            alteration(statement).is_some_and(|(other, clauses)| {
-                other == table && matches!(clauses, [Clause::DropForeignKey { name, .. }] if same(name, &key.name))
-            })
-        };
-        let Some(drop) = statements[..add].iter().rposition(drops_it) else { continue };
-        let between = statements[drop + 1..add]
-            .iter()
-            .map(|statement| forbids_null(engine, statement, (table, key), catalog));
-        if between.collect::<Option<Vec<_>>>().is_some_and(|all| all.contains(&true)) {
-            statements[drop + 1..=add].rotate_right(1);
-        }
-    }
-    statements
+/// The key that the last statement replaces by one of the same name, or between the same columns.
+pub(super) fn replaced(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Option<ReplacedKey> {
+    let (last, earlier) = statements.split_last()?;
+    let (table, [Clause::AddForeignKey(key)]) = alteration(last)? else { return None };
+    let joins_same_columns = |name: &str| {
+        let mut known = catalog.schema.tables.get(table).into_iter().flat_map(schema::foreign_keys);
+        known.any(|old| {
+            same(&old.name, name)
+                && (&old.columns, &old.target, &old.target_columns)
+                    == (&key.columns, &key.target, &key.target_columns)
+        })
+    };
+    let (drop, old_name) = earlier.iter().enumerate().rev().find_map(|(at, statement)| {
+        let (other, [Clause::DropForeignKey { name, .. }]) = alteration(statement)? else { return None };
+        let is_replaced =
+            other == table && !key.name.is_empty() && (same(name, &key.name) || joins_same_columns(name));
+        is_replaced.then_some((at, name))
+    })?;
+
+    let between = &earlier[drop + 1..];
+    let effects: Vec<Effect> =
+        between.iter().map(|statement| effect(engine, statement, (table, key), catalog)).collect::<Option<_>>()?;
+    let prerequisite = effects.iter().rposition(|effect| *effect == Effect::AllowsNull).map(|at| drop + 1 + at);
+    let may_need_it_gone = (effects.contains(&Effect::Unclear) && !effects.contains(&Effect::ForbidsNull))
+        || (prerequisite.is_some() && !joins_same_columns(old_name));
+    let is_of_either = |name: &str| same(name, old_name) || same(name, &key.name);
+    let shares_name =
+        between.iter().filter_map(alteration).flat_map(|(_, clauses)| clauses).any(|clause| match clause {
+            Clause::AddForeignKey(other) => is_of_either(&other.name),
+            Clause::DropForeignKey { name, .. } => is_of_either(name),
+            _ => false,
+        });
+    let can_overlap = !same(old_name, &key.name);
+    (!may_need_it_gone && !shares_name).then_some(ReplacedKey {
+        drop,
+        add: earlier.len(),
+        prerequisite,
+        can_overlap,
+    })
 }
 
-/// True when the statement makes a column of the key NOT NULL. `None` if it may need the key gone, or the key may need it.
-fn forbids_null(
+/// What a statement does to the columns of a key. The server changes their nullability online while the key is in force.
+#[derive(PartialEq)]
+enum Effect {
+    Nothing,
+    /// An UPDATE, or another change of a column. It is taken for the reason of the drop, unless NOT NULL explains that.
+    Unclear,
+    AllowsNull,
+    ForbidsNull,
+}
+
+/// `None` if the statement may need the key gone, or the key may need its columns or tables.
+fn effect(
     engine: Engine,
     statement: &Statement,
     (table, key): (&str, &ForeignKey),
     catalog: &Catalog,
-) -> Option<bool> {
+) -> Option<Effect> {
     let alter = match statement.mysql()? {
         syntax::Statement::AlterTable(alter) => alter,
-        syntax::Statement::ChangeRows(change) => return change.assignments.as_ref().map(|_| false),
+        syntax::Statement::ChangeRows(change) => {
+            let mut assigned = change.assignments.as_ref()?.columns.iter();
+            let may_move_parents = has_word(&statement.sql, &key.target)
+                && assigned.any(|column| includes(&key.target_columns, column));
+            return (!may_move_parents).then_some(Effect::Unclear);
+        }
         syntax::Statement::CreateTable(_) => {
-            return catalog.schema.tables.contains_key(&key.target).then_some(false);
+            return catalog.schema.tables.contains_key(&key.target).then_some(Effect::Nothing);
         }
         _ => return None,
     };
@@ -84,14 +116,20 @@ fn forbids_null(
         (alter.name == table && includes(&key.columns, column))
             || (alter.name == key.target && includes(&key.target_columns, column))
     };
-    let mut forbids = false;
+    let mut effect = Effect::Nothing;
     for clause in &alter.clauses {
         match clause {
             Clause::Change { from, new, .. } if is_of_key(from) => {
                 let old = schema::column(catalog.schema.tables.get(&alter.name)?, from)?;
                 let has_same_type = in_catalog(new, engine, None).data_type == old.data_type;
-                (has_same_type && same(from, &new.name) && new.not_null).then_some(())?;
-                forbids |= old.nullable;
+                (has_same_type && same(from, &new.name)).then_some(())?;
+                match (old.nullable, new.not_null) {
+                    (true, true) => effect = Effect::ForbidsNull,
+                    (false, false) => effect = Effect::AllowsNull,
+                    (false, true) if effect == Effect::Nothing => effect = Effect::Unclear,
+                    (false, true) => {}
+                    (true, false) => return None,
+                }
             }
             Clause::AddColumn { new, .. } | Clause::Change { new, .. } if !is_of_key(&new.name) => {}
             Clause::DropColumn { name, .. } if !is_of_key(name) => {}
@@ -102,5 +140,5 @@ fn forbids_null(
             _ => return None,
         }
     }
-    Some(forbids)
+    Some(effect)
 }

@@ -6,6 +6,7 @@ mod nullable;
 mod primary_key;
 
 use crate::catalog::Catalog;
+use crate::rules::rewrite::replaced_key::brought_together;
 use crate::script::Statement;
 use lockstep_core::Engine;
 use lockstep_sql::mysql;
@@ -15,7 +16,9 @@ use lockstep_sql::mysql::clause::Clause;
 pub(crate) fn simplified(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
     let statements = foreign_keys::dropped_before_tables(engine, statements, catalog);
     let statements = primary_key::replaced_at_once(engine, statements);
-    let statements = foreign_keys::exchanged_at_once(engine, fills::as_backfills(engine, &statements), catalog);
+    let statements = fills::as_backfills(engine, &statements);
+    let statements =
+        brought_together(statements, |statements| foreign_keys::replaced(engine, statements, catalog));
     nullable::before_type_change(engine, statements, catalog)
 }
 

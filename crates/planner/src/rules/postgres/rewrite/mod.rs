@@ -5,7 +5,9 @@ mod fills;
 mod foreign_keys;
 mod net_effect;
 mod new_types;
+mod passing_code;
 mod renames;
+mod replaced_key;
 mod temporary;
 
 use self::foreign_keys::{cascaded_key_drops, key_drops, key_drops_of_column};
@@ -14,6 +16,7 @@ use crate::rules::postgres::column::alter_type;
 use crate::rules::postgres::syntax::{self, lex};
 use crate::rules::postgres::table::alter_table;
 use crate::rules::postgres::table_name::Name;
+use crate::rules::rewrite::replaced_key::brought_together;
 use crate::script::{Directive, Statement};
 use lockstep_sql::postgres::{self as sql, AlterTable, ConstraintRule, ObjectKind, TableAction};
 use lockstep_sql::token::Reader;
@@ -30,6 +33,8 @@ pub(crate) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Sta
         }
     }
     let left = net_effect::of(enums::simplified(&temporary::dropped_early(simplified), catalog));
+    let left = passing_code::left_out(left, catalog);
+    let left = brought_together(left, |statements| replaced_key::find(statements, catalog));
     fills::merged(new_types::merged(left, catalog), catalog)
 }
 

@@ -1,0 +1,23 @@
+-- Prisma drops all keys before it adds any. Deletes cascade in between.
+-- no hazard: absent_meanwhile
+-- writes before: add teams.url
+CREATE TABLE teams (id int PRIMARY KEY);
+CREATE TABLE users (id int PRIMARY KEY, team_id int NOT NULL,
+    CONSTRAINT users_team FOREIGN KEY (team_id) REFERENCES teams (id) ON DELETE CASCADE);
+CREATE TABLE notes (id int PRIMARY KEY, team_id int NOT NULL,
+    CONSTRAINT notes_team FOREIGN KEY (team_id) REFERENCES teams (id) ON DELETE CASCADE);
+INSERT INTO teams VALUES (1), (2);
+INSERT INTO users VALUES (1, 1), (2, 2);
+INSERT INTO notes VALUES (1, 1), (2, 2);
+-- file
+ALTER TABLE users DROP FOREIGN KEY users_team;
+ALTER TABLE notes DROP FOREIGN KEY notes_team;
+ALTER TABLE teams ADD url text;
+ALTER TABLE notes MODIFY team_id int NULL;
+ALTER TABLE users ADD CONSTRAINT users_team FOREIGN KEY (team_id) REFERENCES teams (id) ON DELETE CASCADE ON UPDATE CASCADE;
+ALTER TABLE notes ADD CONSTRAINT notes_team FOREIGN KEY (team_id) REFERENCES teams (id) ON DELETE SET NULL;
+-- both releases
+DELETE FROM teams WHERE id = 2;
+-- nowhere
+SELECT * FROM users WHERE team_id = 2;
+SELECT * FROM notes WHERE team_id = 2;
