@@ -523,8 +523,8 @@ messages! {
         "{name} is in a unique key and has a default: a new row would collide with others by the name that it leaves out",
         "rebuild the table without that default first, in a change of its own";
     TableNamed { user, name }: "{user} names `{name}`: its users would fail once `{name}` is gone",
-        "drop that one first, in the same file or in an earlier change; to give `{name}` another form write all of it \
-         in one file: CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE {name}, ALTER TABLE new RENAME TO {name}";
+        "drop that one first, in the same file or in an earlier change; to rebuild `{name}`, write in one file: \
+         CREATE TABLE new, INSERT INTO new SELECT FROM {name} without a join, DROP TABLE {name}, ALTER TABLE new RENAME TO {name}";
     Unwritable { what }: "the table would have to be written again, and the planner cannot carry `{what}` over",
         "write the rebuild yourself (CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE, ALTER TABLE new RENAME TO), \
          or do it {IN_A_WINDOW}";

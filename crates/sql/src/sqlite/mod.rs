@@ -38,11 +38,13 @@ pub enum Statement {
     },
 }
 
-/// `PRAGMA`. None is ever run, so its value is dropped.
+/// `PRAGMA`. None is ever run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Pragma {
     /// In lower case.
     pub name: String,
+    /// In lower case, and without quotes. Empty if it has none.
+    pub value: String,
 }
 
 /// Reads one statement, without its semicolon. `None`: a token is missing, out of place or left over.
@@ -93,12 +95,11 @@ fn read_drop(reader: &mut Reader<'_>) -> Option<Object> {
 
 fn read_pragma(reader: &mut Reader<'_>) -> Option<Pragma> {
     let name = text::object_name(reader)?.to_lowercase();
-    if reader.symbol("=") {
-        column::read_value(reader)?;
-    } else {
-        reader.group();
-    }
-    Some(Pragma { name })
+    let value = match reader.symbol("=") {
+        true => column::read_value(reader)?,
+        false => reader.group().map(|group| text::render(group.rest)).unwrap_or_default(),
+    };
+    Some(Pragma { name, value: value.trim_matches(['\'', '"']).to_lowercase() })
 }
 
 impl Statement {

@@ -2,7 +2,7 @@
 
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts, assertion};
-use crate::name::joined;
+use crate::name::{joined, own};
 use crate::rules::rule::{Planned, on};
 use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo};
 use crate::rules::sqlite::object::{drop_steps, drop_unknown, name_taken};
@@ -27,9 +27,10 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, index: &CreateIndex) -> Planned
     let build = found.step(format!("build index {name}"), Phase::Expand, sql.clone(), object.drop_sql());
     let why = "SQLite builds an index in one go: writes wait while it reads the table, reads go on.";
     let mut build = if found.is_new { build.why("The table is new.") } else { build.scans(found.rows).why(why) };
-    let restricts = is_unique && !found.is_new;
+    let is_twin = found.table.indexes.keys().any(|original| twin_name(original) == *name);
+    let restricts = is_unique && !found.is_new && !is_twin;
     build.require(restricts.then(|| no_duplicates(&found, key)));
-    let drafts = drafts(&found, name, vec![build], is_unique).of_index(found.building(name, is_unique));
+    let drafts = drafts(&found, name, vec![build], is_unique).of_index(found.building(name, restricts));
     if !restricts {
         return Ok(drafts);
     }
@@ -47,12 +48,18 @@ pub(crate) fn drop(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
     let Some((owner, known, index)) = find(rule.catalog, name) else { return drop_unknown(rule, object, None) };
     let (found, revert) = (rule.table(owner)?, text::definition_of(known, &index.definition));
     // An upsert that names the columns of a unique index fails without it.
-    let (is_unique, is_relied_on) = (index.unique, index.unique && !found.is_new);
+    let is_unique = index.unique;
+    let is_relied_on = is_unique && !found.is_new && !found.table.indexes.contains_key(&twin_name(known));
     rule.table_mut(&found).indexes.retain(|known, _| !known.eq_ignore_ascii_case(name));
     let steps = drop_steps(object, Some(&found), is_relied_on.then_some(Phase::SwitchWrites), revert);
-    let drafts = drafts(&found, name, steps, is_unique).of_index(found.dropping(name, is_unique));
+    let drafts = drafts(&found, name, steps, is_unique).of_index(found.dropping(name, is_relied_on));
     let drafts = drafts.instead_of(is_relied_on.then(|| LOCK.on(&found)));
     Ok(drafts.with_hazards((!found.is_new).then_some(Hazard::QueriesScan)))
+}
+
+/// The name of an equal index that stands in for this one.
+pub(crate) fn twin_name(index: &str) -> String {
+    own("twin", &[index])
 }
 
 /// They touch its table, and its name, which an index of another table may take next.
@@ -70,7 +77,7 @@ fn no_duplicates(found: &TableInfo, key: &IndexKey) -> Assertion {
 }
 
 /// The table of an index, its name, and the index.
-fn find<'a>(catalog: &'a Catalog, name: &str) -> Option<(&'a String, &'a String, &'a Index)> {
+pub(crate) fn find<'a>(catalog: &'a Catalog, name: &str) -> Option<(&'a String, &'a String, &'a Index)> {
     let tables = catalog.schema.tables.iter();
     let mut all =
         tables.flat_map(|(table, known)| known.indexes.iter().map(move |(name, index)| (table, name, index)));

@@ -2,8 +2,8 @@
 
 use crate::draft::Drafts;
 use crate::name;
-use crate::rules::rule::Planned;
-use crate::wording::{Refused, hazard, refusal, statements};
+use crate::rules::rule::{Planned, nothing_at_all};
+use crate::wording::{Refused, hazard, notice, refusal, statements};
 use lockstep_sql::sqlite::Pragma;
 use lockstep_sql::token::{Reader, Token, beginning};
 
@@ -20,6 +20,10 @@ pub(crate) fn is_of_connection(pragma: &Pragma) -> bool {
 pub(crate) fn pragma(pragma: &Pragma, sql: &str) -> Planned {
     match is_of_connection(pragma) {
         true => Ok(Drafts::default().with_hazard(hazard!(PragmaIgnored { sql }))),
+        // The agent has set it.
+        false if pragma.name == "journal_mode" && pragma.value == "wal" => {
+            Ok(nothing_at_all(notice!(AlreadySet { name: pragma.name, state: "WAL" })))
+        }
         false => Err(refusal!(Pragma { name: pragma.name })),
     }
 }

@@ -6,6 +6,7 @@ mod net_effect;
 mod plain_form;
 mod rename;
 mod renames_last;
+mod reused_key_name;
 
 use self::rename::Rename;
 use crate::catalog::Catalog;
@@ -103,6 +104,7 @@ pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Cat
 /// See [`crate::rules::rewrite::rearranged`].
 pub(crate) fn rearranged(target: Target, statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
     let statements = net_effect::of(with_other_inserts_first(statements), catalog);
+    let statements = reused_key_name::freed(&statements, catalog);
     renames_last::of(target, statements.clone(), catalog).unwrap_or(statements)
 }
 

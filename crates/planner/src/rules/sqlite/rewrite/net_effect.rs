@@ -41,10 +41,11 @@ fn unused_creation(statements: &[Statement], catalog: &Catalog) -> Option<usize>
         (sqlite::Statement::Drop(Object { kind: ObjectKind::Index, name, .. }), _) => {
             let at = earlier.iter().rposition(|one| uses(&one.sql, name))?;
             let sqlite::Statement::CreateIndex(index) = earlier[at].sqlite()? else { return None };
-            let may_exist = named(&catalog.schema.tables, &index.table).is_none()
-                || catalog.schema.tables.values().any(|table| named(&table.indexes, name).is_some())
+            named(&catalog.schema.tables, &index.table)?;
+            let may_exist = catalog.schema.tables.values().any(|table| named(&table.indexes, name).is_some())
                 || earlier[..at].iter().any(|one| uses(&one.sql, name));
-            (index.object.name == *name && !may_exist).then_some((at, index.table.as_str()))?
+            (index.object.name == *name && !(index.object.is_conditional && may_exist))
+                .then_some((at, index.table.as_str()))?
         }
         (_, Some(Edit { table, change: ColumnEdit::Drop(column) })) => {
             let at = earlier.iter().rposition(|one| uses(&one.sql, column))?;
