@@ -213,11 +213,12 @@ fn is_at_work(reporting: &BTreeSet<NodeId>, blocker: &Blocker, now: Timestamp) -
 /// What a change that failed or was cancelled left in the databases.
 fn left(view: &Change) -> String {
     let name = &view.change.name;
-    match view.change.is_in_effect() {
-        true => {
-            sentence!(EarlierStepsStay { name })
-        }
-        false => "none of its steps is in effect".to_owned(),
+    let mut settled =
+        view.change.steps.iter().filter(|record| matches!(record.status, StepStatus::Settled { .. }));
+    match settled.rfind(|record| !record.is_rollback() && record.step.blocks_rollback()) {
+        Some(record) => sentence!(IrreversibleStepStays { step: record.step.name, name }),
+        None if view.change.is_in_effect() => sentence!(EarlierStepsStay { name }),
+        None => "none of its steps is in effect".to_owned(),
     }
 }
 

@@ -146,6 +146,14 @@ fn endings_say_what_became_of_it() {
 }
 
 #[test]
+fn no_rollback_is_offered_after_an_irreversible_step() {
+    let mut view = reverted_view();
+    view.change.steps[0].step.revert = None;
+    let ending = ending(&view, Target::Settled);
+    assert!(ending.contains("cannot be reverted") && !ending.contains("change rollback"), "{ending}");
+}
+
+#[test]
 fn a_failed_rollback_ends_as_one() {
     let view = Change { has_failed_rollback: true, ..reverted_view() };
     assert!(ending(&view, Target::RolledBack).starts_with("the rollback of 0042_users_email failed"));

@@ -41,6 +41,8 @@ sentences! {
         "drop it now, with its values: lockstep change approve {name} --all --now --reason ...";
     EarlierStepsStay { name }:
         "earlier steps stay in effect (lockstep change rollback {name} --reason ... reverts them)";
+    IrreversibleStepStays { step, name }:
+        "earlier steps stay in effect, and `{step}` cannot be reverted (fix the cause, then: lockstep change retry {name})";
     MoreBlockers { count }: "... and {count} more: lockstep cluster why";
     MoreBlockersInChat { more }: "and {more} more: lockstep cluster why";
     NameJobCommand { job }: "name its command: lockstep change job {job} -- COMMAND";
