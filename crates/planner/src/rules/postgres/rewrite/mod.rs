@@ -32,7 +32,7 @@ pub(crate) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Sta
             simplified.push(part);
         }
     }
-    let left = net_effect::of(enums::simplified(&temporary::dropped_early(simplified), catalog));
+    let left = net_effect::of(enums::simplified(&temporary::dropped_early(simplified), catalog), catalog);
     let left = passing_code::left_out(left, catalog);
     let left = brought_together(left, |statements| replaced_key::find(statements, catalog));
     fills::merged(new_types::merged(left, catalog), catalog)

@@ -1,6 +1,7 @@
 //! Leaves out what a later statement takes back, unless a statement in between may depend on it.
 
 use super::{alter_table, dropped_index, single_action};
+use crate::catalog::Catalog;
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table_name::Name;
@@ -10,6 +11,7 @@ use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, ObjectKi
 /// What a statement does that a later one can take back.
 #[derive(Clone, Copy)]
 enum Passing<'a> {
+    Default(&'a str),
     NoDefault(&'a str),
     Nullable(&'a str),
     NotNull(&'a str),
@@ -18,7 +20,7 @@ enum Passing<'a> {
 }
 
 /// The statements that are left.
-pub(super) fn of(statements: Vec<Statement>) -> Vec<Statement> {
+pub(super) fn of(statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
     let mut is_kept = vec![true; statements.len()];
     for at in 0..statements.len() {
         passing_column(&statements[at..]).into_iter().flatten().for_each(|offset| is_kept[at + offset] = false);
@@ -36,6 +38,8 @@ pub(super) fn of(statements: Vec<Statement>) -> Vec<Statement> {
         match passing {
             // A trigger of that UPDATE may insert rows, whose values count unless the column goes.
             _ if passes_update && !matches!(single_action(ending), Some((_, TableAction::DropColumn { .. }))) => {}
+            // Otherwise the old release's inserts may need it until the finish.
+            Passing::Default(column) if !is_always_written(catalog, &table, column) => {}
             // Within one file, a constraint that comes and goes is there to check the rows.
             Passing::Constraint(_) | Passing::Index(_) if ending.line.file == statement.line.file => {}
             Passing::Constraint(_) | Passing::Index(_) => (is_kept[at], is_kept[end]) = (false, false),
@@ -43,6 +47,11 @@ pub(super) fn of(statements: Vec<Statement>) -> Vec<Statement> {
         }
     }
     statements.into_iter().zip(is_kept).filter_map(|(statement, is_kept)| is_kept.then_some(statement)).collect()
+}
+
+fn is_always_written(catalog: &Catalog, table: &Name, column: &str) -> bool {
+    let mut columns = catalog.schema.tables.get(&table.key()).into_iter().flat_map(|table| &table.columns);
+    columns.any(|known| known.name == column && !known.nullable && known.default.is_none())
 }
 
 fn is_update_without_defaults(statement: &Statement) -> bool {
@@ -110,6 +119,7 @@ impl<'a> Passing<'a> {
         }
         let (table, action) = single_action(statement)?;
         let passing = match action {
+            TableAction::AlterColumn { column, change: ColumnChange::SetDefault(_) } => Self::Default(column),
             TableAction::AlterColumn { column, change: ColumnChange::DropDefault } => Self::NoDefault(column),
             TableAction::AlterColumn { column, change: ColumnChange::DropNotNull } => Self::Nullable(column),
             TableAction::AlterColumn { column, change: ColumnChange::SetNotNull } => Self::NotNull(column),
@@ -126,6 +136,7 @@ impl<'a> Passing<'a> {
         let Some((_, action)) = single_action(later).filter(|(other, _)| other == table) else { return false };
         match (self, action) {
             (Self::NoDefault(own), TableAction::AlterColumn { column, change: ColumnChange::SetDefault(_) })
+            | (Self::Default(own), TableAction::AlterColumn { column, change: ColumnChange::DropDefault })
             | (Self::Nullable(own), TableAction::AlterColumn { column, change: ColumnChange::SetNotNull })
             | (Self::NotNull(own), TableAction::AlterColumn { column, change: ColumnChange::DropNotNull })
             | (Self::NoDefault(own) | Self::NotNull(own), TableAction::DropColumn { column, .. }) => own == column,
