@@ -382,6 +382,7 @@ async fn cancellable<T>(
             work.await
         }
     };
+    busy.end().await;
     match result {
         // Interrupted, and not because anybody wanted it to end.
         Err(Error::Cancelled { database, what }) if watchdog.has_fired() && !cancel.is_cancelled() => {

@@ -22,6 +22,8 @@ const RHYTHM_MIN: Duration = Duration::from_millis(5);
 const RHYTHM_MAX: Duration = Duration::from_millis(25);
 /// Between two attempts to get a connection for watching.
 const RECONNECT: Duration = Duration::from_millis(100);
+/// For the answer to an interruption. The watching connection may have gone silent.
+const INTERRUPT_WAIT_MAX: Duration = Duration::from_secs(1);
 
 /// Watches until it is dropped.
 pub(super) struct Watchdog {
@@ -36,6 +38,8 @@ struct Shared {
     patience: Patience,
     /// Since when something is running.
     busy_since: Mutex<Option<Instant>>,
+    /// Held while an interruption is on its way.
+    interrupting: tokio::sync::Mutex<()>,
     /// It commits by itself: who waits for a table meanwhile waits for it.
     defines: AtomicBool,
     /// It is no longer wanted.
@@ -51,6 +55,12 @@ pub(super) struct Busy(Arc<Shared>);
 impl Shared {
     fn busy_since(&self) -> Option<Instant> {
         *self.busy_since.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Keeps the next statement from beginning. `None` if the one that began at `since` has ended.
+    async fn hold(&self, since: Instant) -> Option<tokio::sync::MutexGuard<'_, ()>> {
+        let held = self.interrupting.lock().await;
+        (self.busy_since() == Some(since)).then_some(held)
     }
 
     fn set_busy_since(&self, since: Option<Instant>) {
@@ -70,6 +80,12 @@ impl Busy {
     pub(super) fn interrupt(&self) {
         self.0.unwanted.store(true, Ordering::SeqCst);
     }
+
+    /// Waits for an interruption that is on its way: it would hit the next statement.
+    pub(super) async fn end(self) {
+        self.0.set_busy_since(None);
+        drop(tokio::time::timeout(INTERRUPT_WAIT_MAX, self.0.interrupting.lock()).await);
+    }
 }
 
 impl Watchdog {
@@ -79,6 +95,7 @@ impl Watchdog {
             id,
             patience: patience.clone(),
             busy_since: Mutex::default(),
+            interrupting: tokio::sync::Mutex::default(),
             defines: AtomicBool::new(false),
             unwanted: AtomicBool::new(false),
             fired: AtomicBool::new(false),
@@ -136,6 +153,7 @@ async fn watch_on(shared: &Shared, mut connection: Conn) -> Result<(), mysql_asy
             continue;
         };
         if shared.unwanted.load(Ordering::SeqCst) {
+            let Some(_held) = shared.hold(since).await else { continue };
             interrupt(shared, &mut connection).await;
             continue;
         }
@@ -155,6 +173,7 @@ async fn watch_on(shared: &Shared, mut connection: Conn) -> Result<(), mysql_asy
             || queue.is_too_long(behind, Instant::now())
             || rows.are_too_long(shared, &mut connection).await?
         {
+            let Some(_held) = shared.hold(since).await else { continue };
             shared.fired.store(true, Ordering::SeqCst);
             interrupt(shared, &mut connection).await;
             waiting_since = None;
