@@ -6,13 +6,19 @@ opened again on demand. Leases do not depend on connections, and are not affecte
 
 import os
 import threading
+import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from pathlib import Path
 
 import grpc
 
 # How long a fork waits for calls to finish before it cancels them; otherwise frequent forks would starve renewals.
 _GRACE_SECONDS = 1
+
+# How long it then waits for gRPC's threads. They stay if the application uses gRPC itself.
+_SHUTDOWN_SECONDS = 0.5
+_GRPC_THREADS = (b"event_engine", b"grpc_", b"lifeguard")
 
 _SETTINGS = [
     ("grpc.keepalive_time_ms", 10_000),
@@ -74,14 +80,34 @@ class _Channels:
             for interrupt in self._interrupts:
                 interrupt()
             self._changed.wait_for(lambda: not self._users, _GRACE_SECONDS)
+            was_connected = bool(self._open)
             while self._open:
                 self._open.popitem()[1].close()
             self._changed.wait_for(lambda: not self._users)
+            if was_connected:
+                _await_shutdown()
 
     def after_fork(self) -> None:
         with self._changed:
             self._forks -= 1
             self._changed.notify_all()
+
+
+def _await_shutdown() -> None:
+    """gRPC shuts down in the background after its last channel closes. A child would inherit the locks it holds."""
+    give_up_at, quiet_looks = time.monotonic() + _SHUTDOWN_SECONDS, 0
+    # One look can miss a thread that another has just started.
+    while quiet_looks < 2 and time.monotonic() < give_up_at:
+        time.sleep(0.005)
+        quiet_looks = 0 if _has_grpc_threads() else quiet_looks + 1
+
+
+def _has_grpc_threads() -> bool:
+    """Only Linux tells."""
+    try:
+        return any(name.read_bytes().startswith(_GRPC_THREADS) for name in Path("/proc/self/task").glob("*/comm"))
+    except OSError:
+        return True  # A thread has just ended, so look again.
 
 
 def _connect(address: str, authority: bytes | None) -> grpc.Channel:
