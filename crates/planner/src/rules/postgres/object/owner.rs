@@ -86,12 +86,12 @@ pub(crate) fn follow_other_tables(rule: &RuleContext<'_>, statement: &sql::State
     let Some(statements) = creating.filter(|_| rule.catalog.acts_for_owner) else { return };
 
     let (schema, alter) = (literal(&quote(&created.name.schema)), literal(&created.alter("OWNER TO ")));
-    // Only `pg_depend` has an index by schema: each tenant would read the tables of all others.
+    // Only `pg_depend` has an index by schema: each tenant would read the tables of all others. A tenant's ledger does not count.
     let block = sync::do_block(&format!(
         "\nDECLARE\n  other regrole := (\n    SELECT relowner FROM pg_catalog.pg_class\n    \
          WHERE oid = ANY (ARRAY(SELECT objid FROM pg_catalog.pg_depend\n        \
          WHERE refclassid = 'pg_catalog.pg_namespace'::regclass AND refobjid = to_regnamespace({schema}) AND classid = 'pg_catalog.pg_class'::regclass))\n      \
-         AND relkind IN ('r', 'p') AND NOT relispartition\n      \
+         AND relkind IN ('r', 'p') AND NOT relispartition AND relname !~ '^lockstep_'\n      \
          AND pg_has_role(relowner, 'USAGE') AND has_schema_privilege(relowner, relnamespace, 'CREATE')\n    \
          GROUP BY 1 ORDER BY count(*) DESC, pg_get_userbyid(relowner) = current_user, 1 LIMIT 1);\n\
          BEGIN\n  IF other IS NOT NULL THEN EXECUTE {alter} || other; END IF;\nEND\n"
