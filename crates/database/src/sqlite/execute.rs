@@ -3,7 +3,7 @@
 use super::analyze::Unanalysed;
 use super::ledger;
 use super::session::{Here, Session};
-use super::{Sqlite, backfill, preflight};
+use super::{Sqlite, backfill, preflight, qualified_columns};
 use crate::control::Control;
 use crate::decision::{self, Begin, Decision, decide};
 use crate::error::{Error, beginning};
@@ -130,7 +130,11 @@ fn run_all(
         if cancel.is_cancelled() {
             return Err(Error::Cancelled { database: here.place.to_owned(), what: beginning(statement) });
         }
-        rows += run_unless_undone(here, statement, undoes_unfinished_work)?;
+        if !qualified_columns::rename(here.connection, statement)
+            .map_err(|error| here.meaning(statement, &error))?
+        {
+            rows += run_unless_undone(here, statement, undoes_unfinished_work)?;
+        }
         if here.connection.is_autocommit() {
             return Err(Error::Engine {
                 database: here.place.to_owned(),

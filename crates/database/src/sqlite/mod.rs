@@ -16,6 +16,7 @@ mod ledger;
 mod normalise;
 mod preflight;
 mod probe;
+mod qualified_columns;
 mod reader;
 mod rights;
 mod sample;

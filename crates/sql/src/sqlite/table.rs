@@ -67,7 +67,7 @@ impl Definition {
     /// The same definition for the table under another name: its references to itself follow. A column may have the same name.
     pub fn renamed(&self, from: &str, to: &str) -> Option<Self> {
         let tokens = text::renamed_where(&self.text, from, to, |tokens, at| {
-            (at > 0 && tokens[at - 1].is_word("references")) || Reader::new(&tokens[at + 1..]).is_symbol(".")
+            (at > 0 && tokens[at - 1].is_word("references")) || text::is_qualifier(tokens, at)
         });
         Some(Self { table: read_table(Reader::new(&tokens))?, text: verbatim(&tokens) })
     }

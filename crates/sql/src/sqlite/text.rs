@@ -1,7 +1,7 @@
 //! SQLite's definitions are texts, as written or as introspection normalises them. Rules read and rewrite both.
 
 use crate::Kind;
-use crate::token::{Reader, Token, is_syntax};
+use crate::token::{Reader, Token, is_syntax, verbatim};
 use lockstep_core::Engine;
 
 /// Operators that normalised texts have in pieces.
@@ -61,9 +61,9 @@ pub fn is_column(expression: &str, column: &str) -> bool {
     matches!(&tokens(expression)[..], [token] if token.names(column))
 }
 
-/// The text with a column's name replaced wherever it stands, calls of a function of the same name aside.
+/// The text with a column's name replaced wherever it stands, a function or table of the same name aside.
 pub fn renamed(sql: &str, from: &str, to: &str) -> String {
-    render(&renamed_where(sql, from, to, |tokens, at| !is_syntax(tokens, at)))
+    render(&renamed_where(sql, from, to, |tokens, at| !is_syntax(tokens, at) && !is_qualifier(tokens, at)))
 }
 
 /// The tokens of a text, with a name replaced at those positions where it is meant.
@@ -75,6 +75,23 @@ pub fn renamed_where(sql: &str, from: &str, to: &str, is_meant: impl Fn(&[Token]
         }
     }
     tokens
+}
+
+/// A part of a table's definition, or the key of an index, for a table of this name. Only that name can qualify its columns.
+pub fn for_table(sql: &str, table: &str) -> String {
+    let mut tokens = tokens(sql);
+    let qualifiers = Vec::from_iter((0..tokens.len()).filter(|at| is_qualifier(&tokens, *at)));
+    if qualifiers.is_empty() {
+        return sql.to_owned();
+    }
+    qualifiers.into_iter().for_each(|at| tokens[at] = tokens[at].renamed(table));
+    verbatim(&tokens)
+}
+
+/// True when the token at this position is a table before one of its columns.
+pub fn is_qualifier(tokens: &[Token], at: usize) -> bool {
+    let is_dot = |offset: usize| tokens.get(at + offset).is_some_and(|token| token.is_symbol("."));
+    tokens[at].is_name() && is_dot(1) && !is_dot(3)
 }
 
 pub(super) fn quote(name: &str) -> String {

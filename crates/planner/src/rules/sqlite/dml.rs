@@ -21,7 +21,9 @@ pub(crate) fn plan(rule: &RuleContext<'_>, WriteRows { table, has_query, action,
     let drafts = match action {
         Write::Insert(insert) => {
             let with_revert = insert.and_then(|insert| insert_with_revert(rule, found, insert));
-            planned("insert into", with_revert).with_hazards(has_query.then_some(Hazard::InsertMissesWrites))
+            let is_in_use = |table: &String| !rule.catalog.is_created_here(table);
+            let misses_writes = has_query && touched(rule.catalog, &rule.statement.sql).iter().any(is_in_use);
+            planned("insert into", with_revert).with_hazards(misses_writes.then_some(Hazard::InsertMissesWrites))
         }
         Write::Update(update) => {
             // A second run on the same row must not give something else.

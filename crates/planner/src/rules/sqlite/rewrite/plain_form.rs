@@ -36,15 +36,18 @@ pub(super) fn of(statements: &[Statement], catalog: &Catalog) -> Option<Vec<Stat
             _ => return None,
         }
     }
-    let table = quote(&Rebuild::read(&rebuild, catalog)?.table);
+    let table = Rebuild::read(&rebuild, catalog)?.table;
     for (statement, CreateIndex { object, is_unique, key, .. }) in indexes {
         let kind = if *is_unique { "UNIQUE INDEX" } else { "INDEX" };
-        rebuild.push(
-            statement.with_sql(
-                Engine::Sqlite,
-                &format!("CREATE {kind} {} ON {table}{}", quote(&object.name), key.text),
+        rebuild.push(statement.with_sql(
+            Engine::Sqlite,
+            &format!(
+                "CREATE {kind} {} ON {}{}",
+                quote(&object.name),
+                quote(&table),
+                text::for_table(&key.text, &table)
             ),
-        );
+        ));
     }
     Some(rebuild)
 }

@@ -354,7 +354,7 @@ pub(crate) fn copied_indexes(found: &TableInfo, copy: &str, renamed: &[(&str, &s
         format!("CREATE {kind} {} ON {}{key}", quote(&name), quote(copy))
     };
     let indexes = found.table.indexes.iter().filter_map(|(name, index)| {
-        let key = CreateIndex::of(&index.definition)?.key.text;
+        let key = text::for_table(&CreateIndex::of(&index.definition)?.key.text, copy);
         let kind = if index.unique { "UNIQUE INDEX" } else { "INDEX" };
         (renamed.is_empty() || is_renamed(&key)).then(|| create(kind, name, on_new_names(key)))
     });

@@ -3,7 +3,7 @@
 pub(crate) use lockstep_sql::sqlite::column::primary_key;
 
 use crate::catalog::Catalog;
-use crate::name::{quote, quoted_list};
+use crate::name::{joined, quote, quoted_list};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::ConstraintKind::{Check, ForeignKey, PrimaryKey, Unique};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
@@ -62,7 +62,8 @@ pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> 
         return Err(refusal!(Unwritable { what: text::executable(text) }));
     }
     let options: Vec<&str> = table.options.keys().map(String::as_str).collect();
-    Ok(format!("CREATE TABLE {} ({}) {}", quote(name), parts.join(", "), options.join(", ")).trim_end().to_owned())
+    let parts = joined(parts, ", ", |part| text::for_table(&part, name));
+    Ok(format!("CREATE TABLE {} ({parts}) {}", quote(name), options.join(", ")).trim_end().to_owned())
 }
 
 /// What a column gets unless it is given a value, as it can stand after DEFAULT.

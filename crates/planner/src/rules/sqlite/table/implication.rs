@@ -14,9 +14,12 @@ pub(crate) fn is_same_constraint(one: &Constraint, other: &Constraint) -> bool {
     one.kind == other.kind && form(one) == form(other)
 }
 
-/// The tokens of a condition, without the brackets around all of it, and without the spelling of names.
+/// The tokens of a condition, without the brackets around all of it, the spelling of names, and the table before a column.
 fn condition(sql: &str) -> Vec<String> {
-    let tokens = tokens(sql);
+    let mut tokens = tokens(sql);
+    while let Some(at) = (0..tokens.len()).find(|at| text::is_qualifier(&tokens, *at)) {
+        tokens.drain(at..at + 2);
+    }
     let mut whole = Reader::new(&tokens);
     loop {
         let mut rest = whole;

@@ -19,7 +19,7 @@ use lockstep_sql::sqlite::Statement;
 use lockstep_sql::sqlite::dml::{Insert, Source, Write, WriteRows};
 use lockstep_sql::sqlite::object::{Object, ObjectKind};
 use lockstep_sql::sqlite::table::{AlterTable, Alteration, CreateTable, Definition, TableBody};
-use lockstep_sql::sqlite::text::{is_column, tokens};
+use lockstep_sql::sqlite::text::{for_table, is_column, tokens};
 use lockstep_sql::token::Token;
 
 /// A sequence that was recognised.
@@ -231,7 +231,8 @@ impl<'a> Sequence<'a> {
             }
         }
         let (values, purpose) = (self.values(&found.table, &becomes)?, format!("rebuild {found}"));
-        let create = format!("CREATE TABLE {} {}", quote(&copy_name(&found.name)), renamed.text);
+        let copy = copy_name(&found.name);
+        let create = format!("CREATE TABLE {} {}", quote(&copy), for_table(&renamed.text, &copy));
         let redefinition = Redefinition { found, becomes: &becomes, values, purpose };
         let steps = redefinition.steps_as_written(create, self.belongings)?;
 

@@ -17,7 +17,7 @@ use crate::rules::sqlite::table::copy::{
 use crate::rules::sqlite::table::definition::{edit_keys_to, keys_to, write_table};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::Table;
+use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::Phase;
 use lockstep_sql::sqlite::object::CreateTrigger;
 use lockstep_sql::sqlite::table::ColumnRename;
@@ -135,11 +135,13 @@ fn move_on(catalog: &mut Catalog, from: &str, to: &str) {
     if let Some(table) = catalog.rename_table(from, to) {
         // In an index, the same name elsewhere is that of a column, unless it qualifies one.
         let is_indexed = |tokens: &[Token], at: usize| {
-            tokens[..at].last().is_some_and(|before| before.is_word("on"))
-                || tokens.get(at + 1).is_some_and(|next| next.is_symbol("."))
+            tokens[..at].last().is_some_and(|before| before.is_word("on")) || text::is_qualifier(tokens, at)
         };
         for index in table.indexes.values_mut() {
             index.definition = render(&text::renamed_where(&index.definition, from, to, is_indexed));
+        }
+        for check in table.constraints.values_mut().filter(|one| one.kind == ConstraintKind::Check) {
+            check.definition = text::for_table(&check.definition, to);
         }
     }
     if let Some(size) = catalog.sizes.remove(from) {
