@@ -34,13 +34,13 @@ impl Cluster {
     /// # Panics
     ///
     /// When the server refuses.
-    pub async fn find_schemas(&mut self) {
+    pub async fn find_schemas(&mut self, template: &str) {
         let grant =
             "DO $$ BEGIN EXECUTE format('GRANT CREATE ON DATABASE %I TO lockstep', current_database()); END $$";
         self.sql(&node(1), grant).await;
         self.configure_with(toml::toml! {
             tenants = "*"
-            template_schema = TEMPLATE
+            template_schema = template
         });
         self.kill(&node(1));
         self.start_agent(&node(1), &[]);

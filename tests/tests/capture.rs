@@ -107,7 +107,7 @@ async fn django_tenants() {
         shop.cluster.create_schema(schema, "").await;
         shop.on_node(&manage(1, &format!("migrate_schemas --schema {schema}"))).await;
     }
-    shop.cluster.find_schemas().await;
+    shop.cluster.find_schemas("tenant_template").await;
     shop.cluster.wait_active(2).await;
 
     let said = shop.capture(&manage(3, "migrate_schemas"), FAILED).await;

@@ -64,7 +64,13 @@ impl TenantSchema {
     /// A text for people, with a tenant's schema before the names of the template's objects.
     #[must_use]
     pub fn qualify(&self, text: &str, tenant: &str) -> String {
-        text.replace(&format!("{}.", self.template), &format!("\"{tenant}\"."))
+        let qualifier = format!("{}.", self.template);
+        let is_of_name = |character: char| character.is_alphanumeric() || matches!(character, '_' | '.');
+        let qualified = |piece: &str| match piece.strip_suffix(&qualifier) {
+            Some(before) if !before.ends_with(is_of_name) => format!("{before}\"{tenant}\"."),
+            _ => piece.to_owned(),
+        };
+        text.split_inclusive(&qualifier).map(qualified).collect()
     }
 }
 

@@ -31,3 +31,11 @@ pub struct HostSchemas {
     /// Those that all tenants use.
     pub shared: Vec<String>,
 }
+
+impl HostSchemas {
+    /// True for a name that [`Self::template`] can have.
+    #[must_use]
+    pub fn is_template_name(name: &str) -> bool {
+        lockstep_sql::postgres::template::is_valid(name)
+    }
+}

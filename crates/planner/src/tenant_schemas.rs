@@ -3,6 +3,9 @@
 //! A statement is shared only if its author says so, by a schema before its names or by `SET search_path = public`. A name that the
 //! template lacks may refer to a shared table, but never changes one.
 
+mod namesakes;
+
+use self::namesakes::Namesakes;
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::name::{bare, has_word, is_listed};
@@ -11,6 +14,7 @@ use crate::wording::{Refused, refusal};
 use lockstep_core::Engine::Postgres;
 use lockstep_core::Schema;
 use lockstep_core::tenant_schema::{Part, is_in};
+use lockstep_sql::postgres::template::{is_distinct, mentions};
 use lockstep_sql::postgres::{self as sql, DEFAULT_SCHEMA, Lookup, Namespace, Query, Unqualified};
 use lockstep_sql::{Kind, pieces};
 use std::collections::{BTreeMap, BTreeSet};
@@ -76,7 +80,7 @@ impl Resolver {
             }
             let is_shared = statement.has_public_path
                 || !(is_code(statement)
-                    || has_word(&statement.sql, &template)
+                    || names_template(&statement.sql, &template)
                     || unqualified_object(statement).is_some());
             if is_shared && let Some(sql::Statement::CreateTable(create)) = statement.parsed() {
                 self.shared.insert((Namespace::Relation, create.name.name.clone()));
@@ -153,12 +157,18 @@ fn unqualified_object(statement: &Statement) -> Option<String> {
     )
 }
 
+fn names_template(sql: &str, template: &str) -> bool {
+    if is_distinct(template) { has_word(sql, template) } else { mentions(sql, template).next().is_some() }
+}
+
 /// A text in dollar quotes counts as code.
 fn has_in_string(sql: &str, word: &str) -> bool {
-    pieces(Postgres, sql).filter(|piece| piece.kind == Kind::Text && has_word(piece.text, word)).any(|piece| {
-        let body = piece.text.strip_prefix('$').and_then(|text| text.split_once('$'));
-        body.is_none_or(|(_, body)| has_in_string(body, word))
-    })
+    pieces(Postgres, sql).filter(|piece| piece.kind == Kind::Text && names_template(piece.text, word)).any(
+        |piece| {
+            let body = piece.text.strip_prefix('$').and_then(|text| text.split_once('$'));
+            body.is_none_or(|(_, body)| has_in_string(body, word))
+        },
+    )
 }
 
 /// What a statement must leave as it is: the objects of the other part.
@@ -167,14 +177,15 @@ pub(crate) struct Boundary {
     part: Part,
     others: Schema,
     schemas: usize,
+    namesakes: Option<Namesakes>,
 }
 
 impl Boundary {
     /// `catalog` is the one before the statement.
     pub(crate) fn of(statement: &Statement, catalog: &Catalog) -> Option<Self> {
         let (part, template) = (statement.part.clone()?, catalog.schema.template()?.to_owned());
-        let boundary =
-            Self { template, part, others: Schema::default(), schemas: catalog.objects("schema").count() };
+        let (schemas, namesakes) = (catalog.objects("schema").count(), Namesakes::of(&template, &catalog.schema));
+        let boundary = Self { template, part, others: Schema::default(), schemas, namesakes };
         Some(Self { others: boundary.others_in(&catalog.schema), ..boundary })
     }
 
@@ -189,12 +200,20 @@ impl Boundary {
     }
 
     /// Refuses statements that a rule took together if they cross it. `catalog` is the one after them.
-    pub(crate) fn check(&self, statements: &[Statement], catalog: &Catalog) -> Result<(), Refused> {
+    pub(crate) fn check(
+        &self,
+        statements: &[Statement],
+        drafts: &Drafts,
+        catalog: &Catalog,
+    ) -> Result<(), Refused> {
         if catalog.objects("schema").count() > self.schemas {
             return Err(Refused::SchemaBesideTenants);
         }
         if statements.iter().any(|statement| has_in_string(&statement.sql, &self.template)) {
             return Err(refusal!(TemplateInString { template: self.template }));
+        }
+        if let Some(namesakes) = &self.namesakes {
+            namesakes.check(statements, drafts, &catalog.schema)?;
         }
         let changed =
             self.others_in(&catalog.schema).differences(&self.others).pop().map(|difference| difference.owner);
@@ -207,8 +226,9 @@ impl Boundary {
         let writes = statements.iter().filter_map(Statement::parsed).flat_map(sql::Statement::writes);
         let written =
             writes.map(|write| write.table.printed()).find(|table| self.others.tables.contains_key(table));
-        let is_of_tenant =
-            statements.iter().any(|statement| is_code(statement) || has_word(&statement.sql, &self.template));
+        let is_of_tenant = statements
+            .iter()
+            .any(|statement| is_code(statement) || names_template(&statement.sql, &self.template));
         let named = statements.iter().filter(|_| !is_of_tenant).find_map(unqualified_object);
         changed.or(written).or(named).map_or(Ok(()), |object| Err(refusal!(TenantChangesShared { object })))
     }
@@ -219,14 +239,15 @@ pub(crate) fn assign_part(statement: &Statement, drafts: &mut Drafts, catalog: &
     let Some(template) = catalog.schema.template() else { return Ok(()) };
     for step in drafts.steps.iter_mut().map(|draft| &mut draft.step) {
         step.part.clone_from(&statement.part);
-        if step.part == Some(Part::Shared) && step.sql_mut().iter().any(|text| has_word(text, template)) {
+        if step.part == Some(Part::Shared) && step.sql_mut().iter().any(|text| names_template(text, template)) {
             return Err(refusal!(SharedChangeReachesTenants { object: template }));
         }
     }
     // A tenant would replace that name with its own.
     let is_namesake = |table: &&String| {
         let mut columns = catalog.schema.tables.get(*table).into_iter().flat_map(|known| &known.columns);
-        is_in(table, template)
+        is_distinct(template)
+            && is_in(table, template)
             && *table != template
             && (bare(table) == template || columns.any(|column| column.name == template))
     };

@@ -37,7 +37,7 @@ pub(crate) async fn run(tenants: usize) -> Result<()> {
     migrate("1", &["--schema", TEMPLATE])?;
     let dump = output(Command::new("pg_dump").args(["--rows-per-insert=500", "--schema", TEMPLATE, &dsn]))?;
     migrate("2", &["--schema", TEMPLATE])?;
-    cluster.find_schemas().await;
+    cluster.find_schemas(TEMPLATE).await;
     cluster.kill(&node(1));
     create_tenants(&cluster, &dump, tenants).await;
 

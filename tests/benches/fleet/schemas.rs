@@ -26,7 +26,7 @@ pub(crate) async fn run(tenants: usize, round_trip: Duration) -> Result<()> {
     let mut cluster = Cluster::start_durable(Engine::Postgres).await;
     delay::add(&mut cluster, round_trip)?;
     cluster.create_schema(TEMPLATE, &schema()).await;
-    cluster.find_schemas().await;
+    cluster.find_schemas(TEMPLATE).await;
     cluster.kill(&node(1));
     cluster.shards.create(TWIN, 1).await;
     for database in [&node(1), TWIN] {

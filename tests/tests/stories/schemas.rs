@@ -28,7 +28,7 @@ async fn start() -> Cluster {
         cluster.create_schema(schema, SCHEMA).await;
     }
     cluster.sql(&node(1), "SET ROLE shop_owner; CREATE VIEW mails AS SELECT mail FROM users").await;
-    cluster.find_schemas().await;
+    cluster.find_schemas(TEMPLATE).await;
     cluster.wait_active(3).await;
     cluster
 }
@@ -80,6 +80,45 @@ async fn an_upgrade_changes_shared_tables_once_and_each_tenant_also_a_new_one() 
     assert_eq!(count(&cluster, "pg_attribute WHERE attname IN ('email', 'plan')").await, 0);
     assert_eq!(count(&cluster, "pg_description WHERE description = 'old'").await, 4);
     assert_eq!(count(&cluster, "c.users WHERE mail = 'new'").await, 1);
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_template_may_be_called_like_a_column_or_a_value() {
+    let schema = "
+        CREATE TYPE kind AS ENUM ('template');
+        CREATE TABLE pages (id serial PRIMARY KEY, template text DEFAULT 'template', file text DEFAULT 'a', kind kind);
+        CREATE VIEW layouts AS SELECT template FROM pages;
+        INSERT INTO pages (file, kind) VALUES ('template.pages', 'template')";
+    let mut cluster =
+        Cluster::start_configured(Engine::Postgres, 1, 1, toml::toml! { clients.watch = false }).await;
+    for name in ["template", "acme"] {
+        cluster.create_schema(name, schema).await;
+    }
+    cluster.find_schemas("template").await;
+    cluster.wait_active(2).await;
+    run(&cluster, "node create early", 0).await;
+    let change = "
+        ALTER TABLE public.users ADD template text DEFAULT 'template';
+        CREATE TABLE notes (id serial PRIMARY KEY, page int REFERENCES pages);
+        ALTER TABLE pages ADD origin text DEFAULT 'template';
+        CREATE INDEX ON pages (template) WHERE kind = 'template'";
+    cluster.apply("1_notes", change, &[]).await;
+    run(&cluster, "node create late", 0).await;
+
+    for tenant in ["acme", "early", "late"] {
+        cluster.sql(&node(1), &format!("INSERT INTO {tenant}.pages DEFAULT VALUES")).await;
+        let rows = format!(
+            "{tenant}.pages WHERE template = 'template' AND origin = 'template'
+             AND (id, file) IN ((1, 'template.pages'), (2, 'a'))"
+        );
+        assert_eq!(count(&cluster, &rows).await, 2, "{tenant}");
+    }
+    assert_eq!(count(&cluster, "pg_tables WHERE tablename = 'notes' AND tableowner = 'shop_owner'").await, 4);
+
+    cluster.sql(&node(1), "COMMENT ON TABLE template.pages IS 'see template.html'").await;
+    assert!(run(&cluster, "node create last", 1).await.contains("'see template.html'"));
+    assert_eq!(count(&cluster, "pg_namespace WHERE nspname = 'last'").await, 0);
     cluster.finish().await;
 }
 
@@ -199,7 +238,7 @@ async fn tenants_share_connections_and_each_is_checked_for_itself() {
     let mut cluster =
         Cluster::start_configured(Engine::Postgres, 1, 1, toml::toml! { parallel_databases_max = 2 }).await;
     cluster.create_schema(TEMPLATE, TABLE).await;
-    cluster.find_schemas().await;
+    cluster.find_schemas(TEMPLATE).await;
     let sessions = "SELECT sessions FROM pg_stat_database WHERE datname = current_database()";
     let before = cluster.count(&node(1), sessions).await;
     let create = |number| format!("CREATE SCHEMA t{number} AUTHORIZATION shop_owner {TABLE};");

@@ -4,6 +4,7 @@ use super::sources::Values;
 use super::{Config, Error};
 use crate::logging;
 use lockstep_core::node;
+use lockstep_database::HostSchemas;
 use std::time::Duration;
 
 type Check = Result<(), String>;
@@ -20,21 +21,10 @@ pub(super) fn optional_name(given: &Option<String>) -> Check {
     given.as_deref().map_or(Ok(()), name)
 }
 
-/// They begin names of the server and of Lockstep.
-const RESERVED_PREFIXES: [&str; 8] =
-    ["current_", "information_", "lockstep_", "pg_", "search_", "session_", "set_", "to_"];
-
-/// It is replaced wherever it stands in SQL, so it must be no word of the language or of Lockstep's own.
 pub(super) fn template_schema(given: &Option<String>) -> Check {
-    let is_distinct = |name: &str| {
-        name.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_'))
-            && !name.starts_with(|first: char| first.is_ascii_digit())
-            && name.contains('_')
-            && (name.contains("template") || !RESERVED_PREFIXES.iter().any(|prefix| name.starts_with(prefix)))
-    };
     must_be(
-        given.as_deref().is_none_or(is_distinct),
-        "a name of small letters and digits with `_` in it that is no word of SQL, such as tenant_template",
+        given.as_deref().is_none_or(HostSchemas::is_template_name),
+        "a schema of its own whose name needs no quotes, such as tenant_template",
     )
 }
 

@@ -52,7 +52,7 @@ pub(super) fn draft<'a>(
         let boundary = Boundary::of(statement, catalog);
         let (taken, mut drafts) = rules::plan(target, rest, catalog);
         if let Some(boundary) = boundary {
-            drafts = drafts.and_then(|drafts| boundary.check(&rest[..taken], catalog).map(|()| drafts));
+            drafts = drafts.and_then(|drafts| boundary.check(&rest[..taken], &drafts, catalog).map(|()| drafts));
         }
         let is_compatible = rest[..taken].iter().any(|statement| statement.says(&Directive::Compatible));
         let drafts = if is_compatible { drafts.map(compatible::apply) } else { drafts };

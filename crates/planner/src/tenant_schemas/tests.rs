@@ -8,12 +8,12 @@ use lockstep_core::tenant_schema::Part;
 const TARGET: Target = Target { engine: Postgres, version: 15 };
 
 fn catalog() -> Catalog {
-    let schema = "CREATE SCHEMA tpl; CREATE TABLE plans (id int PRIMARY KEY, name text); CREATE TABLE users (id int PRIMARY KEY);
-        CREATE TYPE tpl.mood AS ENUM ('ok'); CREATE TYPE tier AS ENUM ('a');
-        CREATE TABLE tpl.users (id int PRIMARY KEY, plan int REFERENCES plans (id) ON DELETE CASCADE, mail text)";
+    let schema = "CREATE SCHEMA my_tpl; CREATE TABLE plans (id int PRIMARY KEY, name text); CREATE TABLE users (id int PRIMARY KEY);
+        CREATE TYPE my_tpl.mood AS ENUM ('ok'); CREATE TYPE tier AS ENUM ('a');
+        CREATE TABLE my_tpl.users (id int PRIMARY KEY, plan int REFERENCES plans (id) ON DELETE CASCADE, mail text)";
     let mut catalog = Catalog::of(Default::default(), Default::default());
     crate::replay(TARGET, "schema.sql", schema, &mut catalog).unwrap();
-    catalog.schema.set_template("tpl");
+    catalog.schema.set_template("my_tpl");
     catalog
 }
 
@@ -36,7 +36,7 @@ fn names_get_the_schema_in_which_a_tenant_finds_them() {
         Resolver::new(&catalog()).resolve(&mut statements);
         assert_eq!(
             Vec::from_iter(statements.iter().map(|statement| &*statement.sql)).join("; "),
-            marked.replace('@', "tpl.")
+            marked.replace('@', "my_tpl.")
         );
     }
 }
@@ -71,16 +71,16 @@ fn a_step_stays_within_one_part() {
         ),
         ("DROP TYPE IF EXISTS tier", "tenant_changes_shared"),
         ("CREATE SCHEMA reports", "schema_beside_tenants"),
-        ("ALTER TABLE users ADD a text DEFAULT 'https://tpl.example.org'", "template_in_string"),
-        ("DO $$ BEGIN UPDATE users SET mail = 'tpl'; END $$", "template_in_string"),
-        ("DO $$ BEGIN UPDATE tpl.users SET mail = ''; END $$", "tenants"),
+        ("ALTER TABLE users ADD a text DEFAULT 'https://my_tpl.example.org'", "template_in_string"),
+        ("DO $$ BEGIN UPDATE users SET mail = 'my_tpl'; END $$", "template_in_string"),
+        ("DO $$ BEGIN UPDATE my_tpl.users SET mail = ''; END $$", "tenants"),
         ("ALTER TABLE plans ADD a int", "tenant_changes_shared"),
         ("GRANT SELECT ON plans TO r", "tenant_changes_shared"),
         ("CREATE VIEW public.v AS SELECT id FROM users", "tenant_changes_shared"),
         ("UPDATE public.plans SET name = (SELECT max(mail) FROM users)", "tenant_changes_shared"),
         ("ALTER TABLE public.plans RENAME TO tariffs", "shared_change_reaches_tenants"),
         ("ALTER TABLE public.plans ALTER id TYPE bigint", "shared_change_reaches_tenants"),
-        ("SET search_path = public; DELETE FROM tpl.users", "shared_change_reaches_tenants"),
+        ("SET search_path = public; DELETE FROM my_tpl.users", "shared_change_reaches_tenants"),
     ] {
         let found = match plan(TARGET, "a.sql", "a", text, &mut catalog()) {
             Ok(plan) => {
@@ -94,5 +94,33 @@ fn a_step_stays_within_one_part() {
             Err(error) => panic!("{error}"),
         };
         assert_eq!(found, expected, "{text}");
+    }
+}
+
+#[test]
+fn a_template_may_be_called_like_a_column_or_a_value() {
+    let schema = "CREATE SCHEMA base; CREATE TABLE plans (id int PRIMARY KEY); CREATE TYPE base.kind AS ENUM ('base', 'b');
+        CREATE TABLE base.pages (id serial PRIMARY KEY, base text DEFAULT 'base', file text DEFAULT 'base.kind', kind base.kind)";
+    for (text, refusal) in [
+        ("ALTER TABLE pages RENAME base TO layout; ALTER TABLE pages ALTER id TYPE bigint", None),
+        ("CREATE INDEX ON pages (base); UPDATE pages SET base = 'base'; DROP TABLE IF EXISTS gone", None),
+        ("ALTER TABLE public.plans ADD base text DEFAULT 'base'", None),
+        ("CREATE TABLE base (id int PRIMARY KEY); ALTER TABLE pages RENAME TO sheets", None),
+        ("DROP TABLE pages; DROP TYPE kind", None),
+        ("UPDATE pages SET file = 'base.html'", Some("template_in_string")),
+        ("CREATE VIEW v AS SELECT base.id FROM pages base", Some("template_ambiguous")),
+        ("UPDATE pages SET file = $$base.html$$", Some("template_ambiguous")),
+        // The revert has the old default.
+        ("ALTER TABLE pages ALTER file SET DEFAULT ''", Some("template_ambiguous")),
+    ] {
+        let mut catalog = Catalog::of(Default::default(), Default::default());
+        crate::replay(TARGET, "schema.sql", schema, &mut catalog).unwrap();
+        catalog.schema.set_template("base");
+        match plan(TARGET, "a.sql", "a", text, &mut catalog) {
+            Err(Error::Refused { refusal: found, .. }) => {
+                assert_eq!(Some(&*found.code), refusal, "{text}: {found:?}")
+            }
+            planned => assert!(planned.is_ok() && refusal.is_none(), "{text}"),
+        }
     }
 }

@@ -266,6 +266,9 @@ messages! {
     NamedLikeTemplate { table, template }:
         "{table} or one of its columns is called {template}, which stands for each tenant's schema",
         "choose another name for it, or for the template";
+    TemplateAmbiguous { template, text }:
+        "each tenant replaces {template} with its own name, but it may not mean the template schema in {text}",
+        "use another alias or text, or give the template a name with `_`, such as tenant_template";
     TemplateInString { template }:
         "a string has the word {template}, which stands for each tenant's schema",
         "leave the schema out, or use current_schema";

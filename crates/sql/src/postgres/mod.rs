@@ -24,6 +24,7 @@ mod sequence;
 mod statement;
 mod table;
 mod table_object;
+pub mod template;
 #[cfg(test)]
 mod tests;
 mod uses;

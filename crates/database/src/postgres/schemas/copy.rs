@@ -1,11 +1,12 @@
 //! A new tenant's schema from a dump of the template. It gets the host's ledger as of that dump, and appears whole or not at all.
 
 use super::Renaming;
-use crate::error::Error;
+use crate::error::{Error, beginning};
 use crate::postgres::connect::meaning;
 use crate::postgres::{Postgres, blueprint, ledger};
 use crate::statement::quote;
 use crate::tenants::Adapter as _;
+use lockstep_sql::postgres::template::mentions;
 use tokio_postgres::Client;
 
 /// Two attempts for one name take turns; the first key is `copy` in ASCII.
@@ -61,10 +62,19 @@ impl Postgres {
         let snapshot = self.snapshot(&client, template).await?;
         let owner = ledger::read(&self.server, &client).await?.owner;
         let (tenant, renaming) = (self.server.for_tenant(name), Renaming { template, tenant: name });
+        let ambiguous = |string: String| Error::Engine {
+            database: self.server.place.clone(),
+            reason: format!(
+                "cannot copy the template: {template} may or may not mean its schema in {}; \
+                 change that text, or give the template a name with `_`, such as tenant_template",
+                beginning(&string)
+            ),
+        };
+        let for_tenant = |sql: &str| renaming.dump_to_tenant(sql).map_err(ambiguous);
 
         let load = client.transaction().await.map_err(failed)?;
         load.batch_execute(LOAD_SETTINGS).await.map_err(failed)?;
-        load.batch_execute(&renaming.dump_to_tenant(statements(&snapshot.dump))).await.map_err(failed)?;
+        load.batch_execute(&for_tenant(statements(&snapshot.dump))?).await.map_err(failed)?;
         let revoke = load.query_one(REVOKE_DEFAULTS, &[&name, &template]).await.map_err(failed)?;
         load.batch_execute(revoke.get(0)).await.map_err(failed)?;
 
@@ -74,8 +84,9 @@ impl Postgres {
             ledger::prefix(&tenant)
         );
         load.execute(&fill, &[&snapshot.ledger]).await.map_err(failed)?;
-        for (said, undo) in &snapshot.undo_log {
-            let undo = Vec::from_iter(undo.iter().map(|sql| renaming.to_tenant(sql)));
+        for (said, undo) in snapshot.undo_log.iter().filter(|(said, _)| mentions(said, template).next().is_some())
+        {
+            let undo = undo.iter().map(|sql| for_tenant(sql)).collect::<Result<Vec<_>, _>>()?;
             let insert = "INSERT INTO lockstep.changed (said, undo) VALUES ($1, $2)";
             load.execute(insert, &[&renaming.to_tenant(said), &undo]).await.map_err(failed)?;
         }

@@ -1,13 +1,13 @@
 //! Between the template's name and a tenant's.
 //!
-//! Literals and the bodies of functions hold SQL too, so the template's name is replaced wherever it stands as a word. That is safe
-//! within any quotes, because the name of a node has none.
+//! [`template`] finds the places. Replacing is safe within any quotes, because the name of a node has none.
 
 use crate::postgres::Server;
 use lockstep_core::{Engine, Schema};
 use lockstep_sql::postgres::quote_if_needed;
+use lockstep_sql::postgres::template::{self, mentions, occurrences};
 use lockstep_sql::{Kind, Piece, pieces};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The planner's tables of digests, of which each tenant needs its own.
 const DIGESTS: &str = ".\"lockstep_copied_";
@@ -27,25 +27,34 @@ impl<'a> Renaming<'a> {
 
     pub(in crate::postgres) fn to_tenant(self, sql: &str) -> String {
         let sql = sql.replace(&format!("lockstep{DIGESTS}"), &format!("{}{DIGESTS}", self.template));
+        let positions = BTreeSet::from_iter(mentions(&sql, self.template).map(|mention| mention.start));
         let printed = quote_if_needed(self.tenant);
         replace_word(&sql, self.template, |before, after| {
             let is_enclosed =
                 ['"', '\''].iter().any(|quote| before.ends_with(*quote) && after.starts_with(*quote));
-            Some(if is_enclosed { self.tenant } else { &printed })
+            positions.contains(&before.len()).then_some(if is_enclosed { self.tenant } else { &printed })
         })
     }
 
-    /// As [`Renaming::to_tenant`]. Values of rows are no SQL, and get the name without quotes.
-    pub(super) fn dump_to_tenant(self, dump: &str) -> String {
-        let (mut renamed, mut first_word) = (String::with_capacity(dump.len()), None);
+    /// As [`Renaming::to_tenant`], for SQL that the planner has not checked. The error is an [ambiguous](template::ambiguous_strings) string.
+    ///
+    /// Values of rows are no SQL. They get the tenant's name without quotes, and only for a [distinct](template::is_distinct) name.
+    pub(super) fn dump_to_tenant(self, dump: &str) -> Result<String, String> {
+        let in_rows = template::is_distinct(self.template).then_some(self.tenant);
+        let of_sql = |sql: &str| {
+            template::ambiguous_strings(sql, self.template).pop().map_or_else(|| Ok(self.to_tenant(sql)), Err)
+        };
+        let (mut renamed, mut sql, mut first_word) = (String::with_capacity(dump.len()), String::new(), None);
         for Piece { kind, text, .. } in pieces(Engine::Postgres, dump) {
             first_word = first_word.or((kind == Kind::Word).then_some(text)).filter(|_| text != ";");
-            match kind == Kind::Text && first_word == Some("INSERT") {
-                true => renamed.push_str(&replace_word(text, self.template, |_, _| Some(self.tenant))),
-                false => renamed.push_str(&self.to_tenant(text)),
+            if kind == Kind::Text && first_word == Some("INSERT") {
+                renamed.push_str(&of_sql(&std::mem::take(&mut sql))?);
+                renamed.push_str(&replace_word(text, self.template, |_, _| in_rows));
+            } else {
+                sql.push_str(text);
             }
         }
-        renamed
+        Ok(renamed + &of_sql(&sql)?)
     }
 
     /// A tenant may be called like anything, so its name counts only before another name, and in a function's search path.
@@ -97,14 +106,10 @@ impl<'a> Renaming<'a> {
 
 /// `replacement` gets the texts before and after each place where the word stands whole.
 fn replace_word<'a>(text: &str, word: &str, replacement: impl Fn(&str, &str) -> Option<&'a str>) -> String {
-    let is_letter = |character: char| character.is_alphanumeric() || character == '_';
     let (mut replaced, mut copied) = (String::with_capacity(text.len()), 0);
-    for (start, _) in text.match_indices(word) {
+    for start in occurrences(text, word) {
         let (before, after) = (&text[..start], &text[start + word.len()..]);
-        if !before.ends_with(is_letter)
-            && !after.starts_with(is_letter)
-            && let Some(new) = replacement(before, after)
-        {
+        if let Some(new) = replacement(before, after) {
             replaced.extend([&text[copied..start], new]);
             copied = start + word.len();
         }
@@ -118,31 +123,34 @@ mod tests {
 
     #[test]
     fn the_template_stands_for_the_tenant_within_any_quotes() {
-        let renaming = Renaming { template: "tpl", tenant: "A-1" };
+        let renaming = Renaming { template: "my_tpl", tenant: "A-1" };
         assert_eq!(
             renaming
-                .to_tenant(r#"tpl.a "tpl"."b" 'tpl.c' 'tpl' SCHEMA tpl; sync_tpl_a lockstep."lockstep_copied_a""#),
-            r#""A-1".a "A-1"."b" '"A-1".c' 'A-1' SCHEMA "A-1"; sync_tpl_a "A-1"."lockstep_copied_a""#
+                .to_tenant(r#"my_tpl.a "my_tpl"."b" 'my_tpl.c' 'my_tpl' SCHEMA my_tpl; sync_my_tpl_a lockstep."lockstep_copied_a""#),
+            r#""A-1".a "A-1"."b" '"A-1".c' 'A-1' SCHEMA "A-1"; sync_my_tpl_a "A-1"."lockstep_copied_a""#
         );
     }
 
     #[test]
     fn rows_of_a_dump_get_the_bare_name() {
         assert_eq!(
-            Renaming { template: "tpl", tenant: "A-1" }
-                .dump_to_tenant("-- a\nINSERT INTO tpl.a VALUES ('tpl.example.org'); SELECT setval('tpl.s', 1);"),
+            Renaming { template: "my_tpl", tenant: "A-1" }
+                .dump_to_tenant(
+                    "-- a\nINSERT INTO my_tpl.a VALUES ('my_tpl.example.org'); SELECT setval('my_tpl.s', 1);"
+                )
+                .unwrap(),
             "-- a\nINSERT INTO \"A-1\".a VALUES ('A-1.example.org'); SELECT setval('\"A-1\".s', 1);"
         );
     }
 
     #[test]
     fn a_tenant_may_be_called_like_a_table_or_a_value() {
-        let renaming = Renaming { template: "tpl", tenant: "shop" };
+        let renaming = Renaming { template: "my_tpl", tenant: "shop" };
         assert_eq!(
             renaming.to_template(
                 "shop.shop \"shop\".a public.shop.id 'shop' 'a@shop.org'\n SET search_path TO 'shop', 'public'"
             ),
-            "tpl.shop tpl.a public.shop.id 'shop' 'a@shop.org'\n SET search_path TO 'tpl', 'public'"
+            "my_tpl.shop my_tpl.a public.shop.id 'shop' 'a@shop.org'\n SET search_path TO 'my_tpl', 'public'"
         );
     }
 }
