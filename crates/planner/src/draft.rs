@@ -2,6 +2,7 @@
 
 use crate::name;
 use crate::rules::cascade::Cascade;
+use crate::rules::outline::KeyRules;
 use crate::script::Statement;
 use crate::wording::Hazard;
 use crate::wording::Notice;
@@ -218,6 +219,8 @@ pub(crate) struct Draft {
     pub(crate) begins: Option<Begins>,
     /// The table that the foreign key of its `effect` points at.
     pub(crate) parent: Option<String>,
+    /// Of the valid foreign key that it adds or drops.
+    pub(crate) key_rules: Option<KeyRules>,
     /// What it is for.
     pub(crate) role: Option<Role>,
     /// Set when it does nothing but build or drop one index of a table in use.
@@ -235,6 +238,8 @@ pub(crate) enum Finish {
     NotNull { table: String, column: String },
     /// It drops the default of a column.
     NoDefault { table: String, column: String, is_nullable: bool },
+    /// It ends the value that MariaDB or MySQL puts into a required column for older releases, which leave it out.
+    Placeholder { table: String, column: String },
     /// It ends the filling of columns that older releases leave out.
     Fill { table: String, columns: Vec<String> },
     /// It drops the view that has the old name of a table.
@@ -256,6 +261,8 @@ pub(crate) enum Finish {
 pub(crate) struct IndexWork {
     pub(crate) name: String,
     pub(crate) is_unique: bool,
+    /// True when another key makes the same columns unique.
+    pub(crate) is_redundant: bool,
     pub(crate) is_drop: bool,
 }
 
@@ -375,6 +382,7 @@ impl Draft {
             statements: BTreeSet::new(),
             begins: None,
             parent: None,
+            key_rules: None,
             role: None,
             index: None,
             finish: None,
@@ -695,7 +703,7 @@ impl Drafts {
     }
 
     /// True when a statement has the word, in whatever case.
-    fn mentions(&self, word: &str) -> bool {
+    pub(crate) fn mentions(&self, word: &str) -> bool {
         // Lockstep's own blocks and queries of the server's catalog are full of words that are no columns.
         let says =
             |text: &String| name::first_word(text) != "do" && !guard::is_query(text) && name::has_word(text, word);

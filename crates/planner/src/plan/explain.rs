@@ -75,7 +75,8 @@ impl Explained {
 }
 
 fn drops_unique_index_late(draft: &Draft) -> bool {
-    draft.step.phase == Phase::Contract && draft.index.as_ref().is_some_and(|work| work.is_drop && work.is_unique)
+    draft.step.phase == Phase::Contract
+        && draft.index.as_ref().is_some_and(|work| work.is_drop && work.is_unique && !work.is_redundant)
 }
 
 fn messages(prevented: &[Hazard], hazards: &[Hazard], notices: &[Notice]) -> Vec<Message> {

@@ -8,6 +8,7 @@ mod candidate;
 mod compatible;
 mod data_hazards;
 mod drafting;
+mod exchanged_keys;
 mod explain;
 mod graph;
 mod insert_runs;

@@ -7,6 +7,7 @@ use super::access::{Access, ColumnEdit, Edit};
 use super::arrange::{self, Placed};
 use crate::draft::{Begins, Draft, Drafted, Drafts, Finish, Role, Swap};
 use crate::rules::outline::Rights;
+use crate::wording::Hazard;
 use lockstep_core::footprint::{Claim, Footprint, Object};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 
@@ -338,6 +339,17 @@ impl<'a> Operation<'a> {
                 let nullability = &[Edit::AllowsNull, Edit::ForbidsNull];
                 edits_only(&|edit| edit.table == *table && edit.column == *column, nullability)
                     && !may_use_default
+                    && !self.replaces(table)
+                    && !copies(table)
+            }
+            Finish::Placeholder { table, column } => {
+                // A key or check of the column could reject every insert of the old release.
+                let rejects =
+                    |hazard| matches!(hazard, &Hazard::DuplicatesFail { .. } | &Hazard::ViolationsFail { .. });
+                let constrains = self.drafts.hazards.iter().any(rejects) && self.drafts.mentions(column);
+                edits_only(&|edit| edit.table == *table && edit.column == *column, &[])
+                    && !constrains
+                    && !(self.access.says_default && writes("data", table, column))
                     && !self.replaces(table)
                     && !copies(table)
             }

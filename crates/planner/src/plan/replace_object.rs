@@ -5,6 +5,7 @@ use crate::draft::{Draft, Drafts, Effect, Object, Role, add_missing, one_by_one,
 use crate::name;
 use crate::plan::arrange::merge;
 use crate::plan::drafting::Refusals;
+use crate::plan::exchanged_keys;
 use crate::plan::narrowed_view::Narrowing;
 use crate::script::{Directive, Statement};
 use crate::wording::{hazard, refusal};
@@ -42,6 +43,7 @@ pub(super) fn join(
         };
         if let Some(end) = end(&steps[at..]) {
             let narrowing = narrowing_among(&steps[at..=at + end]);
+            exchanged_keys::excuse(drafted, &steps[at..=at + end]);
             let (last, group) = (steps[at + end].0, steps.drain(at..=at + end).map(|(_, draft)| draft).collect());
             let mut exchange = exchanged(engine, group);
             if let Some(narrowing) = narrowing {

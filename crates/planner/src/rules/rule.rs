@@ -125,7 +125,12 @@ impl<D: Dialect> TableInfo<D> {
 
     /// The build of one of its indexes. `None` when nobody uses the table.
     pub(crate) fn building(&self, index: &str, is_unique: bool) -> Option<IndexWork> {
-        (!self.is_new).then(|| IndexWork { name: index.to_owned(), is_unique, is_drop: false })
+        (!self.is_new).then(|| IndexWork {
+            name: index.to_owned(),
+            is_unique,
+            is_redundant: false,
+            is_drop: false,
+        })
     }
 
     /// The same for a drop.

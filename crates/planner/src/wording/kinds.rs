@@ -247,6 +247,10 @@ impl Hazard {
                 "code changes rows under the old release, misses its later writes, and is not reverted in job",
                 name,
             ),
+            Self::KeyActionStarts { name, table, action, .. } => of(
+                "the running release is bound by a new ON DELETE action of",
+                &format!("{name} of {table} ({action})"),
+            ),
             Self::KeyActionsStop { name } => of("ON DELETE and ON UPDATE actions stop for", name),
             Self::NullUntilRefilled { column } => {
                 of("the old release inserts NULL, and the finish fills every NULL, in", column)

@@ -230,7 +230,8 @@ pub enum ReferentialAction {
 }
 
 impl ReferentialAction {
-    fn sql(self) -> &'static str {
+    /// As it follows `ON DELETE`.
+    pub fn sql(self) -> &'static str {
         match self {
             Self::Cascade => "CASCADE",
             Self::SetNull => "SET NULL",

@@ -5,6 +5,7 @@ use crate::name::joined;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE, ONLINE};
 use crate::rules::mysql::schema;
+use crate::rules::outline::KeyRules;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{hazard, notice, refusal};
 use lockstep_core::Engine;
@@ -115,12 +116,22 @@ pub(crate) fn add_foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, key
         .with_precondition(orphans.clone())
         .goes_through(found.rows)
         .why(why);
+    let added = Draft { key_rules: Some(rules(key)), ..added };
     let proven = Draft::proof(format!("prove {name} of {found}"), vec![orphans]).goes_through(found.rows)
         .why("Rows that came in between the first look and the key are looked at again; the step fails where one has no parent.");
     Ok(on(found, vec![added.can_follow_release(), proven.can_follow_release()])
         .touching([key.target.clone()])
         .instead_of(COPY.rewriting(found, found.rows))
         .with_hazard(hazard!(ForeignKeyUnchecked { name })))
+}
+
+fn rules(key: &ForeignKey) -> KeyRules {
+    KeyRules {
+        parent: key.target.clone(),
+        on_delete: key.on_delete.map(|action| action.sql().to_owned()).unwrap_or_default(),
+        follows_deletes: key.on_delete.is_some(),
+        rest: ForeignKey { on_delete: None, ..key.named("") }.adding(),
+    }
 }
 
 /// DROP FOREIGN KEY, DROP CONSTRAINT and DROP CHECK, with what the catalog has under the name.
@@ -144,11 +155,11 @@ pub(crate) fn drop_known(
                 .as_ref()
                 .and_then(|key| key.on_delete.or(key.on_update))
                 .map(|_| hazard!(KeyActionsStop { name }));
-            let target = key.map(|key| key.target);
+            let (key_rules, target) = (key.as_ref().map(rules), key.map(|key| key.target));
             let step = dropped(Algorithm::NoCopy, unchecked(rule, &found.name, &again))
                 .drops_object("constraint", name, Some(&found.name))
                 .holds_all(target.iter().filter(|target| **target != found.name), EXCLUSIVE);
-            Ok(on(found, vec![step])
+            Ok(on(found, vec![Draft { key_rules, ..step }])
                 .touching(target)
                 .with_hazard(hazard!(RollbackUnchecked { name }))
                 .with_hazards(stops))

@@ -1,13 +1,13 @@
 //! ADD COLUMN: the server notes the column in its catalog only; values, keys and references come after.
 
-use crate::draft::Draft;
+use crate::draft::{Draft, Drafts};
 use crate::rules::mysql::column::{self, fill, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::{apply_clause, constraint, index, schema};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::{backfill, unknown_objects};
-use crate::wording::{Refused, hazard, notice, refusal};
+use crate::wording::{Hazard, Refused, hazard, notice, refusal};
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::text::quote;
@@ -77,18 +77,38 @@ fn added(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Draft {
 /// release write, until there are none.
 fn with_implicit(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Planned {
     let shown = found.display_name(&new.name);
-    let value = types::implicit(rule.target.engine, &new.data_type);
-    let value = value.ok_or_else(|| refusal!(NeedsBackfill { column: shown, quoted: quote(&new.name) }))?;
-    let why = "With a default for as long as clients may leave the column out; the server notes both in its catalog, and writes no row.";
-    let add = added(rule, found, &NewColumn { default: Some(value.clone()), ..new.clone() }).why(why);
-    let clauses = [None, Some(&*value)].map(|default| column::defaulting(&new.name, default));
-    let strict = rule.instant(found, format!("no default for {shown}"), Phase::Contract, clauses);
-    let strict = strict.why("No client is left that leaves the column out.").restored_at_once();
-    let drafts = on(found, vec![add, fill::written(&shown), strict]).instead_of(EXCLUSIVE.on(found));
-    Ok(drafts.with_hazards([
+    let (value, drafts) = match types::implicit(rule.target.engine, &new.data_type) {
+        Some(value) => (value.clone(), by_default(rule, found, new, &value)),
+        None if column::is_blob(&new.data_type) => {
+            let value = if new.data_type == "json" { "'null'" } else { "''" };
+            (value.to_owned(), by_triggers(rule, found, new, value)?)
+        }
+        None => return Err(refusal!(NeedsBackfill { column: shown, quoted: quote(&new.name) })),
+    };
+    Ok(drafts.instead_of(EXCLUSIVE.on(found)).with_hazards([
         hazard!(BreaksOmittingClients { column: shown }),
         hazard!(ImplicitValue { value, quoted: quote(&new.name) }),
     ]))
+}
+
+fn by_default(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, value: &str) -> Drafts {
+    let shown = found.display_name(&new.name);
+    let why = "With a default for as long as clients may leave the column out; the server notes both in its catalog, and writes no row.";
+    let add = added(rule, found, &NewColumn { default: Some(value.to_owned()), ..new.clone() }).why(why);
+    let clauses = [None, Some(value)].map(|default| column::defaulting(&new.name, default));
+    let strict = rule.instant(found, format!("no default for {shown}"), Phase::Contract, clauses);
+    let strict = strict.why("No client is left that leaves the column out.").restored_at_once();
+    on(found, vec![add, fill::written(&shown), strict.finishes(fill::placeholder(found, &new.name))])
+}
+
+/// MySQL would copy the table to add a text, a blob or JSON with a default.
+fn by_triggers(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, value: &str) -> Planned {
+    let mut drafts = filled(rule, found, new, value)?;
+    drafts.hazards.retain(|hazard| !matches!(hazard, Hazard::FilledValueGoesStale { .. }));
+    for draft in drafts.steps.iter_mut().skip_while(|draft| draft.step.phase != Phase::SwitchWrites) {
+        draft.finish = Some(fill::placeholder(found, &new.name));
+    }
+    Ok(drafts)
 }
 
 /// First without values; then they come in batches.
@@ -116,7 +136,8 @@ fn filled(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, expression
         hazards.push(hazard!(FilledValueGoesStale { column: shown }));
         hazards.extend(backfill::gaps(&shown, expression));
         hazards.extend(shadow::implicit_defaults(found));
-        steps.extend(fill::steps(rule, &with, new, expression, Some(Action::Nothing))?);
+        let in_place = NewColumn { position: None, ..new.clone() };
+        steps.extend(fill::steps(rule, &with, &in_place, expression, Some(Action::Nothing))?);
     } else {
         steps.extend([fill::written(&shown), fill::backfill(&with, &new.name, expression)?.can_follow_release()]);
     }

@@ -188,7 +188,9 @@ pub(crate) fn default(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str,
         return Ok(on(found, vec![changed]));
     }
     // Clients that leave the column out would fail, or write NULL.
-    Ok(on(found, vec![fill::written(&shown), changed.in_contract()])
+    let mut changed = changed.in_contract();
+    changed.finish = (!there.nullable).then(|| fill::placeholder(found, &there.name));
+    Ok(on(found, vec![fill::written(&shown), changed])
         .instead_of(EXCLUSIVE.on(found))
         .with_hazards((!there.nullable).then(|| hazard!(BreaksOmittingClients { column: shown })))
         .of_columns(&[&there.name]))

@@ -2,7 +2,7 @@
 //! write it themselves, then it becomes NOT NULL.
 
 use crate::catalog::column::Attributes;
-use crate::draft::{Draft, switch};
+use crate::draft::{Draft, Finish, switch};
 use crate::name::joined;
 use crate::rules::mysql::column::{as_restored, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
@@ -38,6 +38,11 @@ pub(crate) fn steps(
 /// After this step every client writes the column.
 pub(crate) fn written(shown: &str) -> Draft {
     switch(Phase::SwitchWrites, format!("write {shown}"))
+}
+
+/// See [`Finish::Placeholder`].
+pub(crate) fn placeholder(found: &TableInfo, column: &str) -> Finish {
+    Finish::Placeholder { table: found.to_string(), column: column.to_owned() }
 }
 
 /// Makes a column NOT NULL: no row may have NULL by then, and nobody may write one.

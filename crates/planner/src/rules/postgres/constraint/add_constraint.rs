@@ -5,7 +5,7 @@ use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, Drafts, Mode, Role, assertion, one_by_one, step};
 use crate::name::{joined, quote};
 use crate::rules::postgres::column::not_null;
-use crate::rules::postgres::constraint::foreign_key::ForeignKey;
+use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey};
 use crate::rules::postgres::constraint::replace_key::{self, Incoming, Key};
 use crate::rules::postgres::constraint::{
     self, NewConstraint, add_not_null, columns_of, drop_constraint, not_null_constraint, partitioned,
@@ -13,7 +13,7 @@ use crate::rules::postgres::constraint::{
 use crate::rules::postgres::dialect::{
     self, ACCESS_EXCLUSIVE, RuleContext, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, TableInfo, clause,
 };
-use crate::rules::postgres::index::{build, partition_index};
+use crate::rules::postgres::index::{build, partition_index, uniqueness};
 use crate::rules::postgres::table_name::has_own_index;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::Refused::{self, Unreadable};
@@ -112,7 +112,8 @@ fn validated_later(found: &TableInfo, new: &NewConstraint, lock: Mode, holds: As
         .with_precondition(holds)
         .makes("constraint", &new.name, Some(&found.name.key()))
         .why("From here on the server checks rows as they are written; it looks at no other row.");
-    let add = Draft { parent: parent.map(ToString::to_string), ..add.can_follow_release() };
+    let key_rules = foreign_key::rules(&new.definition);
+    let add = Draft { parent: parent.map(ToString::to_string), key_rules, ..add.can_follow_release() };
     let drafts = on(found, vec![add, validation(found, &new.name, &new.definition)]).touching(parent);
     drafts.instead_of(lock.scanning(found, found.rows)).with_new_rule(
         hazard!(ViolationsFail { name: new.name }),
@@ -238,10 +239,17 @@ fn key(rule: &RuleContext<'_>, found: &TableInfo, new: &NewConstraint, outgoing:
     steps.push(built.with_precondition(assertion(format!("no two rows are equal by {}", new.name), duplicates)));
     steps.extend(swap);
     let is_plain = new.kind == ConstraintKind::Unique && outgoing.is_empty() && partitions.is_empty();
-    Ok(on(found, steps)
+    let drafts = on(found, steps)
         .of_index(found.building(&new.name, true).filter(|_| is_plain))
-        .instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows))
-        .with_new_rule(hazard!(DuplicatesFail { key: new.name }), found, key_columns(new)))
+        .instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows));
+    let is_required = |column: &String| found.column(column).is_ok_and(|known| !known.nullable);
+    let ignores_null = !key_columns(new).is_empty() || new.columns.iter().all(is_required);
+    // A deferrable key on the same columns makes upserts fail.
+    let is_immediate = Checking::of(&new.definition).deferral.is_none();
+    if ignores_null && is_immediate && uniqueness::has_key(&found.table, &new.columns) {
+        return Ok(drafts);
+    }
+    Ok(drafts.with_new_rule(hazard!(DuplicatesFail { key: new.name }), found, key_columns(new)))
 }
 
 /// The index is built while the old keys are in force.

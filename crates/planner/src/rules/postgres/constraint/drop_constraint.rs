@@ -74,6 +74,7 @@ pub(crate) fn dropped(catalog: &Catalog, found: &TableInfo, name: &str, known: &
         .drops_object("constraint", name, Some(&found.name.key()))
         .why("Less is checked from here on: no row is looked at.");
     step.parent = target_of(known).map(|target| target.key());
+    step.key_rules = foreign_key::rules(&known.definition);
     if known.kind == ConstraintKind::PrimaryKey && !found.is_new {
         step.require([dependents::key_is_unpublished(found)]);
     }

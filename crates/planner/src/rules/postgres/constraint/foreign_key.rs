@@ -1,7 +1,8 @@
 //! Foreign keys as the server prints them: only here is such a text taken apart.
 
 use crate::catalog::Catalog;
-use crate::catalog::postgres::outside_quotes;
+use crate::catalog::postgres::{Checking, outside_quotes};
+use crate::rules::outline::KeyRules;
 use crate::rules::postgres::constraint::list;
 use crate::rules::postgres::constraint::partitioned::{self, Part};
 use crate::rules::postgres::dialect::{RuleContext, TableInfo};
@@ -54,6 +55,20 @@ impl<'a> ForeignKey<'a> {
     pub(crate) fn follows_deletes(&self) -> bool {
         self.rules.contains(" ON DELETE CASCADE") || self.rules.contains(" ON DELETE SET ")
     }
+}
+
+/// `None` for the definition of another constraint, and of a key that some rows may violate.
+pub(crate) fn rules(definition: &str) -> Option<KeyRules> {
+    const ON_DELETE: &str = " ON DELETE ";
+    let Checking { bare, deferral, is_valid: true, .. } = Checking::of(definition) else { return None };
+    let key = ForeignKey::read(bare)?;
+    let (rest, on_delete) = bare.split_at(outside_quotes(bare, ON_DELETE).unwrap_or(bare.len()));
+    Some(KeyRules {
+        parent: key.target.to_owned(),
+        on_delete: on_delete.trim_start_matches(ON_DELETE).to_owned(),
+        follows_deletes: key.follows_deletes(),
+        rest: format!("{rest}{}", deferral.unwrap_or_default()),
+    })
 }
 
 /// The tables that a table's foreign keys point at.

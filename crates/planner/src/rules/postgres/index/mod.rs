@@ -4,10 +4,11 @@ pub(crate) mod alter_index;
 pub(crate) mod build;
 mod own_partitions;
 pub(crate) mod partition_index;
+pub(crate) mod uniqueness;
 
 use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::{Catalog, Known};
-use crate::draft::{Draft, Drafts, Role, assertion, one_by_one, step};
+use crate::draft::{Draft, Drafts, IndexWork, Role, assertion, one_by_one, step};
 use crate::rules::postgres::constraint::{self, foreign_key};
 use crate::rules::postgres::dialect::{
     ACCESS_EXCLUSIVE, RuleContext, SHARE, SHARE_UPDATE_EXCLUSIVE, TableInfo, clause, is_key,
@@ -117,7 +118,7 @@ fn drafts(
     let duplicates = duplicates_of(&found.name, &keys, condition, written.nulls_distinct);
     step.require(written.is_unique.then(|| assertion(format!("no two rows are equal by {index}"), duplicates)));
     let mut drafts = on(found, vec![step]);
-    if written.is_unique {
+    if written.is_unique && !uniqueness::has_equal_key(&found.table, made) {
         let columns = written.keys.iter().map(|key| match &key.expression.kind {
             ExpressionKind::Name(column) if written.nulls_distinct => Some(column.clone()),
             _ => None,
@@ -160,6 +161,7 @@ fn drop_known(rule: &mut RuleContext<'_>, found: &TableInfo, index: &Name, known
     partition_index::refuse_part(rule, found, index)?;
     let partitions = partition_index::partitions(rule, found)?;
     rule.table_mut(found).indexes.remove(&index.name);
+    let is_redundant = uniqueness::has_equal_key(rule.table_mut(found), known);
     let name = format!("drop index {index}");
     let why = "Dropped online. Queries that used it may be slow from here on; a rollback builds it again.";
     let online = |step: Draft| step.holds(found, SHARE_UPDATE_EXCLUSIVE).why(why);
@@ -182,8 +184,8 @@ fn drop_known(rule: &mut RuleContext<'_>, found: &TableInfo, index: &Name, known
     }
     Ok(on(found, vec![step])
         .instead_of((!found.is_new).then(|| ACCESS_EXCLUSIVE.on(found)))
-        .with_hazards(known.unique.then(|| hazard!(OnConflictFails { name: index })))
-        .of_index(found.dropping(&index.name, known.unique))
+        .with_hazards((known.unique && !is_redundant).then(|| hazard!(OnConflictFails { name: index })))
+        .of_index(found.dropping(&index.name, known.unique).map(|work| IndexWork { is_redundant, ..work }))
         .freeing([index.name.clone()])
         .touching(partitions))
 }

@@ -1,0 +1,10 @@
+-- A foreign key that stops following updates rejects more writes.
+-- hazard: violations_fail
+CREATE TABLE teams (id int PRIMARY KEY);
+CREATE TABLE members (id int PRIMARY KEY, team int);
+ALTER TABLE members ADD CONSTRAINT of_team FOREIGN KEY (team) REFERENCES teams (id) ON UPDATE CASCADE;
+INSERT INTO teams VALUES (1), (2);
+INSERT INTO members VALUES (1, 1), (2, 2);
+-- file
+ALTER TABLE members DROP CONSTRAINT of_team;
+ALTER TABLE members ADD CONSTRAINT of_team FOREIGN KEY (team) REFERENCES teams (id) ON DELETE CASCADE;
