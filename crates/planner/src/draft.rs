@@ -2,7 +2,6 @@
 
 use crate::name;
 use crate::rules::cascade::Cascade;
-use crate::rules::outline::KeyRules;
 use crate::script::Statement;
 use crate::wording::Hazard;
 use crate::wording::Notice;
@@ -254,6 +253,18 @@ pub(crate) enum Finish {
     RetiredTable,
     /// It belongs to a DELETE of rows that the old release may need.
     DeleteRows,
+}
+
+/// A foreign key, for comparison with the one that replaces it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct KeyRules {
+    pub(crate) parent: String,
+    /// What follows `ON DELETE`. Empty for the default.
+    pub(crate) on_delete: String,
+    /// True when that action deletes or changes rows.
+    pub(crate) follows_deletes: bool,
+    /// The definition without its name and its `ON DELETE` clause.
+    pub(crate) rest: String,
 }
 
 /// The build or the drop of an index.

@@ -209,11 +209,11 @@ impl Boundary {
         if catalog.objects("schema").count() > self.schemas {
             return Err(Refused::SchemaBesideTenants);
         }
-        if statements.iter().any(|statement| has_in_string(&statement.sql, &self.template)) {
-            return Err(refusal!(TemplateInString { template: self.template }));
-        }
         if let Some(namesakes) = &self.namesakes {
             namesakes.check(statements, drafts, &catalog.schema)?;
+        }
+        if statements.iter().any(|statement| has_in_string(&statement.sql, &self.template)) {
+            return Err(refusal!(TemplateInString { template: self.template }));
         }
         let changed =
             self.others_in(&catalog.schema).differences(&self.others).pop().map(|difference| difference.owner);

@@ -17,6 +17,7 @@ class Mlflow(Application):
     hazards = (
         "absent_meanwhile",
         "approval",
+        "key_action_starts",
         "new_key_blocks_deletes",
         "prepared_result_type",
         "prepared_select_all",

@@ -88,7 +88,7 @@ async fn a_template_may_be_called_like_a_column_or_a_value() {
     let schema = "
         CREATE TYPE kind AS ENUM ('template');
         CREATE TABLE pages (id serial PRIMARY KEY, template text DEFAULT 'template', file text DEFAULT 'a', kind kind);
-        CREATE VIEW layouts AS SELECT template FROM pages;
+        CREATE VIEW files AS SELECT file AS template FROM pages;
         INSERT INTO pages (file, kind) VALUES ('template.pages', 'template')";
     let mut cluster =
         Cluster::start_configured(Engine::Postgres, 1, 1, toml::toml! { clients.watch = false }).await;
@@ -104,12 +104,16 @@ async fn a_template_may_be_called_like_a_column_or_a_value() {
         ALTER TABLE pages ADD origin text DEFAULT 'template';
         CREATE INDEX ON pages (template) WHERE kind = 'template'";
     cluster.apply("1_notes", change, &[]).await;
+    run(&cluster, "release add shop 1", 0).await;
+    run(&cluster, "release deployed shop 1", 0).await;
+    cluster.apply("2_layout", "ALTER TABLE pages RENAME template TO layout", &["--detach"]).await;
+    wait_blocker(&cluster, "shop").await;
     run(&cluster, "node create late", 0).await;
 
     for tenant in ["acme", "early", "late"] {
         cluster.sql(&node(1), &format!("INSERT INTO {tenant}.pages DEFAULT VALUES")).await;
         let rows = format!(
-            "{tenant}.pages WHERE template = 'template' AND origin = 'template'
+            "{tenant}.pages WHERE template = 'template' AND layout = template AND origin = 'template'
              AND (id, file) IN ((1, 'template.pages'), (2, 'a'))"
         );
         assert_eq!(count(&cluster, &rows).await, 2, "{tenant}");

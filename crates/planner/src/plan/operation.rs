@@ -313,6 +313,7 @@ impl<'a> Operation<'a> {
         };
         let writes =
             |kind: &str, table: &str, name: &str| claims(kind, table, name).is_some_and(|claim| claim.writes);
+        let sets_default = |table: &str, column: &str| self.access.says_default && writes("data", table, column);
         // `LIKE` would copy the default or the nullability that the column has for now.
         let copies = |table: &str| {
             self.drafts.steps.iter().any(|draft| draft.creates.is_some())
@@ -334,8 +335,7 @@ impl<'a> Operation<'a> {
                     && !self.replaces(table)
             }
             Finish::NoDefault { table, column, is_nullable } => {
-                let sets_default = self.access.says_default && writes("data", table, column);
-                let may_use_default = *is_nullable && (writes("rows", table, "") || sets_default);
+                let may_use_default = *is_nullable && (writes("rows", table, "") || sets_default(table, column));
                 let nullability = &[Edit::AllowsNull, Edit::ForbidsNull];
                 edits_only(&|edit| edit.table == *table && edit.column == *column, nullability)
                     && !may_use_default
@@ -349,7 +349,7 @@ impl<'a> Operation<'a> {
                 let constrains = self.drafts.hazards.iter().any(rejects) && self.drafts.mentions(column);
                 edits_only(&|edit| edit.table == *table && edit.column == *column, &[])
                     && !constrains
-                    && !(self.access.says_default && writes("data", table, column))
+                    && !sets_default(table, column)
                     && !self.replaces(table)
                     && !copies(table)
             }

@@ -103,15 +103,3 @@ impl KeyOutline {
         }
     }
 }
-
-/// A foreign key, for comparison with the one that replaces it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct KeyRules {
-    pub(crate) parent: String,
-    /// What follows `ON DELETE`. Empty for the default.
-    pub(crate) on_delete: String,
-    /// As in a [`KeyOutline`].
-    pub(crate) follows_deletes: bool,
-    /// The definition without its name and its `ON DELETE` clause.
-    pub(crate) rest: String,
-}

@@ -107,7 +107,7 @@ fn a_template_may_be_called_like_a_column_or_a_value() {
         ("ALTER TABLE public.plans ADD base text DEFAULT 'base'", None),
         ("CREATE TABLE base (id int PRIMARY KEY); ALTER TABLE pages RENAME TO sheets", None),
         ("DROP TABLE pages; DROP TYPE kind", None),
-        ("UPDATE pages SET file = 'base.html'", Some("template_in_string")),
+        ("UPDATE pages SET file = 'base.html'", Some("template_ambiguous")),
         ("CREATE VIEW v AS SELECT base.id FROM pages base", Some("template_ambiguous")),
         ("UPDATE pages SET file = $$base.html$$", Some("template_ambiguous")),
         // The revert has the old default.

@@ -239,7 +239,7 @@ messages! {
          that step only when no release uses this name";
     ForeignKeyUnchecked { name }: "the server does not check {name} for rows that are there (foreign_key_checks = 0); the \
          plan does, before and after";
-    ImplicitValue { value, quoted }: "existing rows and the old release's new rows get {value} in {quoted}; `-- lockstep: \
+    ImplicitValue { value, column, quoted }: "existing rows and the old release's new rows get {value} in {column}; `-- lockstep: \
          backfill {quoted} = ...` gives them another value";
     KeyNotDeferred { name }: "the twin of {name} is not deferred while it is built: an INSERT or UPDATE that leaves a duplicate \
          for a moment, as an exchange of two values does, fails at once with a duplicate key (23505)";

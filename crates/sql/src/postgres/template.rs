@@ -61,13 +61,20 @@ pub fn ambiguous_strings(sql: &str, template: &str) -> Vec<String> {
             |offset| at.checked_add_signed(offset).and_then(|at| tokens.get(at)).map(|one| one.value.as_str());
         let is_cast = word(1) == Some(":") && matches!(word(3), Some("regclass" | "regconfig" | "regtype"));
         match token.dollar_body().filter(|_| matches!(word(-1), Some("as" | "do" | "plpgsql"))) {
-            Some(body) => is_ambiguous_code(body, template),
+            Some(body) => !begins_own_function(&tokens[..*at]) && is_ambiguous_code(body, template),
             None => !is_cast && word(-2) != Some("setval") && mentions(&token.text, template).next().is_some(),
         }
     };
     let strings =
         tokens.iter().enumerate().filter(|(_, token)| token.kind == Kind::Text && !is_distinct(template));
     strings.filter(is_ambiguous).map(|(_, token)| token.text.clone()).collect()
+}
+
+/// True when the last statement creates one of Lockstep's functions, which the planner has checked.
+fn begins_own_function(tokens: &[Token]) -> bool {
+    let statement = tokens.rsplit(|token| token.is_symbol(";")).next().unwrap_or_default();
+    let name = statement.iter().take_while(|token| !token.is_symbol("(")).last();
+    name.is_some_and(|name| name.value.trim_start_matches(['~', '!']).starts_with("lockstep_"))
 }
 
 /// Code that has the word in another place may declare a variable of that name, or compute a schema from it.

@@ -1,11 +1,10 @@
 //! Foreign keys and checks: added without a copy where the server can, and dropped.
 
-use crate::draft::{Draft, assertion};
+use crate::draft::{Draft, KeyRules, assertion};
 use crate::name::joined;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE, ONLINE};
 use crate::rules::mysql::schema;
-use crate::rules::outline::KeyRules;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{hazard, notice, refusal};
 use lockstep_core::Engine;

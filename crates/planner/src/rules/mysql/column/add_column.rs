@@ -87,7 +87,7 @@ fn with_implicit(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> 
     };
     Ok(drafts.instead_of(EXCLUSIVE.on(found)).with_hazards([
         hazard!(BreaksOmittingClients { column: shown }),
-        hazard!(ImplicitValue { value, quoted: quote(&new.name) }),
+        hazard!(ImplicitValue { value, column: shown, quoted: quote(&new.name) }),
     ]))
 }
 

@@ -2,7 +2,7 @@
 
 use crate::catalog::Catalog;
 use crate::catalog::postgres::{Checking, outside_quotes};
-use crate::rules::outline::KeyRules;
+use crate::draft::KeyRules;
 use crate::rules::postgres::constraint::list;
 use crate::rules::postgres::constraint::partitioned::{self, Part};
 use crate::rules::postgres::dialect::{RuleContext, TableInfo};
