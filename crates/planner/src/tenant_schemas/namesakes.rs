@@ -2,7 +2,7 @@
 
 use crate::draft::Drafts;
 use crate::name::bare;
-use crate::script::Statement;
+use crate::script::{Directive, Statement};
 use crate::wording::{Refused, refusal};
 use lockstep_core::Schema;
 use lockstep_core::tenant_schema::is_in;
@@ -32,7 +32,7 @@ impl Namesakes {
     pub(super) fn check(&self, statements: &[Statement], drafts: &Drafts, after: &Schema) -> Result<(), Refused> {
         let template = &self.template;
         let mut known = &self.objects_before | &objects(template, after);
-        for Statement { sql, .. } in statements {
+        for sql in statements.iter().flat_map(written_texts) {
             if let Some(string) = ambiguous_strings(sql, template).first() {
                 return Err(refusal!(TemplateAmbiguous { template, text: beginning(string) }));
             }
@@ -56,6 +56,16 @@ impl Namesakes {
         }
         Ok(())
     }
+}
+
+/// The statement, and the SQL in its directives.
+fn written_texts(statement: &Statement) -> impl Iterator<Item = &String> {
+    let of_directives = statement.directives.iter().flat_map(|directive| match directive {
+        Directive::Revert { statement: sql } | Directive::Backfill { expression: sql, .. } => vec![sql],
+        Directive::As { using, back, .. } => vec![using, back],
+        _ => Vec::new(),
+    });
+    of_directives.chain([&statement.sql])
 }
 
 fn objects(template: &str, schema: &Schema) -> BTreeSet<String> {

@@ -110,6 +110,7 @@ fn a_template_may_be_called_like_a_column_or_a_value() {
         ("UPDATE pages SET file = 'base.html'", Some("template_ambiguous")),
         ("CREATE VIEW v AS SELECT base.id FROM pages base", Some("template_ambiguous")),
         ("UPDATE pages SET file = $$base.html$$", Some("template_ambiguous")),
+        ("-- lockstep: backfill a = 'base.pages'\nALTER TABLE pages ADD a text", Some("template_ambiguous")),
         // The revert has the old default.
         ("ALTER TABLE pages ALTER file SET DEFAULT ''", Some("template_ambiguous")),
     ] {
