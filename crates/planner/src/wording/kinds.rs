@@ -248,7 +248,7 @@ impl Hazard {
                 name,
             ),
             Self::KeyActionStarts { name, table, action, .. } => of(
-                "the running release is bound by a new ON DELETE action of",
+                "the running release cannot write orphans, and gets the ON DELETE action of",
                 &format!("{name} of {table} ({action})"),
             ),
             Self::KeyActionsStop { name } => of("ON DELETE and ON UPDATE actions stop for", name),
