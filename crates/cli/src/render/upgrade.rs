@@ -2,7 +2,7 @@
 
 use super::look::{Look, Tone};
 use super::text::{count, hanging};
-use super::{gate, plan, rehearsal, risks};
+use super::{Detail, gate, plan, rehearsal, risks};
 use crate::view::{Finished, RolledBack, Upgrade};
 use lockstep_core::objects::listed;
 use lockstep_core::release::ReleaseName;
@@ -20,13 +20,21 @@ const LABEL_COLUMNS: usize = 12;
 
 /// The question of `release prepare`: the verdict, the effects on data, the open risks, and the three stretches. `allowed` are the codes
 /// that flags or the project accept.
-pub(crate) fn upgrade(release: &ReleaseName, upgrade: &Upgrade, allowed: &[String], look: Look) -> String {
+pub(crate) fn upgrade(
+    release: &ReleaseName,
+    upgrade: &Upgrade,
+    allowed: &[String],
+    detail: Detail,
+    look: Look,
+) -> String {
+    let whole = (detail != Detail::Short).then(|| format!("\n{}\n", super::plan(&upgrade.plan, detail, look)));
     let look = Look { width: look.width.or(Some(COLUMNS)), ..look };
     let decisions = match upgrade.undecided(allowed).len() {
         0 => "no decision needed".to_owned(),
         number => look.paint(Tone::Care, &format!("{} needed", count(number as u64, "decision"))),
     };
     let more = match upgrade.notes.iter().map(|note| note.occurrences.len() as u64).sum() {
+        _ if detail != Detail::Short => "the whole plan follows".to_owned(),
         0 => "-v shows the whole plan".to_owned(),
         notes => format!("-v shows {} and the whole plan", count(notes, "note")),
     };
@@ -41,6 +49,7 @@ pub(crate) fn upgrade(release: &ReleaseName, upgrade: &Upgrade, allowed: &[Strin
     let facts = stretches(upgrade, look).into_iter().chain(warnings(upgrade));
     lines.extend(facts.filter(|(_, value)| !value.is_empty()).map(fact));
     lines.extend(rehearsal::lines(&upgrade.plan, look));
+    lines.extend(whole);
     lines.join("\n")
 }
 
@@ -166,7 +175,7 @@ fn gates(gates: &[Gate], look: Look, now: Timestamp) -> String {
 #[cfg(test)]
 mod tests {
     use super::{RolledBack, Timestamp, rolled_back, upgrade};
-    use crate::render::Look;
+    use crate::render::{Detail, Look};
     use crate::view::{Rehearsal, Upgrade, sample};
     use lockstep_core::release::ReleaseName;
 
@@ -174,7 +183,7 @@ mod tests {
     fn the_plan_of_a_rename_fits_100_by_30_and_repeats_no_hazard() {
         let short = |sql| {
             let look = Look { width: Some(100), ..Look::PLAIN };
-            crate::render::plan(&sample::file_plan(sql), crate::render::Detail::Short, look)
+            crate::render::plan(&sample::file_plan(sql), Detail::Short, look)
         };
         let screen = short("ALTER TABLE users RENAME COLUMN mail TO email");
         assert_eq!(screen.lines().nth(1), Some("the old and the new release can both run"));
@@ -191,7 +200,7 @@ mod tests {
     fn a_skipped_data_migration_is_on_the_first_screen() {
         let plan =
             sample::upgrade_plan(&[("0002_a", "-- lockstep: skip done by hand\n\nCREATE TABLE a (id int)")]);
-        let screen = upgrade(&shop("2"), &Upgrade::of(plan), &[], Look::PLAIN);
+        let screen = upgrade(&shop("2"), &Upgrade::of(plan), &[], Detail::Short, Look::PLAIN);
         assert!(screen.contains("\nskipped ") && screen.contains("by hand"), "{screen}");
     }
 
@@ -216,8 +225,13 @@ mod tests {
     fn an_approval_is_shown_as_its_hazard() {
         let sql = "ALTER TABLE users ALTER mail TYPE varchar; UPDATE users SET mail = ''";
         let release = ReleaseName { app: "shop".to_owned(), version: "2".to_owned() };
-        let screen =
-            upgrade(&release, &Upgrade::of(sample::upgrade_plan(&[("0002_mail", sql)])), &[], Look::PLAIN);
+        let screen = upgrade(
+            &release,
+            &Upgrade::of(sample::upgrade_plan(&[("0002_mail", sql)])),
+            &[],
+            Detail::Short,
+            Look::PLAIN,
+        );
         assert!(screen.contains("prepared_result_type") && screen.contains("irreversible"), "{screen}");
         assert!(!screen.contains("approval"), "{screen}");
     }
@@ -227,8 +241,13 @@ mod tests {
         let sql = "ALTER TABLE teams ADD a int; UPDATE users SET mail = '';\n-- lockstep: compatible\nDELETE FROM teams; DROP TABLE fax";
         let release = ReleaseName { app: "shop".to_owned(), version: "2".to_owned() };
         let planned = Upgrade::of(sample::upgrade_plan(&[("0002_mail", sql)]));
-        let screen =
-            upgrade(&release, &planned, &["irreversible".to_owned()], Look { width: Some(300), ..Look::PLAIN });
+        let screen = upgrade(
+            &release,
+            &planned,
+            &["irreversible".to_owned()],
+            Detail::Short,
+            Look { width: Some(300), ..Look::PLAIN },
+        );
         let at = |text: &str| screen.find(text).unwrap_or_else(|| panic!("no {text}: {screen}"));
         let risks = at("Risks:");
         assert!(
@@ -245,7 +264,7 @@ mod tests {
         plan.cluster.as_mut().unwrap().waits_for = vec!["release shop 1.42 (deployed)".to_owned()];
         let release = ReleaseName { app: "shop".to_owned(), version: "1.43".to_owned() };
 
-        let screen = upgrade(&release, &Upgrade::of(plan), &[], Look::PLAIN);
+        let screen = upgrade(&release, &Upgrade::of(plan), &[], Detail::Short, Look::PLAIN);
         assert!(screen.starts_with("shop 1.43: the old and the new release can both run\n"), "{screen}");
         // The question takes one more line.
         assert!(screen.lines().count() < 30, "{screen}");

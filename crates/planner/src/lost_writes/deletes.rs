@@ -80,6 +80,7 @@ impl Copies {
         for (number, (deletion, original)) in self.deletions.iter().zip(steps).enumerate() {
             let (source, Some(original)) = (&self.sources[deletion.source], original) else { continue };
             let rows = CopiedRows {
+                filled: Vec::new(),
                 engine: self.engine,
                 number: self.sources.len() + number + 1,
                 names: [&source.names[0], &deletion.name],

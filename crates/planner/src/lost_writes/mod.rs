@@ -17,7 +17,7 @@ use crate::rules::rewrite::edit::{ColumnEdit, Edit};
 use crate::script::{Line, Statement};
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
-use lockstep_core::schema::Table;
+use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::token::{Reader, plain_words, tokens};
 use lockstep_sql::{Write, postgres};
@@ -77,6 +77,19 @@ impl Source {
             misses_inserts: true,
             loss: None,
         }
+    }
+
+    /// The new columns that the copy sets, if the later statements leave their names and defaults alone.
+    fn filled(&self, after: &Catalog) -> Vec<&Column> {
+        let table = &self.names[1];
+        let is_filled = |column: &&Column| {
+            let name = column.name.to_lowercase();
+            let mut last = after.schema.tables.get(table).into_iter().flat_map(|known| &known.columns);
+            self.assigned.contains(&name)
+                && [&name, &column.name].iter().any(|name| after.is_column_created_here(table, name))
+                && last.any(|last| last.name == column.name && last.default == column.default)
+        };
+        self.table.columns.iter().filter(is_filled).collect()
     }
 
     /// Notes the new names of its columns, where one rule has taken several renames together.
@@ -323,7 +336,7 @@ impl Copies {
     }
 
     /// Puts the steps that note the rows before each copy, and those that compare them before its first drop.
-    pub(crate) fn guard(&self, drafted: &mut Drafted<'_>) {
+    pub(crate) fn guard(&self, drafted: &mut Drafted<'_>, after: &Catalog) {
         self.guard_deletes(drafted);
         for (number, source) in self.sources.iter().enumerate() {
             let Some(loss) = &source.loss else { continue };
@@ -336,6 +349,7 @@ impl Copies {
             });
             let rows = CopiedRows {
                 has_own_deletes,
+                filled: source.filled(after),
                 engine: self.engine,
                 number: number + 1,
                 names: [&source.names[0], &loss.name],

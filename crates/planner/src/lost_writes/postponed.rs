@@ -141,6 +141,7 @@ impl Copies {
     pub(super) fn postpone(&self, drafted: &mut Drafted<'_>, originals: Vec<Draft>) {
         for (index, (Postponed { at, target }, original)) in self.postponed.iter().zip(originals).enumerate() {
             let rows = CopiedRows {
+                filled: Vec::new(),
                 engine: self.engine,
                 number: self.sources.len() + self.deletions.len() + index + 1,
                 names: [&target.name, &target.name],

@@ -2,6 +2,7 @@
 
 use super::insert_runs;
 use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Role, add_missing, statements_of};
+use crate::name::is_helper;
 use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -98,7 +99,10 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
     };
     // Preconditions are checked first, while the old view still depends on what the next step hides.
     let needs_new_view = before.role == Some(Role::Narrowing);
-    is_alike && fit && !needs_new_view && one.job.is_none() && other.job.is_none()
+    // The hazards of a unique index depend on the place of its drop.
+    let drops_key =
+        after.index.as_ref().is_some_and(|work| work.is_drop && work.is_unique && is_helper(&work.name));
+    is_alike && fit && !needs_new_view && !drops_key && one.job.is_none() && other.job.is_none()
 }
 
 /// The name of a step must fit into the command that approves it, with the number that [`number_equal_names`] may add.

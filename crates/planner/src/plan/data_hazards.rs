@@ -7,6 +7,7 @@ use crate::rules::outline::Outline;
 use crate::script::Statement;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
+use lockstep_core::step::Action;
 use lockstep_sql::postgres::quote_if_needed;
 use lockstep_sql::{Write, is_mysql};
 
@@ -16,9 +17,9 @@ pub(super) fn warn_of_update(engine: Engine, statement: &Statement, catalog: &Ca
         return;
     }
     for (table, columns) in &updated(engine, statement, catalog) {
-        let is_new = |column: &String| {
-            [column, &column.to_lowercase()].iter().any(|name| catalog.is_column_created_here(table, name))
-        };
+        // Both hazards below say more.
+        drafts.hazards.retain(|hazard| *hazard != Hazard::BatchesMissWrites);
+        let is_new = |column: &String| is_new(catalog, table, column);
         if let Some(column) = columns.iter().find(|column| !catalog.is_created_here(table) && !is_new(column)) {
             drafts.warn(hazard!(UpdateOfColumnInUse { column: format!("{table}.{column}") }));
         } else if engine != Engine::Postgres && !catalog.is_created_here(table) && !columns.is_empty() {
@@ -27,6 +28,27 @@ pub(super) fn warn_of_update(engine: Engine, statement: &Statement, catalog: &Ca
             drafts.warn(hazard!(UpdatesNotFollowed { column }));
         }
     }
+}
+
+/// An UPDATE in one transaction that sets only new columns needs no revert: a rollback drops them. PostgreSQL's rule sees to that itself.
+pub(super) fn spare_revert(engine: Engine, statement: &Statement, catalog: &Catalog, drafts: &mut Drafts) {
+    if engine == Engine::Postgres || !catalog.is_complete || !statement.directives.is_empty() {
+        return;
+    }
+    let only_updates =
+        Outline::of(engine, statement).writes.iter().all(|one| matches!(one.write, Write::Update { .. }));
+    let updated = updated(engine, statement, catalog);
+    let mut columns =
+        updated.iter().flat_map(|(table, columns)| columns.iter().map(move |column| (table, column))).peekable();
+    if only_updates && columns.peek().is_some() && columns.all(|(table, column)| is_new(catalog, table, column)) {
+        for draft in &mut drafts.steps {
+            draft.step.revert.get_or_insert(Action::Nothing);
+        }
+    }
+}
+
+fn is_new(catalog: &Catalog, table: &str, column: &str) -> bool {
+    [column, &column.to_lowercase()].iter().any(|name| catalog.is_column_created_here(table, name))
 }
 
 /// Each table with its columns. Of a join, MySQL's outline has every name with every column: the catalog tells the real ones.
@@ -50,10 +72,12 @@ pub(super) fn trust_fills(earlier: &Drafted<'_>, drafts: &mut Drafts) {
     let is_filled = |shown: &str| {
         earlier.iter().flat_map(|(_, drafts)| &drafts.steps).any(|draft| match &draft.finish {
             Some(Finish::Fill { table, columns }) => {
-                columns.iter().any(|column| format!("{table}.{}", quote_if_needed(column)) == shown)
+                let mut spellings =
+                    columns.iter().flat_map(|column| [column.clone(), quote_if_needed(column).to_string()]);
+                spellings.any(|column| format!("{table}.{column}") == shown)
             }
             _ => false,
         })
     };
-    drafts.hazards.retain(|hazard| !matches!(hazard, Hazard::NullStopsChange { column, .. } if is_filled(column)));
+    drafts.hazards.retain(|hazard| !matches!(hazard, Hazard::NullStopsChange { column, .. } | Hazard::RequiredLater { column } if is_filled(column)));
 }

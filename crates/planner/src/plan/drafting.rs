@@ -78,6 +78,7 @@ pub(super) fn draft<'a>(
         names.extend(now);
         recreate_table::bring_back(&drafted, &mut drafts);
         data_hazards::warn_of_update(target.engine, statement, catalog, &mut drafts);
+        data_hazards::spare_revert(target.engine, statement, catalog, &mut drafts);
         data_hazards::trust_fills(&drafted, &mut drafts);
         guard_irreversible_steps(statement, &mut drafts);
         drafts.extend_scaffolding();
@@ -85,7 +86,7 @@ pub(super) fn draft<'a>(
         drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
         rest = &rest[taken..];
     }
-    copies.guard(&mut drafted);
+    copies.guard(&mut drafted, catalog);
     for (_, drafts) in &mut drafted {
         rules::cascade::apply(drafts);
     }

@@ -65,7 +65,7 @@ fn is_optional(column: &Column) -> bool {
 /// True when a statement may give values to rows of the table.
 fn may_write(engine: Engine, statement: &Statement, drafts: &Drafts, table: &str) -> bool {
     let fills = drafts.steps.iter().any(|draft| {
-        matches!(draft.step.forward, Action::Backfill(_))
+        (matches!(draft.step.forward, Action::Backfill(_)) && !drafts.is_rebuild())
             || draft.step.job.is_some()
             || draft.role == Some(Role::Opaque)
     });

@@ -5,6 +5,7 @@
 
 use crate::draft::{Draft, Role, assertion, one_by_one, step, together};
 use crate::name::{self, joined};
+use crate::rules::placeholder;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::{Action, Assertion, Phase};
@@ -32,6 +33,8 @@ pub(crate) struct CopiedRows<'a> {
     /// The columns that have another name at the check.
     pub(crate) renamed: &'a BTreeMap<String, String>,
     pub(crate) columns: Vec<&'a Column>,
+    /// The new columns of the same table that the copy has set. Only the new release gives them a value afterwards.
+    pub(crate) filled: Vec<&'a Column>,
     /// True when the new release cannot write the table at all.
     pub(crate) is_whole_table: bool,
     /// False when another step copies the rows that are inserted later.
@@ -213,6 +216,20 @@ impl CopiedRows<'_> {
         }
     }
 
+    /// The new release leaves a placeholder in a required column. The old one may write the same value, but leaves the new columns unset.
+    fn differs_from_placeholder(&self, column: &Column) -> Option<String> {
+        let is_unset = |new: &&Column| {
+            let name = self.column_sql(&new.name);
+            match new.default.clone().or_else(|| placeholder(self.engine, new)) {
+                Some(default) => is_constant(&default).then(|| format!("({name} IS NULL OR {name} = {default})")),
+                None => Some(format!("{name} IS NULL")),
+            }
+        };
+        let unset: Vec<String> = self.filled.iter().map(is_unset).collect::<Option<_>>()?;
+        let (name, value) = (self.column_sql(&column.name), placeholder(self.engine, column)?);
+        (!unset.is_empty()).then(|| format!("{name} <> {value} OR ({name} = {value} AND {})", unset.join(" AND ")))
+    }
+
     /// A condition for the rows that count: those that were noted, and those that the new release cannot have inserted, since it leaves
     /// the columns at their defaults. A computed default cannot be told from a client's value. `None`: only the former.
     fn is_given(&self) -> Option<String> {
@@ -220,7 +237,6 @@ impl CopiedRows<'_> {
             return Some("1 = 1".to_owned());
         }
         let has_key = !self.key().is_empty();
-        let is_constant = |default: &str| !default.contains('(') && !default.to_lowercase().contains("current_");
         let is_given = |column: &&Column| {
             let name = self.column_sql(&column.name);
             match column
@@ -232,7 +248,7 @@ impl CopiedRows<'_> {
                     format!("{name}::text <> ({default})::{}::text", column.data_type)
                 }
                 Some(default) => format!("{name} <> {default}"),
-                None => format!("{name} IS NOT NULL"),
+                None => self.differs_from_placeholder(column).unwrap_or_else(|| format!("{name} IS NOT NULL")),
             }
         };
         let mut conditions = Vec::from_iter(self.columns.iter().map(is_given));
@@ -247,4 +263,8 @@ impl CopiedRows<'_> {
         conditions.extend(has_key.then_some(was_noted));
         Some(format!("({})", conditions.join(" OR ")))
     }
+}
+
+fn is_constant(default: &str) -> bool {
+    !default.contains('(') && !default.to_lowercase().contains("current_")
 }

@@ -30,6 +30,7 @@ use crate::rules::rule::Planned;
 use crate::script::Statement;
 use crate::wording::{Notice, refusal};
 use lockstep_core::Engine;
+use lockstep_core::schema::Column;
 use lockstep_sql::token::{Token, tokens};
 use lockstep_sql::{Kind, Piece, Write};
 use std::collections::BTreeSet;
@@ -82,6 +83,16 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
 pub(crate) fn is_self_contained(statement: &Statement, earlier: &[Statement], catalog: &Catalog) -> bool {
     postgres::is_self_contained(statement, earlier, catalog)
         || mysql::dynamic::is_self_contained(statement, earlier)
+}
+
+/// What a required column gets, as SQL, from a release that does not know it. `None`: it gets NULL, or has a default.
+pub(crate) fn placeholder(engine: Engine, column: &Column) -> Option<String> {
+    match engine {
+        _ if column.nullable || column.default.is_some() => None,
+        Engine::Postgres => None,
+        Engine::Sqlite => sqlite::placeholder(column).map(str::to_owned),
+        Engine::Mariadb | Engine::Mysql => mysql::implicit(engine, &column.data_type),
+    }
 }
 
 /// `SELECT 1`, `SELECT 'done' AS note` or `DO 0`, which tools write where there is nothing to do.

@@ -80,6 +80,7 @@ impl Hazard {
             | Self::OverlapsFail
             | Self::PublishedWithoutKey
             | Self::ReplaceActsAsUpdate { .. }
+            | Self::RequiredLater { .. }
             | Self::RollbackDropsAttribute { .. }
             | Self::RollbackDropsPartitions
             | Self::RollbackKeepsSequence { .. }
@@ -234,12 +235,17 @@ impl Hazard {
     pub fn summary(&self) -> Option<Summary> {
         let of = |heading, object: &str| Some(Summary { heading, object: object.to_owned() });
         match self {
+            Self::ActsWhileHidden { name } => of("until the drop, writes are still subject to", name),
             Self::DefaultChanges { column, to, .. } => {
                 of("the running release's new rows can get the new default of", &format!("{column} ({to})"))
             }
             Self::DuplicatesFail { key } => {
                 of("the running release's writes fail if they make a duplicate in", key)
             }
+            Self::ImplicitValue { value, column, .. } => of(
+                "existing rows and the old release's new rows get an implicit value in",
+                &format!("{column} ({value})"),
+            ),
             Self::Irreversible { step } | Self::IrreversibleAccepted { step } => {
                 of("the release cannot be rolled back after", step)
             }
@@ -258,6 +264,9 @@ impl Hazard {
             Self::ObjectLost { object } => of("no rollback brings back", object),
             Self::OldRowsKeepDefault { column } => of("the old release's new rows keep the default of", column),
             Self::OnConflictFails { name } => of("ON CONFLICT fails if it relies on", name),
+            Self::RequiredLater { column } => {
+                of("the old release inserts NULL, which blocks the finish, in", column)
+            }
             Self::RowsDeletedEarly { table, cascades, .. } => {
                 of("the running release loses the rows that are deleted from", &format!("{table}{cascades}"))
             }
@@ -274,6 +283,9 @@ impl Hazard {
             Self::UpdatesNotFollowed { column } => of("the old release's later writes do not reach", column),
             Self::ValuesLost { column } => of("the finish drops the values of", column),
             Self::ViolationsFail { name } => of("the running release's writes fail if they violate", name),
+            Self::WritesAfterCopyLost { what, .. } => {
+                of("the finish waits for your decision if the copy has missed a write to", what)
+            }
 
             Self::HiddenKeepsPosition { table, .. } | Self::HiddenColumnBreaksInsert { table, .. } => {
                 of("an INSERT without a list of columns meets a hidden column in", table)
@@ -287,6 +299,13 @@ impl Hazard {
                 of("a prepared `SELECT *` fails (docs/guide/prepared.md) on", table)
             }
             Self::RollbackNeedsValues { column, .. } => of("a rollback needs a value for each new row in", column),
+            Self::RollbackCopiesNarrower { table, .. } | Self::RollbackRewritesNarrower { table, .. } => {
+                of("a rollback needs values that fit the old type, and blocks writes while it rewrites", table)
+            }
+            Self::RollbackUnchecked { name } => of("a rollback does not look for orphans when it restores", name),
+            Self::TwoFormsBreakInsert { column, .. } | Self::TwoFormsMoveColumn { column, .. } => {
+                of("`SELECT *` and an INSERT without a list of columns meet a second column for", column)
+            }
             Self::TwoForms { column, .. } => of("`SELECT *` returns both the old and the new column of", column),
             Self::UnexpectedNull { column } => {
                 of("the old release may read NULL, which also blocks a rollback, in", column)

@@ -140,7 +140,6 @@ pub(crate) const SQLITE: &[Entry] = &[
         "it lasts for one connection only",
         "leave that word out, and drop it later",
     ),
-    (&["SELECT", "VALUES", "EXPLAIN"], "a query changes nothing", "leave it out"),
-    (&["WITH"], "it cannot be cut into batches", "write subqueries, or accept it with `-- lockstep: opaque`"),
+    (&["SELECT", "VALUES", "EXPLAIN", "WITH"], "a query changes nothing", "leave it out"),
     (&["BEGIN", "COMMIT", "END", "ROLLBACK", "SAVEPOINT", "RELEASE"], "a step is a transaction", "leave it out"),
 ];

@@ -6,6 +6,8 @@ use super::text::{self, mentions, names_of, render};
 use crate::Kind;
 use crate::token::Reader;
 
+const VERBS: &[&str] = &["insert", "replace", "update", "delete from"];
+
 /// A statement that writes rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WriteRows {
@@ -60,11 +62,13 @@ pub struct Delete {
 
 impl WriteRows {
     pub(super) fn begins(mut reader: Reader<'_>) -> bool {
-        reader.one_of(&["insert", "replace", "update", "delete"]).is_some()
+        skip_with(&mut reader);
+        reader.one_of(VERBS).is_some()
     }
 
     pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
-        let verb = reader.one_of(&["insert", "replace", "update", "delete from"])?;
+        let has_with = skip_with(reader);
+        let verb = reader.one_of(VERBS)?;
         let replaces = verb == "replace" || reader.is_word("or replace");
         let has_conflict_clause = verb == "replace" || (verb != "delete from" && read_conflict_clause(reader)?);
         if matches!(verb, "insert" | "replace") {
@@ -73,8 +77,8 @@ impl WriteRows {
         let table = text::object_name(reader)?;
 
         let rest = reader.take(usize::MAX);
-        let has_query = rest.rest.iter().any(|token| token.is_word("select"));
-        let simple = (!has_conflict_clause).then_some(rest);
+        let has_query = has_with || rest.rest.iter().any(|token| token.is_word("select"));
+        let simple = (!has_conflict_clause && !has_with).then_some(rest);
         let action = match verb {
             "update" => Write::Update(simple.and_then(Update::of)),
             "delete from" => Write::Delete(simple.and_then(Delete::of)),
@@ -89,6 +93,15 @@ impl WriteRows {
         effects.extend(replaces.then_some(crate::Write::Delete));
         Some(Self { table, effects, has_query, action })
     }
+}
+
+/// Takes a `WITH` clause, which cannot write, and returns whether there is one.
+fn skip_with(reader: &mut Reader<'_>) -> bool {
+    let has_with = reader.word("with");
+    if has_with {
+        reader.take_until(&[VERBS, &["select", "values"]].concat());
+    }
+    has_with
 }
 
 /// `rest` is what follows the table of an `INSERT`.

@@ -242,11 +242,18 @@ impl Preparation<'_> {
     }
 
     fn show(&self, upgrade: &Upgrade) {
-        let (output, look) = (self.context.output, stderr_look());
-        output.say(&render::upgrade(&self.report.release, upgrade, &self.options.allow, look));
-        if self.arguments.statements || self.context.is_verbose() {
-            output.say(&format!("\n{}\n", render::plan(&upgrade.plan, Detail::Statements, look)));
-        }
+        let detail = if self.arguments.statements || self.context.is_verbose() {
+            Detail::Statements
+        } else {
+            Detail::Short
+        };
+        self.context.output.say(&render::upgrade(
+            &self.report.release,
+            upgrade,
+            &self.options.allow,
+            detail,
+            stderr_look(),
+        ));
     }
 
     async fn declare(&self) -> Result<(), Failure> {

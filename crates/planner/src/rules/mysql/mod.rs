@@ -23,6 +23,8 @@ pub(crate) mod schema;
 mod sync;
 mod table;
 
+pub(super) use column::types::implicit;
+
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::plan::Target;

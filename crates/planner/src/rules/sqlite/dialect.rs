@@ -1,15 +1,16 @@
 //! SQLite as the shared strategies see it, and what its rules ask of the catalog.
 
 use crate::catalog::{Catalog, Known};
-use crate::draft::{Draft, Mode, Revert, Sql, Stall, assertion, step};
-use crate::name::quote;
+use crate::draft::{Draft, Drafts, Mode, Revert, Sql, Stall, assertion, step};
+use crate::name::{is_helper, quote};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule;
 use crate::script::{self, Directive};
-use crate::wording::{Refused, refusal};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::Phase;
 use lockstep_sql::sqlite::Statement;
+use lockstep_sql::sqlite::object::IndexKey;
 use lockstep_sql::sqlite::text::{is_column, mentions, tokens};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -49,6 +50,17 @@ impl TableInfo {
 
     pub(crate) fn rename_column(&self, from: &str, to: &str) -> String {
         format!("ALTER TABLE {} RENAME COLUMN {} TO {}", self.sql(), quote(from), quote(to))
+    }
+
+    /// Adds the hazard of a new unique index.
+    pub(crate) fn with_unique_key(&self, drafts: Drafts, name: &str, key: &IndexKey) -> Drafts {
+        let columns = key.terms.iter().map(|term| match &term[..] {
+            [column] => column.name(),
+            _ => None,
+        });
+        let columns: Vec<String> = columns.collect::<Option<_>>().unwrap_or_default();
+        let key = if is_helper(name) { format!("{self} ({})", columns.join(", ")) } else { name.to_owned() };
+        drafts.with_new_rule(hazard!(DuplicatesFail { key }), self, columns)
     }
 
     /// As [`Self::ddl`], but no lock counts on a table that nobody uses yet: steps on several of those can be one transaction.

@@ -7,7 +7,7 @@ use crate::rules::rule::{Planned, on};
 use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo};
 use crate::rules::sqlite::object::{drop_steps, drop_unknown, name_taken};
 use crate::rules::sqlite::table::definition;
-use crate::wording::{Hazard, hazard};
+use crate::wording::Hazard;
 use lockstep_core::schema::Index;
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_sql::sqlite::object::{CreateIndex, IndexKey, Object};
@@ -31,15 +31,7 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, index: &CreateIndex) -> Planned
     let restricts = is_unique && !found.is_new && !is_twin;
     build.require(restricts.then(|| no_duplicates(&found, key)));
     let drafts = drafts(&found, name, vec![build], is_unique).of_index(found.building(name, restricts));
-    if !restricts {
-        return Ok(drafts);
-    }
-    let columns = key.terms.iter().map(|term| match &term[..] {
-        [column] if column.is_name() => Some(column.value.to_string()),
-        _ => None,
-    });
-    let columns = columns.collect::<Option<_>>().unwrap_or_default();
-    Ok(drafts.with_new_rule(hazard!(DuplicatesFail { key: name }), &found, columns))
+    Ok(if restricts { found.with_unique_key(drafts, name, key) } else { drafts })
 }
 
 /// `DROP INDEX [IF EXISTS] name`.

@@ -16,6 +16,8 @@ pub(super) mod rewrite;
 mod table;
 mod touched;
 
+pub(super) use table::definition::placeholder;
+
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::plan::Target;

@@ -2,7 +2,7 @@
 
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
-use crate::draft::Draft;
+use crate::draft::{Draft, Role};
 use crate::name;
 use crate::rules::mysql::column::{self, as_restored, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
@@ -14,7 +14,7 @@ use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
 use lockstep_sql::mysql::column::NewColumn;
-use lockstep_sql::mysql::key::KeyKind;
+use lockstep_sql::mysql::key::{Key, KeyKind};
 use lockstep_sql::mysql::text::{includes, quote};
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if_exists: bool) -> Planned {
@@ -64,10 +64,13 @@ fn steps(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<V
     let hidden = name::own("dropped", &[&found.name, &column.name]);
     let mut with_hidden = found.table.clone();
     schema::rename_column(&mut with_hidden, &column.name, &hidden);
-    let (mut without_indexes, mut drop) = (Vec::new(), Vec::new());
-    // An index on the column alone goes with it; one that has other columns too would be rebuilt.
+    let (mut narrowed, mut without_indexes, mut drop) = (Vec::new(), Vec::new(), Vec::new());
+    // An index on the column alone goes with it; one that has other columns too is rebuilt. A unique one would reject more rows then.
     for key in schema::keys(&found.table).filter(|key| includes(&key.columns(), &column.name)) {
-        if key.parts.len() > 1 {
+        let is_plain = key.kind == KeyKind::Plain && !key.has_expression() && rule.statement.reverts().is_empty();
+        if key.parts.len() > 1 && is_plain && rule.statement.is_of_upgrade() {
+            narrowed.push(without_column(rule, found, &key, &column.name));
+        } else if key.parts.len() > 1 {
             return Err(refusal!(InCompositeIndex {
                 index: key.name,
                 table: found,
@@ -95,8 +98,26 @@ fn steps(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<V
     let [hide, drop] =
         removal::DropColumn { hidden, hide, show, drop, add_again }.steps(rule, found, &column.name);
     let mut steps = Vec::from_iter(needs_value.then(|| optional(rule, found, column)));
-    steps.extend([removal::do_without(found.display_name(&column.name)), hide]);
+    steps.push(removal::do_without(found.display_name(&column.name)));
+    steps.extend(removal::detached_and_hidden(narrowed, hide));
     Ok([steps, without_indexes, vec![rule.with_room_for_versions(drop, &found.name)]].concat())
+}
+
+/// Rebuilds an index without one of its columns, while all of them still have their names.
+fn without_column(rule: &RuleContext<'_>, found: &TableInfo, key: &Key, column: &str) -> Draft {
+    let mut after = found.table.clone();
+    schema::drop_column(&mut after, column);
+    let clauses = [&after, &found.table]
+        .map(|table| format!("{}, ADD {}", key.dropping(), table.indexes[&key.name].definition));
+    rule.altering(
+        found,
+        format!("rebuild index {} of {found}", key.name),
+        Phase::Contract,
+        clauses,
+        [Algorithm::NoCopy; 2],
+    )
+    .role(Role::Hiding)
+    .why("It is built online, without the column.")
 }
 
 /// Clients that no longer write the column must be able to leave it out.

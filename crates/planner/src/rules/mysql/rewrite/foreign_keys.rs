@@ -15,6 +15,8 @@ use lockstep_sql::mysql::text::{includes, quote, same};
 
 /// Before a DROP TABLE of an upgrade, drops the keys that would make the new release's deletes fail: that release does not know the
 /// table. A table that a statement alters may have other keys by then, and keeps them.
+///
+/// A key also goes first if a later statement takes its name, which is unique in the whole database.
 pub(super) fn dropped_before_tables(
     engine: Engine,
     statements: &[Statement],
@@ -22,14 +24,19 @@ pub(super) fn dropped_before_tables(
 ) -> Vec<Statement> {
     let altered = Vec::from_iter(statements.iter().filter_map(alteration).map(|(table, _)| table));
     let mut all = Vec::new();
-    for statement in statements {
+    for (at, statement) in statements.iter().enumerate() {
         if statement.is_of_upgrade()
             && statement.directives.is_empty()
             && let Some(syntax::Statement::DropTables(drop)) = statement.mysql()
         {
-            for table in drop.names.iter().filter(|table| !altered.contains(table)) {
+            for table in &drop.names {
+                let goes_first = |key: &ForeignKey| {
+                    let is_reused = statements.iter().position(|one| has_word(&one.sql, &key.name)) > Some(at);
+                    let rejects = key.on_delete.is_none() && !drop.names.contains(&key.target);
+                    is_reused || (rejects && !altered.contains(&table))
+                };
                 let keys = catalog.schema.tables.get(table).into_iter().flat_map(schema::foreign_keys);
-                for key in keys.filter(|key| key.on_delete.is_none() && !drop.names.contains(&key.target)) {
+                for key in keys.filter(goes_first) {
                     all.push(
                         statement.with_sql(engine, &format!("ALTER TABLE {} {}", quote(table), key.dropping())),
                     );

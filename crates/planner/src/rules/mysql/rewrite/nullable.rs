@@ -8,8 +8,10 @@ use crate::rules::mysql::schema;
 use crate::rules::outline::Outline;
 use crate::script::Statement;
 use lockstep_core::Engine;
+use lockstep_sql::mysql;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::column::NewColumn;
+use lockstep_sql::mysql::key::KeyKind;
 use lockstep_sql::mysql::text::{quote, same};
 
 /// Allows NULL in a statement of its own, before the type changes.
@@ -71,11 +73,16 @@ fn may_redefine(engine: Engine, statement: &Statement, table: &str, column: &str
     let is_of_other_column = |clause: &Clause| match clause {
         Clause::AddColumn { new, .. } => !same(&new.name, column),
         Clause::Change { from: other, .. } | Clause::Default { column: other, .. } => !same(other, column),
+        Clause::AddForeignKey(_) | Clause::DropForeignKey { .. } | Clause::DropIndex { .. } => true,
+        Clause::AddKey(key) => key.kind != KeyKind::Primary,
         _ => false,
     };
     has_word(&statement.sql, table)
         && match alteration(statement) {
             Some((_, clauses)) => !clauses.iter().all(is_of_other_column),
+            None if matches!(statement.mysql(), Some(mysql::Statement::CreateTable(_))) => {
+                has_word(&statement.sql, "like")
+            }
             None => Outline::of(engine, statement).writes.is_empty(),
         }
 }

@@ -31,9 +31,11 @@ pub(crate) fn plan(
     if found.is_new {
         forget(rule, found, &name);
         let drop = found.name.alter_part("DROP COLUMN", &name);
-        let step =
-            found.ddl(format!("drop {}", found.display_name(&name)), Phase::Expand, drop, add(found, &known));
-        let hazard = needs_value(&known).then(|| hazard!(RollbackNeedsEmptyTable { table: found }));
+        let filled = add_filled(found, &known).filter(|_| needs_value(&known));
+        let hazard =
+            (needs_value(&known) && filled.is_none()).then(|| hazard!(RollbackNeedsEmptyTable { table: found }));
+        let revert = filled.unwrap_or_else(|| vec![add(found, &known)]);
+        let step = found.ddl(format!("drop {}", found.display_name(&name)), Phase::Expand, drop, revert);
         return Ok(on(found, vec![step.why("The table is new: nobody uses the column.")]).with_hazards(hazard));
     }
     refuse_dependents(rule, found, &known, cascade)?;
@@ -84,6 +86,20 @@ fn add(found: &TableInfo, column: &Column) -> String {
     parts.extend(generated.map(generated_clause));
     parts.extend((!column.nullable).then(|| "NOT NULL".to_owned()));
     found.name.alter(format!("ADD COLUMN {}", parts.join(" ")))
+}
+
+/// The same for a required column of a new table. Any value will do for its rows, since the rollback goes on to drop the table.
+fn add_filled(found: &TableInfo, column: &Column) -> Option<Vec<String>> {
+    let value = match column.data_type.split([' ', '(']).next()? {
+        _ if column.data_type.ends_with("[]") => "'{}'",
+        "bigint" | "boolean" | "character" | "double" | "integer" | "json" | "jsonb" | "numeric" | "real"
+        | "smallint" | "text" => "'0'",
+        "date" | "timestamp" => "'epoch'",
+        "uuid" => "'00000000-0000-0000-0000-000000000000'",
+        _ => return None,
+    };
+    let add = add(found, &Column { default: Some(value.to_owned()), ..column.clone() });
+    Some(vec![add, found.name.alter(format!("ALTER COLUMN {} DROP DEFAULT", quote(&column.name)))])
 }
 
 fn refuse_dependents(

@@ -1,4 +1,4 @@
-//! Foreign keys that go with a dropped table or column, and must go sooner.
+//! Foreign keys that go with a dropped table or column, and must go sooner or later than the files say.
 
 use super::{alter_table, replaced, single_action};
 use crate::catalog::Catalog;
@@ -54,7 +54,7 @@ pub(super) fn key_drops_of_column(
     let rejects = |(name, constraint): &(&String, &Constraint)| {
         constraint.kind == ConstraintKind::ForeignKey
             && constraint.columns.contains(column)
-            && Reader::new(&lex(&constraint.definition)).find(&["on delete set"]).is_none()
+            && !only_clears(constraint)
             && !is_named(name)
     };
     let drop = |(name, _): (&String, _)| replaced(statement, &table.alter_part("DROP CONSTRAINT IF EXISTS", name));
@@ -86,6 +86,65 @@ pub(super) fn cascaded_key_drops(statement: &Statement, all: &[Statement], catal
     let keys =
         keys.filter(|key| !dropped.contains(&key.of) && !earlier.iter().any(|one| has_word(&one.sql, &key.name)));
     keys.filter_map(|key| dropping_key(statement, &key.of, &key.name)).collect()
+}
+
+/// Tools drop a foreign key before its table or column. A key that rejects nothing of the new release stays until then instead, because
+/// the old release relies on its action.
+pub(super) fn kept_until_drop(statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+    let is_needed =
+        Vec::from_iter((0..statements.len()).map(|at| can_stay(&statements, at, catalog) != Some(true)));
+    statements
+        .into_iter()
+        .zip(is_needed)
+        .filter_map(|(statement, is_needed)| is_needed.then_some(statement))
+        .collect()
+}
+
+fn can_stay(statements: &[Statement], at: usize, catalog: &Catalog) -> Option<bool> {
+    let (table, TableAction::DropConstraint { name, .. }) = single_action(&statements[at])? else { return None };
+    let constraint = catalog.schema.tables.get(&table.key())?.constraints.get(name)?;
+    let key = KeyOutline::of(Engine::Postgres, constraint).filter(|key| key.follows_deletes)?;
+    let parent = Name::from_key(&key.parent).filter(|_| statements[at].is_of_upgrade())?;
+
+    let takes_it_along = |statement: &Statement| match (statement.parsed(), single_action(statement)) {
+        (Some(sql::Statement::DropObjects(drop)), _) => {
+            drop.kind == ObjectKind::Table && matches!(&drop.objects[..], [only] if Name::of(&only.name) == table)
+        }
+        (_, Some((own, TableAction::DropColumn { column, .. }))) => {
+            own == table && constraint.columns == [column.clone()] && only_clears(constraint)
+        }
+        _ => false,
+    };
+    let is_of_key = |column: &String| constraint.columns.contains(column) || key.parent_columns.contains(column);
+    let is_indifferent = |statement: &Statement| match (statement.parsed(), single_action(statement)) {
+        _ if has_word(&statement.sql, name) => false,
+        (Some(sql::Statement::CreateTable(_) | sql::Statement::CreateIndex(_)), _)
+        | (_, Some((_, TableAction::AddColumn { .. } | TableAction::AddConstraint(_)))) => true,
+        (_, Some((own, TableAction::DropConstraint { .. }))) => own != parent,
+        (_, Some((_, TableAction::AlterColumn { column, .. } | TableAction::DropColumn { column, .. })))
+            if !is_of_key(column) =>
+        {
+            true
+        }
+        (Some(sql::Statement::DropObjects(drop)), _) if drop.kind == ObjectKind::Index => {
+            let indexes = catalog.schema.tables.get(&key.parent).map(|known| &known.indexes);
+            indexes.is_some_and(|indexes| !drop.objects.iter().any(|index| indexes.contains_key(&index.name.name)))
+        }
+        (Some(sql::Statement::Delete(_)), _) => false,
+        _ => {
+            statement.job().is_none()
+                && !has_word(&statement.sql, &parent.name)
+                && !has_word(&statement.sql, &table.name)
+        }
+    };
+    let end = at + statements[at..].iter().position(takes_it_along)?;
+    let mut others = statements.iter().enumerate().filter(|(other, _)| ![at, end].contains(other));
+    Some(statements[end].directives.is_empty() && others.all(|(_, statement)| is_indifferent(statement)))
+}
+
+/// True for `ON DELETE SET NULL` and `SET DEFAULT`.
+fn only_clears(key: &Constraint) -> bool {
+    Reader::new(&lex(&key.definition)).find(&["on delete set"]).is_some()
 }
 
 fn dropping_key(origin: &Statement, table: &Name, key: &str) -> Option<Statement> {

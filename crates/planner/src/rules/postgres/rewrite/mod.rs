@@ -33,7 +33,7 @@ pub(crate) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Sta
         }
     }
     let left = net_effect::of(enums::simplified(&temporary::dropped_early(simplified), catalog), catalog);
-    let left = passing_code::left_out(left, catalog);
+    let left = foreign_keys::kept_until_drop(passing_code::left_out(left, catalog), catalog);
     let left = brought_together(left, |statements| replaced_key::find(statements, catalog));
     fills::merged(new_types::merged(left, catalog), catalog)
 }

@@ -1,12 +1,13 @@
 //! Leaves out what a later statement takes back, unless a statement in between may depend on it.
 
-use super::{alter_table, dropped_index, single_action};
+use super::{alter_table, dropped_index, replaced, single_action};
 use crate::catalog::Catalog;
 use crate::rules::postgres::column::types;
 use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table_name::Name;
 use crate::script::{Directive, Statement};
 use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, ObjectKind, TableAction};
+use lockstep_sql::token::{Reader, verbatim};
 
 /// What a statement does that a later one can take back.
 #[derive(Clone, Copy)]
@@ -20,10 +21,13 @@ enum Passing<'a> {
 }
 
 /// The statements that are left.
-pub(super) fn of(statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn of(mut statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
     let mut is_kept = vec![true; statements.len()];
     for at in 0..statements.len() {
         passing_column(&statements[at..]).into_iter().flatten().for_each(|offset| is_kept[at + offset] = false);
+        if let Some((optional, offset)) = optional_at_once(&statements[at..]) {
+            (statements[at], is_kept[at + offset]) = (optional, false);
+        }
     }
     for (at, statement) in statements.iter().enumerate() {
         let Some((table, passing)) = Passing::of(statement).filter(|_| is_kept[at]) else { continue };
@@ -84,6 +88,27 @@ fn passing_column(statements: &[Statement]) -> Option<Vec<usize>> {
         }
     }
     None
+}
+
+/// When the first statement adds a NOT NULL column with a default, and a later one allows NULL: the first without NOT NULL, and the position
+/// of the other.
+fn optional_at_once(statements: &[Statement]) -> Option<(Statement, usize)> {
+    let (table, TableAction::AddColumn { column, if_not_exists: false, .. }) = single_action(&statements[0])?
+    else {
+        return None;
+    };
+    let may_tell = |later: &Statement| !is_plain_definition(later) || may_use_column(later, &table, &column.name);
+    let at = 1 + statements[1..].iter().position(may_tell)?;
+    let (other, TableAction::AlterColumn { column: name, change: ColumnChange::DropNotNull }) =
+        single_action(&statements[at])?
+    else {
+        return None;
+    };
+    let mut tokens = lex(&statements[0].sql);
+    let not_null =
+        Reader::new(&tokens).find(&["not null default"]).filter(|_| other == table && *name == column.name)?;
+    tokens.drain(not_null..not_null + 2);
+    Some((replaced(&statements[0], &verbatim(&tokens))?, at))
 }
 
 /// True for DDL that runs no code, and after which tables have the names that they had.

@@ -7,7 +7,7 @@ use crate::rules::rule::{Planned, on};
 use crate::rules::sqlite::column::add_column;
 use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, user_of};
 use crate::rules::sqlite::table::copy::values_with_rowid;
-use crate::rules::sqlite::table::definition::{Affinity, is_constant, is_mandatory, keys_to};
+use crate::rules::sqlite::table::definition::{is_constant, is_mandatory, keys_to, placeholder};
 use crate::rules::sqlite::table::redefine::Redefinition;
 use crate::rules::strategy::removal;
 use crate::wording::{Hazard, Refused, hazard, refusal};
@@ -77,8 +77,7 @@ fn steps(rule: &RuleContext<'_>, found: &TableInfo, known: &Column) -> Result<Ve
 
 /// Steps after which rows can be inserted without the column.
 fn give_default(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<Vec<Draft>, Refused> {
-    // Some types have a value that says nothing.
-    let default = match (rule.backfill_of(&column.name), Affinity::of(column)) {
+    let default = match (rule.backfill_of(&column.name), placeholder(column)) {
         (Some(directed), _) => Some(directed),
         // A foreign key would reject that value.
         _ if found
@@ -89,8 +88,7 @@ fn give_default(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> R
         {
             None
         }
-        (None, Affinity::Integer) => Some("0"),
-        (None, Affinity::Text) => Some("''"),
+        (None, value) if value.is_some() || rule.statement.is_of_upgrade() => value,
         (None, _) => {
             return Err(refusal!(DropMandatoryColumn {
                 table: found,

@@ -1,5 +1,6 @@
 //! Other ways to give a table a new definition, written as the plain rebuild that they amount to.
 
+use super::column_swap::{self, Nulls, Swap};
 use super::rename::Rename;
 use super::{Rewriter, catalog_after, rebuilding};
 use crate::catalog::Catalog;
@@ -7,14 +8,15 @@ use crate::name::quote;
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
 use crate::rules::sqlite::dialect::named;
 use crate::rules::sqlite::table::copy::plain_values;
-use crate::rules::sqlite::table::definition::{Affinity, column_of, is_mandatory};
+use crate::rules::sqlite::table::definition::{Affinity, column_of, default_of, is_mandatory};
 use crate::rules::sqlite::table::interim::only_clears;
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, rebuilt_table};
 use crate::script::Statement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{ConstraintKind, Table};
-use lockstep_sql::sqlite::dml::{Update, Write, WriteRows};
+use lockstep_sql::sqlite::dml::Write;
 use lockstep_sql::sqlite::object::{Object, ObjectKind};
+use lockstep_sql::sqlite::table::{AlterTable, Alteration};
 use lockstep_sql::sqlite::{self, text};
 use lockstep_sql::token::{Reader, Token};
 
@@ -25,6 +27,9 @@ pub(super) fn of(rewriter: &Rewriter, statements: &[Statement]) -> Option<(usize
         return filter_as_delete(statements, catalog).or_else(|| without_key(statements, catalog));
     };
     let (name, old) = named(&catalog.schema.tables, table).filter(|(name, _)| !catalog.is_created_here(name))?;
+    if let Some(new) = with_required_column(&statements[0], old).filter(|_| catalog.rows(name) == Some(0)) {
+        return Some((1, rebuilding(&statements[0], name, &new, None, &plain_values(old))?));
+    }
     // A required column gets a default before its drop, which also takes a rebuild.
     let drops_required = |statement| match Edit::of(statement) {
         Some(Edit { table, change: ColumnEdit::Drop(column) }) => {
@@ -48,6 +53,7 @@ pub(super) fn of(rewriter: &Rewriter, statements: &[Statement]) -> Option<(usize
             !overtakes && !rename.reuses_name(catalog)
         })
     };
+    let mut swapped = None;
     let count = match change {
         // The key would reject the new release's writes, or delete its rows.
         ColumnEdit::Drop(column) if has_binding_key(old, column) => 1,
@@ -57,7 +63,7 @@ pub(super) fn of(rewriter: &Rewriter, statements: &[Statement]) -> Option<(usize
             .any(is_rebuilt_at)
             .then_some(1)?,
         // The UPDATE would fire a trigger.
-        _ => column_swap(table, statements).filter(|_| old.triggers.is_empty())?,
+        _ => swapped.insert(column_swap::read(table, statements).filter(|_| old.triggers.is_empty())?).count,
     };
 
     let after = catalog_after(target, &statements[..count], catalog.clone())?;
@@ -72,7 +78,37 @@ pub(super) fn of(rewriter: &Rewriter, statements: &[Statement]) -> Option<(usize
         .iter()
         .all(|(other, table)| other == name || after.schema.tables[other].indexes == table.indexes);
     (keeps_values && drops_own_indexes).then_some(())?;
-    Some((count, rebuilding(&statements[0], name, new, None, &plain_values(new))?))
+
+    let mut values = plain_values(new);
+    if let Some(Swap { column, nulls, .. }) = swapped {
+        let instead = match nulls {
+            Nulls::Stay => None,
+            Nulls::GetDefault => column_of(new, column).filter(|new| new.default.is_some()).map(default_of),
+            Nulls::Get(constant) => Some(constant),
+        };
+        if let Some(instead) = instead {
+            let value = values.iter_mut().find(|value| value.column.eq_ignore_ascii_case(column))?;
+            value.expression = format!("coalesce({}, {instead})", value.expression);
+        }
+    }
+    Some((count, rebuilding(&statements[0], name, new, None, &values)?))
+}
+
+/// The table after a statement of an upgrade that adds a column which SQLite adds only to an empty table.
+fn with_required_column(statement: &Statement, table: &Table) -> Option<Table> {
+    let sqlite::Statement::AlterTable(AlterTable { action: Alteration::AddColumn(new), .. }) =
+        statement.sqlite()?
+    else {
+        return None;
+    };
+    (statement.is_of_upgrade() && is_mandatory(&new.column) && column_of(table, &new.column.name).is_none()).then(
+        || {
+            let mut table = table.clone();
+            table.columns.push(new.column.clone());
+            table.constraints.extend(new.constraints.clone());
+            table
+        },
+    )
 }
 
 /// A later rebuild would have to wait for the drop of a unique index, so the index goes with the table's last rebuild.
@@ -103,39 +139,6 @@ fn without_key(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Ve
 fn has_binding_key(table: &Table, column: &str) -> bool {
     let mut keys = table.constraints.values().filter(|key| key.kind == ConstraintKind::ForeignKey);
     keys.any(|key| text::includes(&key.columns, column) && !only_clears(key))
-}
-
-/// SQLite has no ALTER COLUMN, so people copy a column into a new one that gets its name. Returns the number of these statements.
-fn column_swap(table: &str, statements: &[Statement]) -> Option<usize> {
-    use ColumnEdit::{Add, Drop, Rename};
-    let drops_index = |statement: &Statement| {
-        statement.directives.is_empty()
-            && matches!(statement.sqlite(), Some(sqlite::Statement::Drop(Object { kind: ObjectKind::Index, .. })))
-    };
-    let parts = Vec::from_iter(statements.iter().enumerate().filter(|(_, one)| !drops_index(one)).take(4));
-    let [(_, first), (_, second), (_, third), (last, fourth)] = parts[..] else { return None };
-    let edit = |statement| Some(Edit::of(statement).filter(|edit| edit.table.eq_ignore_ascii_case(table))?.change);
-    let is_swap = match [first, second, third, fourth].map(edit) {
-        [Some(Add(new)), None, Some(Drop(old)), Some(Rename { from, to })] => {
-            (from, to) == (new, old) && copies(second, table, old, new)
-        }
-        [Some(Rename { from, to }), Some(Add(new)), None, Some(Drop(old))] => {
-            (from, to) == (new, old) && copies(third, table, old, new)
-        }
-        _ => false,
-    };
-    is_swap.then_some(last + 1)
-}
-
-/// True for `UPDATE table SET to = from`.
-fn copies(statement: &Statement, table: &str, from: &str, to: &str) -> bool {
-    let Some(sqlite::Statement::WriteRows(WriteRows { table: written, action, .. })) = statement.sqlite() else {
-        return false;
-    };
-    let Write::Update(Some(Update { assignments, condition: None, .. })) = action else { return false };
-    statement.directives.is_empty()
-        && written.eq_ignore_ascii_case(table)
-        && matches!(&text::tokens(assignments)[..], [column, _, value] if column.names(to) && value.names(from))
 }
 
 /// A rebuild that copies only some rows deletes the others first.

@@ -2,6 +2,9 @@
 //! its last definition after the other statements, which waits for the old release to leave.
 
 mod as_rebuild;
+mod column_swap;
+mod computed_columns;
+mod early_drop;
 mod net_effect;
 mod plain_form;
 mod rename;
@@ -12,9 +15,10 @@ use self::rename::Rename;
 use crate::catalog::Catalog;
 use crate::name::{joined, own, quote, quoted_list};
 use crate::plan::Target;
+use crate::rules::plan;
 use crate::rules::sqlite::dialect::{named, unless_opaque};
 use crate::rules::sqlite::table::copy::{Value, plain_values};
-use crate::rules::sqlite::table::definition::{belongings, column_of, is_mandatory, keys, write_table};
+use crate::rules::sqlite::table::definition::{belongings, column_of, is_mandatory, keys, keys_to, write_table};
 use crate::rules::sqlite::table::drop_table::is_replaced;
 use crate::rules::sqlite::table::interim;
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, with_other_inserts_first};
@@ -56,9 +60,7 @@ pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Cat
     let (plain, actual) = (catalog.clone(), catalog.clone());
     let mut rewriter = Rewriter { target, plain, actual, pending: BTreeMap::new(), statements: Vec::new() };
     while !rest.is_empty() {
-        if let Some(rebuild) = plain_form::of(&rest, &rewriter.plain) {
-            rest.splice(..rebuild.len(), rebuild);
-        }
+        normalize(&mut rest, 0, &rewriter.plain);
         if let Some((count, rebuild)) = as_rebuild::of(&rewriter, &rest) {
             rest.splice(..count, rebuild);
         }
@@ -67,7 +69,7 @@ pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Cat
             (rebuild, before)
         });
         let mut after = rewriter.plain.clone();
-        let (mut taken, planned) = super::plan(target, &rest, &mut after);
+        let (mut taken, planned) = plan(target, &rest, &mut after);
         planned.ok()?;
         if rest[0]
             .sqlite()
@@ -83,12 +85,14 @@ pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Cat
             rewriter.split(&rebuild, [&before, &after.schema.tables[&rebuild.table]], written, later)
         });
         if split.is_none() && rewriter.rename_pending(written, &after).is_none() {
-            let tables = Vec::from_iter(rewriter.pending.keys().cloned());
-            for table in tables
-                .iter()
-                .filter(|table| written.iter().any(|statement| needs_last_definition(statement, table)))
-            {
-                rewriter.finish(table)?;
+            let dropped = written[0].sqlite().and_then(syntax::Statement::dropped_table);
+            let is_due = |table: &&String| {
+                written.iter().any(|statement| needs_last_definition(statement, table))
+                    || dropped
+                        .is_some_and(|parent| keys_to(&rewriter.actual, parent).any(|(child, ..)| child == *table))
+            };
+            for table in Vec::from_iter(rewriter.pending.keys().filter(is_due).cloned()) {
+                rewriter.finish(&table)?;
             }
         }
         rewriter.push(split.as_deref().unwrap_or(written))?;
@@ -99,6 +103,14 @@ pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Cat
         rewriter.finish(&table)?;
     }
     Some(rewriter.statements)
+}
+
+/// Brings the statements from this position on into a form in which the first one has a rule.
+fn normalize(statements: &mut Vec<Statement>, at: usize, catalog: &Catalog) {
+    while early_drop::postpone(&mut statements[at..], catalog) {}
+    if let Some((count, rebuild)) = plain_form::of(&statements[at..], catalog) {
+        statements.splice(at..at + count, rebuild);
+    }
 }
 
 /// See [`crate::rules::rewrite::rearranged`].
@@ -139,7 +151,7 @@ fn needs_last_definition(statement: &Statement, table: &str) -> bool {
 /// The catalog after the statements. `None` if one is refused.
 fn catalog_after(target: Target, mut statements: &[Statement], mut catalog: Catalog) -> Option<Catalog> {
     while !statements.is_empty() {
-        let (taken, planned) = super::plan(target, statements, &mut catalog);
+        let (taken, planned) = plan(target, statements, &mut catalog);
         statements = planned.ok().map(|_| &statements[taken..])?;
     }
     Some(catalog)
@@ -192,20 +204,18 @@ impl Rewriter {
         };
         let updates =
             Vec::from_iter(rebuild.values.iter().filter(replaces_null).map(|value| updating(origin, name, value)));
-        if !self.pending.contains_key(name) && updates.is_empty() && (is_last || (is_unchanged && !is_named_later))
-        {
+        let is_missing = |key: &&Vec<String>| !keys(&table, ConstraintKind::Unique).any(|own| own == *key);
+        let new_keys = Vec::from_iter(keys(after, ConstraintKind::Unique).filter(is_missing));
+        let can_wait = is_unchanged && !is_named_later && new_keys.is_empty();
+        if !self.pending.contains_key(name) && updates.is_empty() && (is_last || can_wait) {
             return None;
         }
 
         // The new release's upserts need its keys at once.
-        for key in keys(after, ConstraintKind::Unique)
-            .filter(|key| !keys(&table, ConstraintKind::Unique).any(|own| own == *key))
-            .cloned()
-            .collect::<Vec<_>>()
-        {
+        for key in new_keys {
             let index = own("key", &[name, &key.join("_")]);
             let definition =
-                format!("CREATE UNIQUE INDEX {} ON {} ({})", quote(&index), quote(name), quoted_list(&key));
+                format!("CREATE UNIQUE INDEX {} ON {} ({})", quote(&index), quote(name), quoted_list(key));
             table.indexes.insert(index, Index { unique: true, valid: true, definition });
         }
         let is_new = |value: &&Value| {

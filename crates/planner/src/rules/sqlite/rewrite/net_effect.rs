@@ -2,12 +2,11 @@
 
 use super::rebuilding;
 use crate::catalog::Catalog;
-use crate::catalog::column::Attributes;
 use crate::name::quote;
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
 use crate::rules::sqlite::dialect::{named, user_of};
 use crate::rules::sqlite::table::copy::plain_values;
-use crate::rules::sqlite::table::definition::{column_of, is_mandatory, keys_to};
+use crate::rules::sqlite::table::definition::{column_of, keys_to};
 use crate::rules::sqlite::table::interim;
 use crate::script::Statement;
 use lockstep_core::Engine;
@@ -72,6 +71,7 @@ fn unused_creation(statements: &[Statement], catalog: &Catalog) -> Option<usize>
 }
 
 /// `DROP TABLE` and `CREATE TABLE` of one name at this position, as a DELETE and a rebuild, if the new table takes the old release's rows.
+/// AUTOINCREMENT goes on counting, so no id that the old release remembers comes back.
 fn emptied_and_rebuilt(statements: &[Statement], at: usize, catalog: &Catalog) -> Option<Vec<Statement>> {
     let (earlier, [drop, create, later @ ..]) = statements.split_at(at) else { return None };
     let (name, old) = named(&catalog.schema.tables, drop.sqlite()?.dropped_table()?)?;
@@ -88,11 +88,7 @@ fn emptied_and_rebuilt(statements: &[Statement], at: usize, catalog: &Catalog) -
         && [drop, create].iter().all(|one| one.directives.is_empty())
         && old.triggers.is_empty()
         && keys_to(catalog, name).next().is_none();
-    // AUTOINCREMENT would not start over.
-    let takes_rows = new.table.columns.iter().all(|column| {
-        (column_of(old, &column.name).is_some() || !is_mandatory(column)) && !Attributes::of(column).auto_increment
-    });
-    (is_alone && takes_rows).then_some(())?;
+    is_alone.then_some(())?;
 
     let mut values = plain_values(&new.table);
     values.retain(|value| column_of(old, &value.column).is_some());

@@ -1,55 +1,178 @@
 //! Rebuilds as people write them, in the form in which they are recognised.
 
+use super::computed_columns;
 use crate::catalog::Catalog;
 use crate::name::quote;
-use crate::rules::sqlite::table::rebuild_script::Rebuild;
+use crate::rules::sqlite::dialect::named;
+use crate::rules::sqlite::index::find;
+use crate::rules::sqlite::table::rebuild_script::{Rebuild, table_rename};
 use crate::script::Statement;
 use lockstep_core::Engine;
-use lockstep_sql::sqlite::object::CreateIndex;
-use lockstep_sql::sqlite::{self, text};
+use lockstep_sql::sqlite;
+use lockstep_sql::sqlite::dml::{Insert, Source, Write, WriteRows};
+use lockstep_sql::sqlite::object::{CreateIndex, Object, ObjectKind};
+use lockstep_sql::sqlite::table::{CreateTable, TableBody};
+use lockstep_sql::sqlite::text::{self, includes, renaming, uses};
 use lockstep_sql::token::{Reader, verbatim};
 
 /// CREATE TABLE, INSERT, DROP TABLE and the rename.
-const REBUILD_STATEMENTS: usize = 4;
+const CORE_STATEMENTS: usize = 4;
 
-/// The rebuild that begins with the first statement, with its indexes last and without an alias of its table. It keeps its length.
-pub(super) fn of(statements: &[Statement], catalog: &Catalog) -> Option<Vec<Statement>> {
-    let (mut rebuild, mut indexes, mut new_table) = (Vec::new(), Vec::new(), None);
-    let mut rest = statements.iter();
-    while rebuild.len() < REBUILD_STATEMENTS {
-        let statement = rest.next().filter(|one| one.directives.is_empty())?;
-        match statement.sqlite()? {
-            // IF NOT EXISTS may find an index of the old table.
-            sqlite::Statement::CreateIndex(index)
-                if Some(&index.table) == new_table && !index.object.is_conditional =>
-            {
-                indexes.push((statement, index))
+/// How far apart the statements of one rebuild may be.
+const SPAN_MAX: usize = 200;
+
+/// The statements from the first to the last one of a rebuild.
+#[derive(Default)]
+struct Parts<'a> {
+    core: Vec<Statement>,
+    /// Of the new table.
+    indexes: Vec<(&'a Statement, &'a CreateIndex)>,
+    /// They do the same after the rebuild.
+    others: Vec<Statement>,
+    /// The tables that those create.
+    created: Vec<String>,
+    count: usize,
+}
+
+/// Rewrites the rebuild that begins with the first statement: its four statements in a row, without an alias or a join, and then its
+/// indexes. Returns how many statements that replaces.
+pub(super) fn of(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Vec<Statement>)> {
+    let statements = &statements[..statements.len().min(SPAN_MAX)];
+    let (table, interim) = names(statements)?;
+    let Parts { mut core, indexes, mut others, mut count, .. } =
+        Parts::of(statements, [table.clone(), interim], catalog)?;
+    let fills = computed_columns::out_of_join(&mut core, catalog);
+    let known = match fills {
+        Some(_) => named(&catalog.schema.tables, &table)?.0.clone(),
+        None => Rebuild::read(&core, catalog)?.table,
+    };
+
+    // The swap keeps the name's case.
+    let last = core.last_mut()?;
+    let other_case = table_rename(last.sqlite()?).filter(|(_, to)| *to != known).map(|(from, to)| {
+        *last = last.with_sql(Engine::Sqlite, &renaming(&from, &known));
+        last.with_sql(Engine::Sqlite, &renaming(&known, &to))
+    });
+    let mut all = [fills.unwrap_or_default(), core].concat();
+    all.extend(indexes.into_iter().map(|(statement, index)| on_table(statement, index, &known)));
+
+    // The indexes of several rebuilds often come last. A table must not be without them in between.
+    let old_indexes = &catalog.schema.tables[&known].indexes;
+    for statement in statements[count..].iter().take_while(|one| leaves_alone(one, &known)) {
+        let is_own = index_of(statement).is_some_and(|CreateIndex { table, object, .. }| {
+            table.eq_ignore_ascii_case(&known)
+                && (others.is_empty() || named(old_indexes, &object.name).is_some())
+                && !others.iter().any(|other| uses(&other.sql, &object.name))
+        });
+        if is_own { &mut all } else { &mut others }.push(statement.clone());
+        count += 1;
+    }
+    all.extend(other_case.into_iter().chain(others));
+    Some((count, all))
+}
+
+/// True for a statement that an index of the table can overtake.
+fn leaves_alone(statement: &Statement, table: &str) -> bool {
+    statement.directives.is_empty()
+        && statement.sqlite().is_some_and(|typed| match typed {
+            sqlite::Statement::CreateIndex(_) | sqlite::Statement::CreateTable(_) => true,
+            _ => typed.updated_or_emptied_table().is_none() && !uses(&statement.sql, table),
+        })
+}
+
+/// The name of the table, and its name while it is not in place.
+fn names(statements: &[Statement]) -> Option<(String, String)> {
+    let first = statements.first()?.sqlite()?;
+    let sqlite::Statement::CreateTable(create) = first else { return table_rename(first) };
+    let mut renames = statements.iter().filter_map(Statement::sqlite).filter_map(table_rename);
+    renames.find(|(from, _)| from.eq_ignore_ascii_case(&create.object.name)).map(|(from, to)| (to, from))
+}
+
+impl<'a> Parts<'a> {
+    fn of(statements: &'a [Statement], names: [String; 2], catalog: &Catalog) -> Option<Self> {
+        let (_, old) = named(&catalog.schema.tables, &names[0])?;
+        let (mut parts, mut new_table, mut dropped) = (Self::default(), None, Vec::new());
+        while parts.core.len() < CORE_STATEMENTS {
+            let statement = statements.get(parts.count).filter(|one| one.directives.is_empty())?;
+            parts.count += 1;
+            match statement.sqlite()? {
+                sqlite::Statement::CreateIndex(index) if Some(&index.table) == new_table => {
+                    // IF NOT EXISTS may find an index of the old table.
+                    let Object { name, is_conditional, .. } = &index.object;
+                    (!is_conditional || includes(&dropped, name)).then_some(())?;
+                    parts.indexes.push((statement, index));
+                }
+                // It goes with the old table.
+                sqlite::Statement::Drop(Object { kind: ObjectKind::Index, name, is_conditional })
+                    if named(&old.indexes, name).is_some()
+                        || (*is_conditional && find(catalog, name).is_none()) =>
+                {
+                    let earlier = &statements[..parts.count - 1];
+                    (!earlier
+                        .iter()
+                        .filter_map(index_of)
+                        .any(|index| index.object.name.eq_ignore_ascii_case(name)))
+                    .then_some(())?;
+                    dropped.push(name.clone());
+                }
+                typed if subject(typed).is_some_and(|table| includes(&names, table)) => {
+                    if let sqlite::Statement::CreateTable(create) = typed {
+                        new_table = Some(&create.object.name);
+                    }
+                    parts.core.push(without_alias(statement).unwrap_or_else(|| statement.clone()));
+                }
+                _ => parts.postpone(statement, &names, catalog)?,
             }
-            sqlite::Statement::CreateTable(create) => {
-                new_table = Some(&create.object.name);
-                rebuild.push(statement.clone());
-            }
-            sqlite::Statement::WriteRows(_) if new_table.is_some() => {
-                rebuild.push(without_alias(statement).unwrap_or_else(|| statement.clone()))
-            }
-            sqlite::Statement::AlterTable(_) | sqlite::Statement::Drop(_) => rebuild.push(statement.clone()),
-            _ => return None,
         }
+        let needs_others = parts.core.iter().any(|one| parts.created.iter().any(|table| uses(&one.sql, table)));
+        (!needs_others).then_some(parts)
     }
-    let table = Rebuild::read(&rebuild, catalog)?.table;
-    for (statement, CreateIndex { object, is_unique, key, .. }) in indexes {
-        let kind = if *is_unique { "UNIQUE INDEX" } else { "INDEX" };
-        rebuild.push(statement.with_sql(
-            Engine::Sqlite,
-            &format!(
-                "CREATE {kind} {} ON {}{}",
-                quote(&object.name),
-                quote(&table),
-                text::for_table(&key.text, &table)
-            ),
-        ));
+
+    /// `None` unless the statement is independent of the rebuild, as those of another rebuild are.
+    fn postpone(&mut self, statement: &Statement, names: &[String; 2], catalog: &Catalog) -> Option<()> {
+        let is_independent = match without_alias(statement).as_ref().unwrap_or(statement).sqlite()? {
+            sqlite::Statement::CreateTable(CreateTable { object, body: TableBody::Columns(_), .. }) => {
+                self.created.push(object.name.clone());
+                !uses(&statement.sql, &names[1])
+            }
+            _ if names.iter().any(|name| uses(&statement.sql, name)) => false,
+            sqlite::Statement::WriteRows(WriteRows {
+                table,
+                action: Write::Insert(Some(Insert { source: Source::Table { table: source, expressions }, .. })),
+                ..
+            }) => {
+                includes(&self.created, table)
+                    && named(&catalog.schema.tables, source).is_some()
+                    && !expressions.iter().any(|expression| uses(expression, "select"))
+            }
+            sqlite::Statement::Pragma(_) | sqlite::Statement::Drop(_) | sqlite::Statement::CreateIndex(_) => true,
+            other => table_rename(other).is_some_and(|(from, _)| includes(&self.created, &from)),
+        };
+        is_independent.then(|| self.others.push(statement.clone()))
     }
-    Some(rebuild)
+}
+
+/// The table that a statement creates, writes, alters or drops.
+fn subject(statement: &sqlite::Statement) -> Option<&str> {
+    match statement {
+        sqlite::Statement::CreateTable(create) => Some(&create.object.name),
+        sqlite::Statement::WriteRows(write) => Some(&write.table),
+        sqlite::Statement::AlterTable(alter) => Some(&alter.table),
+        _ => statement.dropped_table(),
+    }
+}
+
+fn index_of(statement: &Statement) -> Option<&CreateIndex> {
+    if let sqlite::Statement::CreateIndex(index) = statement.sqlite()? { Some(index) } else { None }
+}
+
+fn on_table(
+    statement: &Statement,
+    CreateIndex { object, is_unique, key, .. }: &CreateIndex,
+    table: &str,
+) -> Statement {
+    let (kind, key) = (if *is_unique { "UNIQUE INDEX" } else { "INDEX" }, text::for_table(&key.text, table));
+    statement.with_sql(Engine::Sqlite, &format!("CREATE {kind} {} ON {}{key}", quote(&object.name), quote(table)))
 }
 
 /// `None` unless it ends in `FROM table [AS] alias`, and has no subquery.

@@ -1,13 +1,13 @@
 //! While a table or column has two names, the table cannot change in any other way. So each rename moves behind the statements that
 //! the new release needs of that table, and these use the old name.
 
-use super::catalog_after;
 use super::rename::{ColumnRename, Rename};
+use super::{catalog_after, computed_columns, normalize};
 use crate::catalog::Catalog;
 use crate::plan::Target;
+use crate::rules::plan;
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
 use crate::rules::sqlite::dialect::{named, user_of};
-use crate::rules::sqlite::plan;
 use crate::rules::sqlite::table::definition::{Affinity, column_of, is_mandatory, keys_to};
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, rebuilt_table};
 use crate::script::{Directive, Statement};
@@ -25,7 +25,11 @@ const RENAMES_MAX: usize = 64;
 pub(super) fn of(target: Target, mut statements: Vec<Statement>, catalog: &Catalog) -> Option<Vec<Statement>> {
     let (mut now, mut at, mut renames) = (catalog.clone(), 0, Vec::new());
     while at < statements.len() {
-        if let Some((count, apart)) = out_of_rebuild(target, &statements[at..], &now) {
+        normalize(&mut statements, at, &now);
+        let rest = &statements[at..];
+        if let Some((count, apart)) =
+            out_of_rebuild(target, rest, &now).or_else(|| computed_columns::from_dropped(rest, &now))
+        {
             statements.splice(at..at + count, apart);
             continue;
         }

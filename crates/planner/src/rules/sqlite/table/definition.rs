@@ -31,6 +31,16 @@ pub(crate) fn is_mandatory(column: &Column) -> bool {
     !column.nullable && column.default.is_none() && column.generated.is_none()
 }
 
+/// What a required column gets from a release that no longer knows it, if its type has an empty value.
+pub(crate) fn placeholder(column: &Column) -> Option<&'static str> {
+    match Affinity::of(column) {
+        Affinity::Integer | Affinity::Real => Some("0"),
+        Affinity::Text => Some("''"),
+        Affinity::Numeric if column.data_type.starts_with("bool") => Some("0"),
+        Affinity::Numeric | Affinity::Blob => None,
+    }
+}
+
 /// True for an `INTEGER PRIMARY KEY`, which is never NULL.
 pub(crate) fn is_row_id(table: &Table, column: &Column) -> bool {
     column.data_type == "integer"
@@ -70,6 +80,10 @@ pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> 
 pub(crate) fn default_of(column: &Column) -> String {
     let text = text::executable(column.default.as_deref().unwrap_or("NULL"));
     match is_constant(&text) {
+        // Introspection has them in lower case, and tools compare the text.
+        _ if ["null", "current_date", "current_time", "current_timestamp"].contains(&text.as_str()) => {
+            text.to_uppercase()
+        }
         true if text.starts_with(['-', '+']) => text.replacen(' ', "", 1),
         false if !is_clock(&text) && !text.starts_with('(') => format!("({text})"),
         _ => text,

@@ -24,18 +24,16 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
         found => found?,
     };
     let name = found.name.as_str();
-    let is_replaced = is_replaced(rule.catalog, name, rule.later);
-    let child = keys_to(rule.catalog, name).find(|(child, ..)| *child != name && !is_replaced);
-    let child = child.map(|(child, ..)| format!("a foreign key of table {child}"));
-    let stays = |kind: &str, user: &str| kind != "trigger" || !found.table.triggers.contains_key(user);
-    if let Some(user) = child.or_else(|| user_of(rule.catalog, &[name], stays)) {
+    if let Some(user) = user(rule.catalog, name, rule.later) {
         return Err(refusal!(TableNamed { user, name }));
     }
     let (title, drop) = (format!("drop {name}"), |table: &str| format!("DROP TABLE {}", quote(table)));
     let why = "Its rows are gone for good after this: approve it when nobody missed the table for long enough.";
     let gone = |table: &str| TableInfo::unknown(table.to_owned()).contract(&title, drop(table), None).why(why);
     let steps = if found.is_new {
-        let revert = [vec![write_table(name, &found.table)?], definition::belongings(&found.table)].concat();
+        let create =
+            found.table.options.get("virtual").cloned().map_or_else(|| write_table(name, &found.table), Ok)?;
+        let revert = [vec![create], definition::belongings(&found.table)].concat();
         vec![step(&title, Phase::Expand, drop(name), revert).why("The same change made it: nobody uses it.")]
     } else if Options::of(&found.table).is_virtual {
         vec![removal::do_without(name), gone(name)]
@@ -56,6 +54,17 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
         .with_hazards((!found.is_new).then(|| hazard!(RowsLost { table: found })))
         .with_hazards((!rule.catalog.is_complete).then(|| hazard!(UnknownUsers { name })));
     Ok(removal::with_constraints_named(&found, None, drafts))
+}
+
+/// A foreign key, view or trigger that would outlive the table, as a message shows it.
+pub(crate) fn user(catalog: &Catalog, table: &str, later: &[Statement]) -> Option<String> {
+    let is_replaced = is_replaced(catalog, table, later);
+    let child = keys_to(catalog, table).find(|(child, ..)| *child != table && !is_replaced);
+    let is_own =
+        |trigger: &str| catalog.schema.tables.get(table).is_some_and(|one| one.triggers.contains_key(trigger));
+    child
+        .map(|(child, ..)| format!("a foreign key of table {child}"))
+        .or_else(|| user_of(catalog, &[table], |kind, user| kind != "trigger" || !is_own(user)))
 }
 
 /// True for a new table whose name the next statement gives to another new one. Its children keep their parent.

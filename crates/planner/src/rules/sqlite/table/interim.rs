@@ -1,6 +1,8 @@
 //! The definition that a table has while both releases run: it takes the writes of both, and has the columns of both.
 
-use crate::rules::sqlite::table::definition::{Affinity, column_of, default_of, is_mandatory, primary_key};
+use crate::rules::sqlite::table::definition::{
+    Affinity, column_of, default_of, is_mandatory, placeholder, primary_key,
+};
 use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_sql::sqlite::references::References;
@@ -49,13 +51,11 @@ fn optional(table: &Table, column: &Column) -> Column {
     };
     let is_constrained = table.constraints.values().any(constrains)
         || table.indexes.values().any(|index| index.unique && uses(&index.definition, &column.name));
-    let default = match Affinity::of(column) {
-        _ if !is_mandatory(column) => return column.clone(),
-        Affinity::Integer | Affinity::Real if !is_constrained => "0",
-        Affinity::Text if !is_constrained => "''",
-        _ => return Column { nullable: true, ..column.clone() },
-    };
-    Column { default: Some(default.to_owned()), ..column.clone() }
+    match placeholder(column).filter(|_| !is_constrained) {
+        _ if !is_mandatory(column) => column.clone(),
+        Some(value) => Column { default: Some(value.to_owned()), ..column.clone() },
+        None => Column { nullable: true, ..column.clone() },
+    }
 }
 
 /// Those that hold for the writes of both releases, and the cascades that the new one relies on.

@@ -14,6 +14,7 @@ use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::sqlite::{full_text, refused};
 use crate::script;
 use crate::wording::{Refused, hazard, refusal};
+use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
 use lockstep_sql::sqlite::Statement;
 use lockstep_sql::sqlite::dml::{Insert, Source, Write, WriteRows};
@@ -118,7 +119,7 @@ impl<'a> Later<'a> {
 }
 
 /// The old and the new name, if the statement renames a table.
-pub(super) fn table_rename(statement: &Statement) -> Option<(String, String)> {
+pub(crate) fn table_rename(statement: &Statement) -> Option<(String, String)> {
     let Statement::AlterTable(AlterTable { table, action: Alteration::RenameTo(to) }) = statement else {
         return None;
     };
@@ -126,7 +127,7 @@ pub(super) fn table_rename(statement: &Statement) -> Option<(String, String)> {
 }
 
 /// The name and the definition, if the statement creates a table with columns.
-fn new_table(statement: &Statement) -> Option<(String, Definition)> {
+pub(crate) fn new_table(statement: &Statement) -> Option<(String, Definition)> {
     let Statement::CreateTable(CreateTable { object, body: TableBody::Columns(definition), .. }) = statement
     else {
         return None;
@@ -244,6 +245,14 @@ impl<'a> Sequence<'a> {
         let drafts = on(found, steps).touching([&self.interim]).instead_of(LOCK.rewriting(found, found.rows));
         let drafts =
             drafts.with_hazard(hazard!(TakenTogether { count: self.length })).with_hazards(redefinition.hazards());
+        let is_added =
+            |column: &&str| rule.catalog.is_column_created_here(&found.name, &column.to_ascii_lowercase());
+        let unfilled = redefinition.required_as_they_are().filter(is_added);
+        let mut drafts = drafts
+            .with_hazards(unfilled.map(|column| hazard!(RequiredLater { column: found.display_name(column) })));
+        for (name, index) in redefinition.early_unique_indexes() {
+            drafts = found.with_unique_key(drafts, name, &index.key);
+        }
         let drafts = drafts.with_hazards(
             redefinition.lost_columns().filter_map(|column| values_lost(rule.catalog, found, column)),
         );
@@ -278,7 +287,7 @@ impl<'a> Sequence<'a> {
         let is_number = |column: &Column| !matches!(Affinity::of(column), Affinity::Text | Affinity::Blob);
         let copied = |expression: &str| old.columns.iter().find(|column| is_column(expression, &column.name));
         let value = |(column, expression): (String, String)| match copied(&expression) {
-            None => Ok(Value { column, expression }),
+            None => Ok(Value { column, expression: as_string(&expression).unwrap_or(expression) }),
             Some(from) if !is_number(from) && column_of(new, &column).is_some_and(is_number) => {
                 Err(refusal!(NumericAffinity { column, expression }))
             }
@@ -291,6 +300,13 @@ impl<'a> Sequence<'a> {
         let rowid = hidden_rowid(old, new).filter(|_| !columns.iter().any(is_rowid));
         columns.into_iter().zip(expressions).map(value).chain(rowid.map(Ok)).collect()
     }
+}
+
+/// SQLite takes a name in double quotes for a string if no column has it.
+fn as_string(expression: &str) -> Option<String> {
+    let [name] = &tokens(expression)[..] else { return None };
+    (name.text.starts_with('"') && !ROWID_NAMES.iter().any(|rowid| name.names(rowid)))
+        .then(|| lockstep_sql::literal(Engine::Sqlite, &name.value))
 }
 
 /// Notes the index or trigger that the statement creates on the table `name`, and returns its SQL. `None`: it does something else.

@@ -11,9 +11,10 @@ use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
 use crate::rules::sqlite::table::interim::{acts_on_delete, only_clears};
 use crate::rules::strategy::shadow_column;
 use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
 use lockstep_core::step::{Assertion, ClientRequirement, Phase};
 use lockstep_sql::Kind;
+use lockstep_sql::sqlite::object::CreateIndex;
 use lockstep_sql::sqlite::references::References;
 use lockstep_sql::sqlite::text::{self, tokens};
 use lockstep_sql::token::Reader;
@@ -93,7 +94,7 @@ impl Redefinition<'_> {
         if !self.is_harmless() {
             return Vec::from_iter(stays);
         }
-        let gains_key = self.gains_unique_index() || self.changes_collation();
+        let gains_key = self.changes_collation();
         let key_name = |key: &Constraint| format!("the foreign key on {}", key.columns.join(", "));
         let started = Vec::from_iter(self.new_actions().filter(|key| !self.spares_old_release(key)));
         let is_replaced = |key: &Constraint| started.iter().any(|new| new.columns == key.columns);
@@ -122,6 +123,17 @@ impl Redefinition<'_> {
             .collect()
     }
 
+    /// The new unique indexes that also bind the old release.
+    pub(crate) fn early_unique_indexes(&self) -> impl Iterator<Item = (&String, CreateIndex)> {
+        let early = self.new_unique_indexes().filter(|_| self.is_harmless());
+        early.filter_map(|(name, index)| Some((name, CreateIndex::of(&index.definition)?)))
+    }
+
+    /// The columns that become NOT NULL, with nothing in the place of a NULL.
+    pub(crate) fn required_as_they_are(&self) -> impl Iterator<Item = &str> {
+        self.must_be_filled().map(|(column, _)| column).filter(|column| self.is_copied(column))
+    }
+
     /// The columns whose values the copy neither takes over nor converts in place.
     pub(crate) fn lost_columns(&self) -> impl Iterator<Item = &Column> {
         self.found.table.columns.iter().filter(|Column { name, .. }| {
@@ -135,7 +147,12 @@ impl Redefinition<'_> {
         let mut draft = copy.last_step(self.found, &self.purpose, forward, self.back(copy, create));
         copy::guard_rebuild(self.found, self.becomes, &mut draft);
         if self.is_harmless() {
-            draft.step.needs_approval = draft.step.revert.is_none();
+            let looser = self.looser().join(", ");
+            draft.step.needs_approval = draft.step.revert.is_none() || !looser.is_empty();
+            if draft.step.revert.is_some() && !looser.is_empty() {
+                draft.step.approval_reason =
+                    format!("the old release may read rows that violate {looser}, and such rows block a rollback");
+            }
             draft.step.requires = ClientRequirement::Nothing;
         }
         let why = "The copy takes the table's place in one transaction";
@@ -145,23 +162,31 @@ impl Redefinition<'_> {
         draft.scans(self.found.rows).why(format!("{why}. Its indexes are built in it, under their names."))
     }
 
-    /// The way back from the new definition to the old one; `None` when rows could stand in its way.
+    /// The way back from the new definition to the old one; `None` if values are lost. It fails on a row that violates a [former
+    /// rule](Self::looser).
     fn back(&self, copy: &Copy, create_copy: String) -> Option<Vec<String>> {
         let old = &self.found.table;
-        let is_filled = |column: &Column| {
-            column.nullable || column_of(self.becomes, &column.name).is_some_and(|now| !now.nullable)
-        };
-        let is_looser = old.columns.iter().all(is_filled)
-            && new_constraints(self.becomes, old).next().is_none()
-            && old.options.keys().all(|option| self.becomes.options.contains_key(option));
         let is_whole = old.columns.iter().all(|column| self.is_kept(column));
-        let create = write_table(&copy.to, old).ok().filter(|_| is_looser && is_whole)?;
+        let create = write_table(&copy.to, old).ok().filter(|_| is_whole)?;
         let keeps_rowids = self.value_of("rowid").is_some();
         let values = if keeps_rowids { copy::values_with_rowid(old) } else { copy::plain_values(old) };
         let again = Copy::new(&self.found.name, &copy.to, &copy.key, values, "back");
         let table_again = [vec![create, again.insert("")], replace(&again, old), belongings(old)].concat();
         // The copy is restored too.
         Some([table_again, vec![create_copy, copy.insert("")], copy.start()].concat())
+    }
+
+    /// The rules that only the old definition has.
+    fn looser(&self) -> Vec<String> {
+        let (old, new) = (&self.found.table, self.becomes);
+        let allows_null = |column: &&Column| {
+            !column.nullable
+                && column_of(new, &column.name).is_some_and(|now| now.nullable && !is_row_id(new, now))
+        };
+        let columns = old.columns.iter().filter(allows_null).map(|column| format!("{} NOT NULL", column.name));
+        let constraints = old.constraints.values().filter(|one| !is_implied(one, new)).map(Constraint::describe);
+        let options = old.options.keys().filter(|option| !new.options.contains_key(*option)).cloned();
+        columns.chain(constraints).chain(options).collect()
     }
 
     /// The expression that a column is filled with.
@@ -218,7 +243,7 @@ impl Redefinition<'_> {
         self.found.table.columns.iter().any(is_other)
             || self.found.table.constraints.values().any(rejects_more)
             || self.becomes.columns.iter().any(|new| self.found.column(&new.name).is_err())
-            || self.gains_unique_index()
+            || self.new_unique_indexes().next().is_some()
             || self.changes_collation()
             || self.changes_default()
             || self.new_actions().next().is_some()
@@ -262,9 +287,9 @@ impl Redefinition<'_> {
         self.becomes.columns.iter().filter(|new| new.default.is_some()).any(is_other)
     }
 
-    fn gains_unique_index(&self) -> bool {
+    fn new_unique_indexes(&self) -> impl Iterator<Item = (&String, &Index)> {
         let old = &self.found.table.indexes;
-        self.becomes.indexes.iter().any(|(name, index)| index.unique && !old.contains_key(name))
+        self.becomes.indexes.iter().filter(|(name, index)| index.unique && !old.contains_key(*name))
     }
 
     fn changes_collation(&self) -> bool {

@@ -64,7 +64,14 @@ fn rename(rule: &mut RuleContext<'_>, table: &str, name: &str, columns: &[Column
     if let Some((child, ..)) = child.filter(|_| !replaces_new_parent) {
         return Err(refusal!(DanglingForeignKey { child, name }));
     }
-    let drafts = if found.is_new || is_same {
+    let drafts = if is_same {
+        // SQLite takes the new name for one that exists.
+        let aside = own("next", &[name]);
+        let [forward, revert] = [(&*found.name, name), (name, &found.name)]
+            .map(|(from, to)| rename_silently(&[(from, &aside), (&aside, to)]));
+        let draft = found.step(format!("rename {found}"), Phase::Expand, forward, revert).can_follow_release();
+        on(&found, vec![draft.why("The case of a name matters to no statement.")])
+    } else if found.is_new {
         let forward = renaming(&found.name, name);
         // The children must go on pointing at the name.
         let revert = if replaces_new_parent {
