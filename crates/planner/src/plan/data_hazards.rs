@@ -40,7 +40,14 @@ pub(super) fn spare_revert(engine: Engine, statement: &Statement, catalog: &Cata
     let updated = updated(engine, statement, catalog);
     let mut columns =
         updated.iter().flat_map(|(table, columns)| columns.iter().map(move |column| (table, column))).peekable();
-    if only_updates && columns.peek().is_some() && columns.all(|(table, column)| is_new(catalog, table, column)) {
+    let has_trigger = updated
+        .iter()
+        .any(|(table, _)| catalog.schema.tables.get(table).is_none_or(|known| !known.triggers.is_empty()));
+    if only_updates
+        && !has_trigger
+        && columns.peek().is_some()
+        && columns.all(|(table, column)| is_new(catalog, table, column))
+    {
         for draft in &mut drafts.steps {
             draft.step.revert.get_or_insert(Action::Nothing);
         }

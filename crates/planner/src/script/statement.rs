@@ -32,7 +32,7 @@ pub struct Statement {
     pub(crate) has_public_path: bool,
     /// True: if it is a DELETE, it waits for the old release to leave.
     pub(crate) deletes_late: bool,
-    /// True: it is a DELETE of SQLite that carries out the actions of foreign keys.
+    /// True: it is a DELETE or DROP TABLE of SQLite that carries out the actions of foreign keys.
     pub(crate) cascades: bool,
     /// Set once its names are [resolved](crate::tenant_schemas).
     pub(crate) part: Option<Part>,

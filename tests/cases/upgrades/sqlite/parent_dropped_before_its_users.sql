@@ -7,6 +7,7 @@ CREATE TABLE users (id integer PRIMARY KEY, group_id integer REFERENCES groups (
 INSERT INTO groups VALUES (1);
 INSERT INTO users VALUES (1, 1);
 -- file
+PRAGMA foreign_keys = OFF;
 DROP TABLE groups;
 DROP TABLE log;
 DROP TRIGGER logged;

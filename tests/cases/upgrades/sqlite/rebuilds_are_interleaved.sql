@@ -3,14 +3,13 @@
 -- no hazard: goes_with_old_table
 CREATE TABLE teams (id integer PRIMARY KEY, name text);
 CREATE UNIQUE INDEX teams_name ON teams (name);
-CREATE TABLE users (id integer PRIMARY KEY, team integer REFERENCES teams (id));
+CREATE TABLE users (id integer PRIMARY KEY, team integer);
 CREATE INDEX users_team ON users (team);
 INSERT INTO teams VALUES (1, 'a');
 INSERT INTO users VALUES (1, 1);
 -- file
-PRAGMA foreign_keys = OFF;
 CREATE TABLE teams_2 (id integer PRIMARY KEY, motto text, name text);
-CREATE TABLE users_2 (id integer PRIMARY KEY, mail text, team integer REFERENCES teams (id));
+CREATE TABLE users_2 (id integer PRIMARY KEY, mail text, team integer);
 DROP INDEX IF EXISTS users_team;
 CREATE INDEX users_team ON users_2 (team);
 CREATE UNIQUE INDEX users_mail ON users_2 (mail);

@@ -39,7 +39,8 @@ pub(crate) fn rearranged(target: Target, statements: &[Statement], catalog: &Cat
         Engine::Sqlite => sqlite::rewrite::rearranged(target, statements, catalog),
         Engine::Postgres | Engine::Mariadb | Engine::Mysql => return None,
     };
-    (rearranged != statements).then(|| simplified(target, &rearranged, catalog))
+    (!rearranged.iter().map(|one| &one.sql).eq(statements.iter().map(|one| &one.sql)))
+        .then(|| simplified(target, &rearranged, catalog))
 }
 
 /// Statements in which the last of these need not wait for the first. `passes_others`: it depends on none of those between.

@@ -23,7 +23,7 @@ const DEPTH_MAX: usize = 6;
 const MATCHES: &str = "lockstep_matches";
 
 /// Marks the DELETEs that cascade: those of an upgrade, whose plan names the tables that they reach, unless the files have switched
-/// foreign keys off.
+/// foreign keys off. A DROP TABLE is marked if it would cascade as written.
 pub(crate) fn mark(statements: &mut [Statement]) {
     let mut are_keys_on = true;
     for statement in statements {
@@ -34,6 +34,7 @@ pub(crate) fn mark(statements: &mut [Statement]) {
             Some(sqlite::Statement::WriteRows(WriteRows { action: Write::Delete(Some(_)), .. })) => {
                 statement.cascades = are_keys_on && statement.is_of_upgrade() && statement.reverts().is_empty();
             }
+            Some(typed) if typed.dropped_table().is_some() => statement.cascades = are_keys_on,
             _ => {}
         }
     }

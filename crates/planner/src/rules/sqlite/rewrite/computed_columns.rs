@@ -5,7 +5,7 @@ use crate::catalog::Catalog;
 use crate::name::{joined, quote};
 use crate::rules::sqlite::dialect::named;
 use crate::rules::sqlite::table::copy::Value;
-use crate::rules::sqlite::table::definition::{column_of, is_constant, keys, write_column};
+use crate::rules::sqlite::table::definition::{Affinity, column_of, is_constant, keys, write_column};
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, new_table};
 use crate::script::Statement;
 use lockstep_core::Engine;
@@ -24,6 +24,11 @@ pub(super) fn from_dropped(statements: &[Statement], catalog: &Catalog) -> Optio
     let computed = |expression: &str| {
         dropped.iter().any(|column| uses(expression, &column.name)).then(|| expression.to_owned())
     };
+    // A string in double quotes would come to mean the added column.
+    let mut added = new.columns.iter().filter(|column| column_of(old, &column.name).is_none());
+    if added.any(|column| rebuild.values.iter().any(|value| uses(&value.expression, &column.name))) {
+        return None;
+    }
     let mut first = statements[..2].to_vec();
     let fills = filled_first(&mut first, &rebuild, old, computed).filter(|fills| !fills.is_empty())?;
     Some((first.len(), [fills, first].concat()))
@@ -34,8 +39,13 @@ pub(super) fn out_of_join(statements: &mut [Statement], catalog: &Catalog) -> Op
     let insert = statements.get(1)?.clone();
     let (table, tokens) = without_alias(&insert.sql)?;
     let mut joins = Reader::new(&tokens);
+    let mut head = joins.take_until(&[OUTER_JOINS, INNER_JOINS].concat()).rest.to_vec();
+    // Without the join, a column of another table in double quotes would read as a string.
+    for name in head.iter_mut().filter(|token| token.text.starts_with('"')) {
+        name.text = format!("`{}`", name.value.replace('`', "``"));
+    }
     let mut plain = statements.to_vec();
-    plain[1] = insert.with_sql(Engine::Sqlite, &joins.take_until(&[OUTER_JOINS, INNER_JOINS].concat()).text());
+    plain[1] = insert.with_sql(Engine::Sqlite, &render(&head));
     let rebuild = Rebuild::read(&plain, catalog).filter(|_| !joins.is_empty())?;
     let loses_rows = read_lookups(joins, &table, catalog)?;
 
@@ -84,13 +94,19 @@ fn read_lookups(mut joins: Reader<'_>, table: &str, catalog: &Catalog) -> Option
         let (name, alias) = (source.first()?.name()?, source.last()?.name()?);
         let (_, other) = named(&catalog.schema.tables, &name)?;
         let [_, left, _, left_column, equals, right, _, right_column] = joins.take(8).rest else { return None };
-        let column = match (left.names(&alias), right.names(&alias)) {
-            (true, false) => left_column,
-            (false, true) => right_column,
-            _ => return None,
-        };
+        let (column, own) =
+            match (left.names(&alias) && right.names(table), right.names(&alias) && left.names(table)) {
+                (true, false) => (left_column, right_column),
+                (false, true) => (right_column, left_column),
+                _ => return None,
+            };
+        let (column, own) =
+            (column_of(other, &column.value)?, column_of(named(&catalog.schema.tables, table)?.1, &own.value)?);
+        // Under another collation or affinity, several keys can equal one value.
+        let has_collation = column.options.iter().chain(&own.options).any(|option| option.starts_with("collate "));
+        let is_exact = equals.is_symbol("=") && Affinity::of(column) == Affinity::of(own) && !has_collation;
         let mut unique = keys(other, ConstraintKind::PrimaryKey).chain(keys(other, ConstraintKind::Unique));
-        let is_by_key = equals.is_symbol("=") && unique.any(|key| key.len() == 1 && column.names(&key[0]));
+        let is_by_key = is_exact && unique.any(|key| key.len() == 1 && includes(key, &column.name));
         let is_one_table = source.len() <= 2 || (source.len() == 3 && source[1].is_word("as"));
         (is_by_key && is_one_table && !includes(&[name, alias], table)).then_some(())?;
     }

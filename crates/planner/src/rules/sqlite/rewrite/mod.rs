@@ -115,7 +115,8 @@ fn normalize(statements: &mut Vec<Statement>, at: usize, catalog: &Catalog) {
 
 /// See [`crate::rules::rewrite::rearranged`].
 pub(crate) fn rearranged(target: Target, statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
-    let statements = net_effect::of(with_other_inserts_first(statements), catalog);
+    let mut statements = net_effect::of(with_other_inserts_first(statements), catalog);
+    super::cascade::mark(&mut statements);
     let statements = reused_key_name::freed(&statements, catalog);
     renames_last::of(target, statements.clone(), catalog).unwrap_or(statements)
 }

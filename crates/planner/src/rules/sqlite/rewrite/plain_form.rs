@@ -99,7 +99,8 @@ impl<'a> Parts<'a> {
                 sqlite::Statement::CreateIndex(index) if Some(&index.table) == new_table => {
                     // IF NOT EXISTS may find an index of the old table.
                     let Object { name, is_conditional, .. } = &index.object;
-                    (!is_conditional || includes(&dropped, name)).then_some(())?;
+                    (includes(&dropped, name) || (!is_conditional && find(catalog, name).is_none()))
+                        .then_some(())?;
                     parts.indexes.push((statement, index));
                 }
                 // It goes with the old table.
