@@ -63,7 +63,8 @@ async fn django(engine: Engine) {
 
     shop.decide(names[2], "UPDATE shop_customer SET mail = lower(mail);");
     shop.decide(names[3], "-- lockstep: skip only for demonstrations");
-    std::fs::write(shop.path("0006_mistake"), "-- lockstep: skip not yet\nDROP TABLE tags;").unwrap();
+    std::fs::write(shop.path("0006_mistake"), "-- lockstep: skip not yet\n-- a comment\nDROP TABLE tags;")
+        .unwrap();
     let said = shop.run("change plan FOLDER --as-upgrade", USAGE).await;
     assert!(said.contains("the statement below it would still run"), "{said}");
     std::fs::remove_file(shop.path("0006_mistake")).unwrap();

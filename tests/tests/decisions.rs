@@ -34,7 +34,7 @@ async fn a_harmless_release_asks_nothing(engine: Engine, more: &str) -> Shop {
 async fn a_harmless_release_asks_nothing_on_sqlite() {
     a_harmless_release_asks_nothing(
         Engine::Sqlite,
-        "ALTER TABLE users ADD COLUMN team bigint REFERENCES teams (id);",
+        "PRAGMA foreign_keys = OFF; ALTER TABLE users ADD COLUMN team bigint REFERENCES teams (id);",
     )
     .await;
 }

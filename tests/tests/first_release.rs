@@ -86,6 +86,21 @@ async fn a_finish_does_not_retire_a_release_that_is_marked_as_released() {
 }
 
 #[tokio::test]
+async fn a_connected_release_blocks_although_it_is_said_to_have_stopped() {
+    let shop = project(Engine::Postgres).await;
+    shop.init(&[], 0, "");
+    shop.run("release add 1 --user shop_app", 0, "");
+    shop.run("release deployed 1", 0, "");
+    let pool = plain::connect(Engine::Postgres, &shop.shards.application_dsn("eu")).await.unwrap();
+    shop.write("migrations/0001_email.sql", "ALTER TABLE users RENAME COLUMN mail TO email;");
+    prepare_with_all_accepted(&shop, 0, "shop 2 may start");
+    shop.run("release deployed 2", 0, "");
+
+    shop.run("release finish 2 --now --reason done --old-release-stopped", 0, "the remaining steps");
+    pool.query("SELECT mail FROM users", &[]).await.unwrap();
+}
+
+#[tokio::test]
 async fn a_stopped_release_stays_gone_if_its_user_is_seen_late_on_mariadb_or_mysql() {
     let shop = project(chosen()).await;
     shop.init(&["--release", "1", "--user", "shop_app"], 0, "");
@@ -165,6 +180,7 @@ async fn django_code_becomes_jobs(engine: Engine) {
     shop.variables.push(("MIGRATIONS", "5".to_owned()));
 
     shop.init(&["--release", "1"], 0, "lockstep change capture");
+    assert!(shop.read("lockstep.toml").contains("\nnames_columns = true"), "init knows Django's driver");
     let said = shop.run("change capture", 0, "");
     assert_eq!(said.matches("runs the migration's code as a job").count(), 2, "{said}");
     shop.run("change capture --check", 0, "0005_permissions.sql");
@@ -179,8 +195,34 @@ async fn django_code_becomes_jobs(engine: Engine) {
     migrate(&shop, "python manage.py migrate --check");
 
     shop.sql(&["us"], "UPDATE shop_customer SET mail = upper(mail)").await;
-    shop.run("change job shop.0004_lower --again", 0, "");
-    assert_eq!(texts(&shop, "us", customers).await, ["ann@example.org", "shop@example.org"]);
+    let write = "UPDATE shop_customer SET mail = 'Late@example.org' WHERE mail = 'SHOP@EXAMPLE.ORG'";
+    if engine == Engine::Sqlite {
+        shop.sql(&["us"], write).await;
+        shop.run("change job shop.0004_lower --again", 0, "");
+    } else {
+        repeat_job_during(&shop, "shop.0004_lower", write).await;
+    }
+    assert_eq!(texts(&shop, "us", customers).await, ["ann@example.org", "late@example.org"]);
+}
+
+/// The write commits only once the job waits for its row.
+async fn repeat_job_during(shop: &Shop, job: &str, write: &str) {
+    let (writer, watcher) = (shop.shards.connect("us").await, shop.shards.connect("us").await);
+    writer.batch("BEGIN").await.unwrap();
+    writer.batch(write).await.unwrap();
+    let waiting = match shop.shards.engine {
+        Engine::Postgres => "SELECT 1 FROM pg_locks WHERE NOT granted AND locktype = 'transactionid'",
+        _ => "SHOW GLOBAL STATUS WHERE variable_name = 'Innodb_row_lock_current_waits' AND value > 0",
+    };
+    let mut command = shop.command();
+    command.args(["change", "job", job, "--again", "--node", "us"]);
+    let running = tokio::task::spawn_blocking(move || check(&mut command, 0, ""));
+    let is_waiting = async || {
+        watcher.query(waiting, &[]).await.unwrap().pop().map(drop).ok_or_else(|| "nobody waits".to_owned())
+    };
+    wait::until("the job waits for the row", is_waiting).await;
+    writer.batch("COMMIT").await.unwrap();
+    running.await.unwrap();
 }
 
 #[tokio::test]
@@ -254,7 +296,11 @@ async fn a_loop_between_ddl_becomes_a_job(shop: &Shop, command: &[&str]) {
         assert_eq!(texts(shop, node, "SELECT slug FROM users WHERE slug = reverse(name)").await.len(), 3);
     }
     shop.run("change capture", 0, "the command ran no migration");
-    shop.run("release deployed 2", 0, "");
+    let said = shop.run("release deployed 2", 0, "--again");
+    let job = said.split_whitespace().skip_while(|word| *word != "job").nth(1).unwrap();
+    shop.sql(&["us"], "UPDATE users SET slug = NULL").await;
+    repeat_job_during(shop, job, "UPDATE users SET name = 'late', slug = 'etal' WHERE id = 3").await;
+    assert_eq!(texts(shop, "us", "SELECT slug FROM users WHERE slug = reverse(name)").await.len(), 3);
     shop.run("release finish 2 --old-release-stopped", 0, "--again");
 }
 

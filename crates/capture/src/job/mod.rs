@@ -1,5 +1,9 @@
 //! Runs the code of one captured migration on a database: the framework's own command, with a runner that leaves out all DDL and all
 //! other migrations.
+//!
+//! Code that reads a row and then updates it would overwrite what a client has written in between. Locking every read would block the
+//! writers of tables that the code only reads. So at the first UPDATE of a table that it has read without locks, the runner adds that
+//! table to a list and exits before it commits. The next run locks the rows that it reads of the listed tables.
 
 pub(crate) mod trial;
 
@@ -17,6 +21,9 @@ const NO_DATABASE: &str = "lockstep_job_without_its_runner";
 
 /// Begins the comment above a job that a capture has written.
 const COMMENT: &str = "-- This job runs the migration's own code, which";
+
+/// The file that lists the tables whose reads take locks, one a line.
+const LOCKED_TABLES: &str = "locked";
 
 const NAME_CHARS_MAX: usize = 63;
 const HASH_DIGITS: usize = 8;
@@ -69,7 +76,7 @@ impl<'a> Job<'a> {
     /// [`Error::NotStarted`], [`Error::CommandFailed`], [`Error::NoRunner`].
     pub async fn run(self, command: Command<'_>, address: &Address) -> Result<(), Error> {
         let folder = tempfile::Builder::new().prefix("lockstep-job-").tempdir()?;
-        for (name, text) in RUNNERS.into_iter().chain([("migration.sql", self.text)]) {
+        for (name, text) in RUNNERS.into_iter().chain([("migration.sql", self.text), (LOCKED_TABLES, "")]) {
             std::fs::write(folder.path().join(name), text)?;
         }
         let no_database = match address.engine {
@@ -87,7 +94,14 @@ impl<'a> Job<'a> {
             ("LOCKSTEP_JOB_DATABASE", address.database.clone().into()),
             ("LOCKSTEP_JOB_NO_DATABASE", no_database.into()),
         ]);
-        match command.run(&hidden).await {
+        let locked_tables = || std::fs::read(folder.path().join(LOCKED_TABLES));
+        let outcome = loop {
+            let (before, outcome) = (locked_tables()?, command.run(&hidden).await);
+            if locked_tables()? == before {
+                break outcome;
+            }
+        };
+        match outcome {
             Ok(()) if !folder.path().join("ran").exists() => Err(Error::NoRunner),
             Err(Error::CommandFailed { output, .. }) if output.contains(NO_DATABASE) => Err(Error::NoRunner),
             outcome => outcome,

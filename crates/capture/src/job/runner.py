@@ -4,6 +4,7 @@ import os
 import re
 import sys
 from collections.abc import Callable, Sequence
+from contextlib import nullcontext
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
 from importlib.util import module_from_spec
@@ -15,6 +16,8 @@ from urllib.parse import quote
 FOLDER = Path(__file__).resolve().parent
 MIGRATION = os.environ["LOCKSTEP_JOB_MIGRATION"]
 KEYWORDS = os.environ["LOCKSTEP_JOB_KEYWORDS"].split()
+# A query that may take no locking clause, or would lock other tables too.
+UNLOCKABLE = r"\(.*\bfrom\b|\b(distinct|except|for|group|intersect|join|union)\b"
 
 
 def words(sql: str) -> list[str]:
@@ -32,6 +35,51 @@ def is_skipped(sql: str) -> bool:
     if not FILE_WORDS.issuperset(own):
         sys.exit(f"the migration sends DDL that its file lacks: {sql}")
     return True
+
+
+def tables_behind(keywords: str, sql: str) -> dict[str, str]:
+    """Each name as written, by its last part in lower case."""
+    names = re.findall(rf'(?:{keywords})\s+([\w."`]*\w["`]?)', sql, flags=re.IGNORECASE)
+    return {words(name)[-1]: name for name in names}
+
+
+class ReadLocks:
+    """Keeps a migration from overwriting a client's write with values that it has read before. `mod.rs` says how."""
+
+    def __init__(self, vendor: str, *, is_atomic: bool) -> None:
+        self.vendor = vendor
+        self.can_start_over = is_atomic
+        self.locked = set((FOLDER / "locked").read_text(encoding="utf-8").split())
+        self.wholly_locked: set[str] = set()
+        self.read: set[str] = set()
+
+    def note_commit(self, *_arguments: Any) -> None:
+        self.can_start_over = False
+
+    def protect(self, sql: str, execute: Callable[[str], Any]) -> str:
+        """The statement to send in the place of this one."""
+        if re.match(r"\s*(commit|end)\b", sql, flags=re.IGNORECASE):
+            self.note_commit()
+        unprotected = self.read.intersection(tables_behind(r"^\s*update", sql)) - self.locked
+        if unprotected and self.can_start_over:
+            (FOLDER / "locked").write_text("\n".join(self.locked | unprotected), encoding="utf-8")
+            # No handler of the application may commit.
+            os._exit(1)
+        if not re.match(r"\s*select\b(?!\s+(count\(|1 as\b))", sql, flags=re.IGNORECASE):
+            return sql
+
+        tables = tables_behind(r"\bfrom|\bjoin", sql)
+        self.read.update(tables)
+        lock = "FOR NO KEY UPDATE" if self.vendor == "postgresql" else "FOR UPDATE"
+        for table in self.locked.intersection(tables) - self.wholly_locked:
+            if self.vendor == "sqlite":
+                execute(f"DELETE FROM {tables[table]} WHERE 0")
+            elif not re.search(UNLOCKABLE, sql, flags=re.IGNORECASE | re.DOTALL):
+                return f"{sql.rstrip().rstrip(';')}\n{lock}"
+            else:
+                execute(f"SELECT count(*) FROM (SELECT 1 FROM {tables[table]} {lock}) AS locked_rows")
+            self.wholly_locked.add(table)
+        return sql
 
 
 def django_state(executor: Any, key: tuple[str, ...]) -> Any:
@@ -56,13 +104,27 @@ def is_django_code(operation: Any) -> bool:
 
 
 def run_django(executor: Any, *_arguments: Any, **_options: Any) -> None:
-    def skip_ddl(execute: Callable[..., Any], sql: Any, *rest: Any) -> Any:
-        return None if is_skipped(str(sql)) else execute(sql, *rest)
+    def intercept(execute: Callable[..., Any], sql: Any, *rest: Any) -> Any:
+        if is_skipped(str(sql)):
+            return None
+        return execute(locks.protect(sql, send) if isinstance(sql, str) else sql, *rest)
+
+    def send(sql: str) -> None:
+        connection.connection.cursor().execute(sql)
 
     key = tuple(MIGRATION.split(".", 1))
     migration, state = executor.loader.graph.nodes[key], django_state(executor, key)
     connection = executor.connection
-    with connection.schema_editor(atomic=migration.atomic) as editor, connection.execute_wrapper(skip_ddl):
+    # Django's editor opens no transaction on MySQL.
+    is_atomic = migration.atomic and (
+        connection.features.can_rollback_ddl
+        or all(getattr(operation, "atomic", None) is not False for operation in migration.operations if hasattr(operation, "code"))
+    )
+    atomic = import_module("django.db.transaction").atomic(connection.alias, savepoint=False) if is_atomic else nullcontext()
+    locks = ReadLocks(connection.vendor, is_atomic=is_atomic)
+    with connection.schema_editor(atomic=migration.atomic) as editor, atomic, connection.execute_wrapper(intercept):
+        # The editor would refuse all statements in that transaction, although no DDL is sent.
+        connection.features.can_rollback_ddl = True
         for operation in migration.operations:
             before = state.clone()
             operation.state_forwards(migration.app_label, state)
@@ -87,13 +149,29 @@ def exit_after_environment(context: Any) -> None:
     environment._remove_proxy = leave_and_exit
 
 
+def autocommits(connection: Any) -> bool:
+    """Each driver has its own way to tell."""
+    if hasattr(connection, "get_autocommit"):
+        return bool(connection.get_autocommit())
+    if hasattr(connection, "executescript"):
+        return connection.isolation_level is None and not connection.in_transaction
+    return getattr(connection, "autocommit", True) is not False
+
+
 def run_alembic(context: Any, **options: Any) -> None:
-    def skip_ddl(_connection: Any, _cursor: Any, sql: str, parameters: Any, *_rest: Any) -> tuple[str, Any]:
-        return ("SELECT 1", type(parameters)()) if is_skipped(sql) else (sql, parameters)
+    def intercept(_connection: Any, _cursor: Any, sql: str, parameters: Any, *_rest: Any) -> tuple[str, Any]:
+        return ("SELECT 1", type(parameters)()) if is_skipped(sql) else (locks.protect(sql, send), parameters)
+
+    def send(sql: str) -> None:
+        context.connection.connection.cursor().execute(sql)
+
+    locks = ReadLocks(context.dialect.name, is_atomic=not autocommits(context.connection.connection))
 
     batch = import_module("alembic.operations.batch").BatchOperationsImpl
     batch.flush = lambda _self: None
-    import_module("sqlalchemy.event").listen(context.connection, "before_cursor_execute", skip_ddl, retval=True)
+    listen = import_module("sqlalchemy.event").listen
+    listen(context.connection, "before_cursor_execute", intercept, retval=True)
+    listen(context.connection, "commit", locks.note_commit)
     with context.begin_transaction(_per_migration=True):
         context.get_current_heads()
         context.script.get_revision(MIGRATION).module.upgrade(**options)

@@ -23,14 +23,76 @@ module LockstepJob
     end
   end
 
+  # Keeps a migration from overwriting a client's write with values that it has read before. `mod.rs` says how. A transaction of SQLite
+  # needs no help, and on MySQL Rails opens none.
+  class ReadLocks
+    LIST = File.join(__dir__, "locked")
+    # A query that may take no locking clause, or would lock other tables too.
+    UNLOCKABLE = /\(.*\bfrom\b|\b(distinct|except|for|group|intersect|join|union)\b/im
+
+    def self.install(connection)
+      return unless connection.transaction_open? && connection.adapter_name.start_with?("Post")
+
+      locks = new(connection)
+      ActiveSupport::Notifications.subscribe("sql.active_record") { |*, payload| locks.note(payload[:sql].scrub) }
+      %i[select exec_query execute].each do |name|
+        plain = connection.method(name)
+        connection.define_singleton_method(name) { |sql, *rest, **options| plain.call(locks.protect(sql), *rest, **options) }
+      end
+    end
+
+    def initialize(connection)
+      @execute = connection.method(:execute)
+      @locked = File.read(LIST).split
+      @wholly_locked = []
+      @read = []
+      @can_start_over = true
+    end
+
+    def note(sql)
+      @can_start_over = false if sql.match?(/\A\s*(commit|end)\b/i)
+      unprotected = (tables_behind(/\A\s*update/i, sql).keys & @read) - @locked
+      return unless @can_start_over && unprotected.any?
+
+      File.write(LIST, (@locked + unprotected).join("\n"))
+      # No handler of the application may commit.
+      exit!(1)
+    end
+
+    # The statement to send in the place of this one.
+    def protect(sql)
+      return sql unless sql.scrub.match?(/\A\s*select\b(?!\s+(count\(|1 as\b))/i) && !sql.end_with?("KEY UPDATE")
+
+      tables = tables_behind(/\bfrom|\bjoin/i, sql)
+      @read |= tables.keys
+      unlocked = tables.slice(*(@locked - @wholly_locked))
+      return "#{sql.rstrip.chomp(';')}\nFOR NO KEY UPDATE" unless unlocked.empty? || sql.match?(UNLOCKABLE)
+
+      @wholly_locked |= unlocked.keys
+      unlocked.each_value { |name| @execute.call("SELECT count(*) FROM (SELECT 1 FROM #{name} FOR NO KEY UPDATE) AS locked_rows") }
+      sql
+    end
+
+    private
+
+    # Each name as written, by its last part in lower case.
+    def tables_behind(keywords, sql)
+      sql.scan(/#{keywords}\s+([\w."]*\w"?)/).flatten.to_h { |name| [name.downcase.scan(/\w+/).last, name] }
+    end
+  end
+
   # Takes the place of the methods through which all migrations are applied.
   module Migrator
     def migrate
       migrated
       migration = migrations.find { |one| one.version.to_s == MIGRATION } || abort("no migration #{MIGRATION}")
       # Since Rails 7.2, an application can forbid `Base.connection`.
-      LockstepJob.skip_ddl(respond_to?(:connection, true) ? connection : ActiveRecord::Base.connection)
-      ddl_transaction(migration) { migration.migrate(:up) }
+      own = respond_to?(:connection, true) ? connection : ActiveRecord::Base.connection
+      LockstepJob.skip_ddl(own)
+      ddl_transaction(migration) do
+        ReadLocks.install(own)
+        migration.migrate(:up)
+      end
       File.write(File.join(__dir__, "ran"), "")
       # Rails would go on to dump a schema that is half changed.
       exit

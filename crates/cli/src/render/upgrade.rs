@@ -108,9 +108,9 @@ fn warnings(upgrade: &Upgrade) -> Vec<(String, String)> {
 pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> String {
     let Finished { release, approved, retired, unconfirmed, unknown, jobs, waiting } = finished;
     let state = match (waiting.is_empty(), unconfirmed.is_empty() && unknown.is_empty()) {
-        (true, _) => "all its changes have settled",
-        (false, true) => "the remaining steps follow by themselves once these are gone:",
-        (false, false) => "the remaining steps are blocked:",
+        (true, _) => wording::FINISH_SETTLED,
+        (false, true) => wording::FINISH_WAITS,
+        (false, false) => wording::FINISH_BLOCKED,
     };
     let approved = count(approved.len() as u64, "step");
     let mut lines = Vec::from_iter(retired.iter().map(|older| format!("{older} is retired")));
@@ -123,16 +123,13 @@ pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> Strin
         lines.extend(jobs.iter().map(|job| sentence!(RepeatJob { job })));
     }
     if !unknown.is_empty() {
-        let warning = format!("connections of {} belong to no release, and block the finish", listed(unknown));
+        let warning = sentence!(UnknownBlockFinish { logins: listed(unknown) });
         lines.push(look.paint(Tone::Care, &warning));
         lines.push(wording::NAME_USERS.to_owned());
     }
     if !unconfirmed.is_empty() {
         let older = listed(unconfirmed);
-        lines.push(look.paint(
-            Tone::Care,
-            &format!("waiting will not help: the databases cannot prove that {older} has stopped"),
-        ));
+        lines.push(look.paint(Tone::Care, &sentence!(WaitingWillNotHelp { older })));
         lines.push(sentence!(ConfirmOldReleaseStopped { release }));
     }
     lines.join("\n")
@@ -240,7 +237,9 @@ mod tests {
     fn effects_on_data_come_first_with_every_object_even_if_they_are_allowed() {
         let sql = "ALTER TABLE teams ADD a int; UPDATE users SET mail = '';\n-- lockstep: compatible\nDELETE FROM teams; DROP TABLE fax";
         let release = ReleaseName { app: "shop".to_owned(), version: "2".to_owned() };
-        let planned = Upgrade::of(sample::upgrade_plan(&[("0002_mail", sql)]));
+        let mut plan = sample::upgrade_plan(&[("0002_mail", sql)]);
+        plan.assessed.iter_mut().for_each(|hazard| hazard.rows_estimate = Some(7));
+        let planned = Upgrade::of(plan);
         let screen = upgrade(
             &release,
             &planned,
@@ -251,7 +250,7 @@ mod tests {
         let at = |text: &str| screen.find(text).unwrap_or_else(|| panic!("no {text}: {screen}"));
         let risks = at("Risks:");
         assert!(
-            ["update public.users", "delete from public.teams", "public.fax"]
+            ["update public.users", "delete from public.teams", "public.fax (7 rows)"]
                 .into_iter()
                 .all(|text| at(text) < risks)
         );

@@ -5,6 +5,11 @@ pub const BASELINE_UP_TO: &str =
 pub const CHECK_NODES_FOR_REPAIR: &str = "lockstep node list shows whether a node has to be repaired";
 pub const JOBS_MISSED_WRITES: &str =
     "jobs miss the old release's later writes. Once it has stopped, run again those that are safe to repeat:";
+pub const RETIRED_MAY_STILL_BLOCK: &str = "steps still wait for it while it is connected or has a session";
+pub const FINISH_SETTLED: &str = "all its changes have settled";
+pub const FINISH_WAITS: &str = "the remaining steps follow by themselves once these are gone:";
+pub const FINISH_BLOCKED: &str = "the remaining steps are blocked:";
+pub const PLANNED_HERE: &str = "note: planned by this program, not by an agent";
 pub const COMMENT_INCOMPLETE: &str = "\n\n**This comment does not show all of the SQL.** Before you approve, read the files, or the output \
      of `lockstep change plan --statements`.";
 pub const COMMENT_SHORTENED: &str = "`lockstep change plan --statements` shows everything.*";
@@ -33,6 +38,8 @@ sentences! {
     CheckRelease { release }: "may it start? lockstep release check {release}";
     ConfirmOldReleaseStopped { release }:
         "once it has stopped everywhere: lockstep release finish {release} --old-release-stopped";
+    UnknownBlockFinish { logins }: "connections of {logins} belong to no release, and block the finish";
+    WaitingWillNotHelp { older }: "waiting will not help: the databases cannot prove that {older} has stopped";
     RepeatJob { job }: "  lockstep change job {job} --again";
     Detached { name }:
         "detached: the change goes on without this terminal\nhint: lockstep change watch {name} comes back to \

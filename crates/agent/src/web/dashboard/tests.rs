@@ -222,6 +222,12 @@ async fn a_failed_rollback_has_a_badge_of_its_own() {
 }
 
 #[tokio::test]
+async fn the_overview_shows_an_upgrade_as_its_release_with_three_stretches() {
+    let page = get(&site(&view::tests::prepared()), "/").await;
+    assert!([">shop 2<", ">prepare", ">deploy", ">finish"].iter().all(|text| page.contains(text)), "{page}");
+}
+
+#[tokio::test]
 async fn the_history_shows_and_finds_an_upgrade_as_its_release() {
     let page = get(&site(&view::tests::prepared()), "/history?q=shop").await;
     assert!(page.contains(r#"<a href="/changes/up" title="up">shop 2</a>"#), "{page}");

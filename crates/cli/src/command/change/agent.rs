@@ -31,9 +31,7 @@ pub(super) async fn plan(
         if let Some(plans) = plan_on_agent(client, migrations, options).await? {
             return Ok(plans);
         }
-        if context.is_verbose() {
-            context.output.say("note: planned by this program, not by an agent");
-        }
+        context.output.say(lockstep_presentation::wording::PLANNED_HERE);
         driver::plan(&Remote(client), files::changes(migrations)?, options).await
     };
     let timed_out = async {

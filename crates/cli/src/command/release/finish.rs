@@ -87,7 +87,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
 }
 
 /// The jobs of this release's upgrades that have run, in their order. `changes` begin with the newest.
-async fn settled_jobs(
+pub(super) async fn settled_jobs(
     client: &Client,
     changes: &[ChangeSummary],
     release: &ReleaseName,

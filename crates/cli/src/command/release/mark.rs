@@ -1,11 +1,14 @@
 //! `lockstep release deployed`, `released` and `retire`
 
-use super::Name;
+use super::finish::settled_jobs;
+use super::{Name, lineage, needed_changes};
 use crate::command::took_effect;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use lockstep_core::release::Mark;
+use lockstep_client::Client;
+use lockstep_core::release::{Mark, ReleaseName};
+use lockstep_presentation::{sentence, wording};
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Retire {
@@ -18,8 +21,21 @@ pub(crate) struct Retire {
 
 pub(crate) async fn run(name: &Name, mark: Mark, reason: &str, context: &Context) -> Result<Exit, Failure> {
     let release = name.release(context)?;
-    let revision = context.client().await?.mark_release(&release, mark, reason).await?;
-    let next =
-        if mark == Mark::Retired { "steps still wait for it while it is connected or has a session" } else { "" };
-    took_effect(context, &mark.to_string(), format!("release {release}"), revision, next)
+    let client = context.client().await?;
+    let revision = client.mark_release(&release, mark, reason).await?;
+    let next = match mark {
+        Mark::Retired => wording::RETIRED_MAY_STILL_BLOCK.to_owned(),
+        // The mark is recorded, whether or not there is advice to give.
+        Mark::Deployed => jobs_to_repeat(&client, &release).await.unwrap_or_default(),
+        Mark::Released => String::new(),
+    };
+    took_effect(context, &mark.to_string(), format!("release {release}"), revision, &next)
+}
+
+/// The new release may fail on the rows that a job has missed, long before the finish.
+async fn jobs_to_repeat(client: &Client, release: &ReleaseName) -> Result<String, Failure> {
+    let (releases, position) = lineage(client, release).await?;
+    let jobs = settled_jobs(client, &needed_changes(client, &releases[position]).await?, release).await?;
+    let heading = jobs.first().map(|_| wording::JOBS_MISSED_WRITES.to_owned());
+    Ok(Vec::from_iter(heading.into_iter().chain(jobs.iter().map(|job| sentence!(RepeatJob { job })))).join("\n"))
 }

@@ -88,12 +88,19 @@ fn steps(plan: &Plan) -> String {
         };
         row([number.to_string(), phase, code(&step.name), gates(step), cost.unwrap_or_default()])
     });
+    let mut rows = Vec::from_iter(rows);
+    if !plan.files.is_empty() && before <= rows.len() {
+        rows.insert(
+            before,
+            row(["", &Stretch::Deploy.to_string(), "the new release starts", "", ""].map(String::from)),
+        );
+    }
     format!(
         "**With Lockstep**: {} on every node\n{}{}{}{}",
         count(steps.len() as u64, "step"),
         row(["", "Phase", "Step", "Waits for", "Predicted cost"].map(String::from)),
         row(["--:", "---", "---", "---", "---"].map(String::from)),
-        rows.collect::<String>(),
+        rows.concat(),
         left_out(steps.len())
     )
 }

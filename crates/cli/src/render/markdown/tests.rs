@@ -211,8 +211,9 @@ fn an_approval_that_holds_up_the_deployment_is_marked() {
 
 #[test]
 fn an_upgrade_is_titled_as_a_release() {
-    let plan = sample::upgrade_plan(&[("0002_a", "CREATE TABLE a (id int)")]);
+    let plan = sample::upgrade_plan(&[("0002_a", "CREATE TABLE a (id int); DROP TABLE fax")]);
     let name = format!("Commands call it `{}`.", plan.planned.change.name);
     let comment = review(&[plan], &[], None);
     assert!(comment.contains("\n#### The next release\n") && comment.contains(&name), "{comment}");
+    assert!(["| prepare |", "| deploy |", "| finish |"].map(|stretch| comment.find(stretch).unwrap()).is_sorted());
 }
