@@ -346,6 +346,23 @@ async fn alembic_code_becomes_a_job() {
 }
 
 #[tokio::test]
+async fn a_job_that_has_committed_does_not_start_over() {
+    let shop = project(Engine::Postgres).await;
+    copy_project(&shop, "alembic");
+    std::fs::remove_dir_all(shop.root.join("versions")).unwrap();
+    let insert_first = r#".all():
+        if key == 1:
+            connection.execute(sa.text("INSERT INTO users (id, name) SELECT max(id) + 1, 'once' FROM users"))
+            connection.connection.commit()"#;
+    shop.write("versions/slugs.py", &ALEMBIC_LOOP.replace(".all():", insert_first));
+    let url = "url=postgresql+psycopg://{user}:{password}@{host}:{port}/{database}";
+    shop.init(&["--release", "1", "--", "alembic", "-x", url, "upgrade", "head"], 0, "");
+    shop.run("change capture", 0, "runs the migration's code as a job");
+    prepare_with_all_accepted(&shop, 0, "shop 2 may start");
+    assert_eq!(texts(&shop, "us", "SELECT name FROM users WHERE slug IS NULL OR name = 'once'").await, ["once"]);
+}
+
+#[tokio::test]
 async fn rails_code_becomes_a_job() {
     let shop = project(Engine::Postgres).await;
     copy_project(&shop, "rails");

@@ -4,7 +4,7 @@ import os
 import re
 import sys
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext
+from contextlib import nullcontext, suppress
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
 from importlib.util import module_from_spec
@@ -17,7 +17,8 @@ FOLDER = Path(__file__).resolve().parent
 MIGRATION = os.environ["LOCKSTEP_JOB_MIGRATION"]
 KEYWORDS = os.environ["LOCKSTEP_JOB_KEYWORDS"].split()
 # A query that may take no locking clause, or would lock other tables too.
-UNLOCKABLE = r"\(.*\bfrom\b|\b(distinct|except|for|group|intersect|join|union)\b"
+UNLOCKABLE = r"\(.*\bfrom\b|;\s*\S|\b(distinct|except|for|group|intersect|join|lock|union)\b"
+NOT_TRANSACTIONAL = "SELECT 1 FROM information_schema.tables WHERE table_schema = database() AND engine <> 'InnoDB'"
 
 
 def words(sql: str) -> list[str]:
@@ -27,9 +28,13 @@ def words(sql: str) -> list[str]:
 FILE_WORDS = set(words((FOLDER / "migration.sql").read_text(encoding="utf-8")))
 
 
+def without_leading_comments(sql: str) -> str:
+    return re.sub(r"^(\s|--[^\n]*|/\*.*?\*/)*", "", sql, flags=re.DOTALL)
+
+
 def is_skipped(sql: str) -> bool:
     """True for DDL, which the migration's file has. DDL that it lacks depends on rows."""
-    own = words(re.sub(r"^(\s|--[^\n]*|/\*.*?\*/)*", "", sql, flags=re.DOTALL))
+    own = words(without_leading_comments(sql))
     if not own or own[0] in KEYWORDS:
         return False
     if not FILE_WORDS.issuperset(own):
@@ -46,38 +51,66 @@ def tables_behind(keywords: str, sql: str) -> dict[str, str]:
 class ReadLocks:
     """Keeps a migration from overwriting a client's write with values that it has read before. `mod.rs` says how."""
 
-    def __init__(self, vendor: str, *, is_atomic: bool) -> None:
-        self.vendor = vendor
-        self.can_start_over = is_atomic
+    def __init__(self, vendor: str, driver: Any, *, is_atomic: bool) -> None:
+        self.vendor, self.driver = vendor, driver
+        self.is_mysql = vendor in ("mariadb", "mysql")
         self.locked = set((FOLDER / "locked").read_text(encoding="utf-8").split())
         self.wholly_locked: set[str] = set()
         self.read: set[str] = set()
+        # Any commit removes the savepoint.
+        self.can_start_over = is_atomic and self.succeeds("SAVEPOINT lockstep_start")
+        self.keeps_writes = self.is_mysql and bool(self.send(NOT_TRANSACTIONAL).fetchall())
 
-    def note_commit(self, *_arguments: Any) -> None:
+    def send(self, sql: str) -> Any:
+        cursor = self.driver.cursor()
+        cursor.execute(sql)
+        return cursor
+
+    def succeeds(self, sql: str) -> bool:
+        with suppress(Exception):
+            self.send(sql)
+            return True
+        return False
+
+    def note_lasting(self, sql: str) -> None:
+        """Takes a statement that the rollback would not undo."""
+        self.can_start_over &= words(without_leading_comments(sql))[:1] in (["select"], ["show"])
+
+    def start_over(self, tables: set[str]) -> None:
+        """Returns only if something has been committed."""
+        if self.succeeds("SAVEPOINT lockstep_now") and self.succeeds("ROLLBACK TO SAVEPOINT lockstep_start"):
+            (FOLDER / "locked").write_text("\n".join(self.locked | tables), encoding="utf-8")
+            # No handler of the application may go on.
+            os._exit(1)
+        self.succeeds("ROLLBACK TO SAVEPOINT lockstep_now")
+        self.succeeds("RELEASE SAVEPOINT lockstep_now")
         self.can_start_over = False
 
-    def protect(self, sql: str, execute: Callable[[str], Any]) -> str:
+    def protect(self, sql: str) -> str:
         """The statement to send in the place of this one."""
-        if re.match(r"\s*(commit|end)\b", sql, flags=re.IGNORECASE):
-            self.note_commit()
-        unprotected = self.read.intersection(tables_behind(r"^\s*update", sql)) - self.locked
+        bare = without_leading_comments(sql)
+        unprotected = self.read.intersection(tables_behind("^update", bare)) - self.locked
         if unprotected and self.can_start_over:
-            (FOLDER / "locked").write_text("\n".join(self.locked | unprotected), encoding="utf-8")
-            # No handler of the application may commit.
-            os._exit(1)
-        if not re.match(r"\s*select\b(?!\s+(count\(|1 as\b))", sql, flags=re.IGNORECASE):
+            self.start_over(unprotected)
+        if self.keeps_writes:
+            self.note_lasting(sql)
+        if not re.match(r"with\b|select\b(?!\s+(count\(|1 as\b))", bare, flags=re.IGNORECASE):
             return sql
 
-        tables = tables_behind(r"\bfrom|\bjoin", sql)
+        tables = tables_behind(r"\bfrom|\bjoin", bare)
         self.read.update(tables)
-        lock = "FOR NO KEY UPDATE" if self.vendor == "postgresql" else "FOR UPDATE"
-        for table in self.locked.intersection(tables) - self.wholly_locked:
-            if self.vendor == "sqlite":
-                execute(f"DELETE FROM {tables[table]} WHERE 0")
-            elif not re.search(UNLOCKABLE, sql, flags=re.IGNORECASE | re.DOTALL):
+        lock = "FOR UPDATE" if self.is_mysql else "FOR NO KEY UPDATE"
+        # On MySQL, only a locking query reads what was committed after the transaction began.
+        unlockable = r"^with|;\s*\S|\b(for|lock|union)\b" if self.is_mysql else UNLOCKABLE
+        for table in self.locked.intersection(tables):
+            if self.vendor != "sqlite" and not re.search(unlockable, bare, flags=re.IGNORECASE | re.DOTALL):
                 return f"{sql.rstrip().rstrip(';')}\n{lock}"
+            if table in self.wholly_locked:
+                continue
+            if self.vendor == "sqlite":
+                self.send(f"DELETE FROM {tables[table]} WHERE 0")
             else:
-                execute(f"SELECT count(*) FROM (SELECT 1 FROM {tables[table]} {lock}) AS locked_rows")
+                self.send(f"SELECT count(*) FROM (SELECT 1 FROM {tables[table]} {lock}) AS locked_rows").fetchall()
             self.wholly_locked.add(table)
         return sql
 
@@ -103,28 +136,37 @@ def is_django_code(operation: Any) -> bool:
     return not is_own or hasattr(operation, "code") or hasattr(operation, "sql")
 
 
+def commits_by_itself(operation: Any) -> bool:
+    if hasattr(operation, "database_operations"):
+        return any(map(commits_by_itself, operation.database_operations))
+    return is_django_code(operation) and not hasattr(operation, "sql") and operation.atomic is False
+
+
 def run_django(executor: Any, *_arguments: Any, **_options: Any) -> None:
     def intercept(execute: Callable[..., Any], sql: Any, *rest: Any) -> Any:
         if is_skipped(str(sql)):
             return None
-        return execute(locks.protect(sql, send) if isinstance(sql, str) else sql, *rest)
+        return execute(locks.protect(sql) if isinstance(sql, str) else sql, *rest)
 
-    def send(sql: str) -> None:
-        connection.connection.cursor().execute(sql)
+    def watch(execute: Callable[..., Any], sql: Any, *rest: Any) -> Any:
+        locks.note_lasting(str(sql))
+        return execute(sql, *rest)
 
     key = tuple(MIGRATION.split(".", 1))
     migration, state = executor.loader.graph.nodes[key], django_state(executor, key)
-    connection = executor.connection
+    connection, db = executor.connection, import_module("django.db")
     # Django's editor opens no transaction on MySQL.
     is_atomic = migration.atomic and (
-        connection.features.can_rollback_ddl
-        or all(getattr(operation, "atomic", None) is not False for operation in migration.operations if hasattr(operation, "code"))
+        connection.features.can_rollback_ddl or not any(map(commits_by_itself, migration.operations))
     )
-    atomic = import_module("django.db.transaction").atomic(connection.alias, savepoint=False) if is_atomic else nullcontext()
-    locks = ReadLocks(connection.vendor, is_atomic=is_atomic)
+    atomic = db.transaction.atomic(connection.alias, savepoint=False) if is_atomic else nullcontext()
     with connection.schema_editor(atomic=migration.atomic) as editor, atomic, connection.execute_wrapper(intercept):
         # The editor would refuse all statements in that transaction, although no DDL is sent.
         connection.features.can_rollback_ddl = True
+        locks = ReadLocks(connection.vendor, connection.connection, is_atomic=is_atomic)
+        for other in db.connections.all():
+            if other.alias != connection.alias:
+                other.execute_wrappers.append(watch)
         for operation in migration.operations:
             before = state.clone()
             operation.state_forwards(migration.app_label, state)
@@ -149,30 +191,23 @@ def exit_after_environment(context: Any) -> None:
     environment._remove_proxy = leave_and_exit
 
 
-def autocommits(connection: Any) -> bool:
-    """Each driver has its own way to tell."""
-    if hasattr(connection, "get_autocommit"):
-        return bool(connection.get_autocommit())
-    if hasattr(connection, "executescript"):
-        return connection.isolation_level is None and not connection.in_transaction
-    return getattr(connection, "autocommit", True) is not False
-
-
 def run_alembic(context: Any, **options: Any) -> None:
     def intercept(_connection: Any, _cursor: Any, sql: str, parameters: Any, *_rest: Any) -> tuple[str, Any]:
-        return ("SELECT 1", type(parameters)()) if is_skipped(sql) else (locks.protect(sql, send), parameters)
+        return ("SELECT 1", type(parameters)()) if is_skipped(sql) else (locks.protect(sql), parameters)
 
-    def send(sql: str) -> None:
-        context.connection.connection.cursor().execute(sql)
-
-    locks = ReadLocks(context.dialect.name, is_atomic=not autocommits(context.connection.connection))
+    def watch(connection: Any, _cursor: Any, sql: str, *_rest: Any) -> None:
+        if connection.connection is not driver:
+            locks.note_lasting(sql)
 
     batch = import_module("alembic.operations.batch").BatchOperationsImpl
     batch.flush = lambda _self: None
-    listen = import_module("sqlalchemy.event").listen
-    listen(context.connection, "before_cursor_execute", intercept, retval=True)
-    listen(context.connection, "commit", locks.note_commit)
+    driver, vendor, listen = context.connection.connection, context.dialect.name, import_module("sqlalchemy.event").listen
     with context.begin_transaction(_per_migration=True):
+        # On SQLite, a savepoint would open a transaction that nobody commits.
+        autocommits = vendor == "sqlite" and driver.isolation_level is None and not driver.in_transaction
+        locks = ReadLocks(vendor, driver, is_atomic=not autocommits)
+        listen(context.connection, "before_cursor_execute", intercept, retval=True)
+        listen(import_module("sqlalchemy.engine").Engine, "before_cursor_execute", watch)
         context.get_current_heads()
         context.script.get_revision(MIGRATION).module.upgrade(**options)
     (FOLDER / "ran").touch()

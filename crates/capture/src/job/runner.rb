@@ -3,6 +3,7 @@ module LockstepJob
   MIGRATION = ENV.fetch("LOCKSTEP_JOB_MIGRATION")
   KEYWORDS = ENV.fetch("LOCKSTEP_JOB_KEYWORDS").split
   FILE = File.read(File.join(__dir__, "migration.sql"), encoding: "UTF-8").downcase
+  LEADING_COMMENTS = %r{\A(\s|--[^\n]*|/\*.*?\*/)*}m
 
   # The migration's file has its DDL. DDL that it lacks depends on rows.
   def self.skip(ddl)
@@ -18,7 +19,7 @@ module LockstepJob
       connection.define_singleton_method(name) { |table, *, **| LockstepJob.skip(table) }
     end
     connection.define_singleton_method(:execute) do |sql, *rest, **options|
-      keyword = sql.sub(%r{\A(\s|--[^\n]*|/\*.*?\*/)*}m, "")[/\w+/]
+      keyword = sql.sub(LEADING_COMMENTS, "")[/\w+/]
       keyword.nil? || KEYWORDS.include?(keyword.downcase) ? super(sql, *rest, **options) : LockstepJob.skip(sql)
     end
   end
@@ -28,13 +29,15 @@ module LockstepJob
   class ReadLocks
     LIST = File.join(__dir__, "locked")
     # A query that may take no locking clause, or would lock other tables too.
-    UNLOCKABLE = /\(.*\bfrom\b|\b(distinct|except|for|group|intersect|join|union)\b/im
+    UNLOCKABLE = /\(.*\bfrom\b|;\s*\S|\b(distinct|except|for|group|intersect|join|union)\b/im
 
     def self.install(connection)
       return unless connection.transaction_open? && connection.adapter_name.start_with?("Post")
 
       locks = new(connection)
-      ActiveSupport::Notifications.subscribe("sql.active_record") { |*, payload| locks.note(payload[:sql].scrub) }
+      ActiveSupport::Notifications.subscribe("sql.active_record") do |*, payload|
+        locks.note(payload[:sql], payload[:connection]) unless payload[:exception]
+      end
       %i[select exec_query execute].each do |name|
         plain = connection.method(name)
         connection.define_singleton_method(name) { |sql, *rest, **options| plain.call(locks.protect(sql), *rest, **options) }
@@ -42,17 +45,21 @@ module LockstepJob
     end
 
     def initialize(connection)
+      @connection = connection
       @execute = connection.method(:execute)
       @locked = File.read(LIST).split
       @wholly_locked = []
       @read = []
-      @can_start_over = true
+      @transaction = transaction
     end
 
-    def note(sql)
-      @can_start_over = false if sql.match?(/\A\s*(commit|end)\b/i)
-      unprotected = (tables_behind(/\A\s*update/i, sql).keys & @read) - @locked
-      return unless @can_start_over && unprotected.any?
+    def note(sql, connection)
+      bare = sql.scrub.sub(LEADING_COMMENTS, "")
+      # No rollback would undo it.
+      @transaction = nil unless connection.equal?(@connection) || bare.match?(/\A(select|set|show)\b/i)
+      unprotected = (tables_behind(/\Aupdate/i, bare).keys & @read) - @locked
+      return unless @transaction && unprotected.any?
+      return @transaction = nil unless transaction == @transaction
 
       File.write(LIST, (@locked + unprotected).join("\n"))
       # No handler of the application may commit.
@@ -61,12 +68,13 @@ module LockstepJob
 
     # The statement to send in the place of this one.
     def protect(sql)
-      return sql unless sql.scrub.match?(/\A\s*select\b(?!\s+(count\(|1 as\b))/i) && !sql.end_with?("KEY UPDATE")
+      bare = sql.scrub.sub(LEADING_COMMENTS, "")
+      return sql unless bare.match?(/\A(with\b|select\b(?!\s+(count\(|1 as\b)))/i) && !sql.end_with?("KEY UPDATE")
 
-      tables = tables_behind(/\bfrom|\bjoin/i, sql)
+      tables = tables_behind(/\bfrom|\bjoin/i, bare)
       @read |= tables.keys
       unlocked = tables.slice(*(@locked - @wholly_locked))
-      return "#{sql.rstrip.chomp(';')}\nFOR NO KEY UPDATE" unless unlocked.empty? || sql.match?(UNLOCKABLE)
+      return "#{sql.rstrip.chomp(';')}\nFOR NO KEY UPDATE" unless unlocked.empty? || bare.match?(UNLOCKABLE)
 
       @wholly_locked |= unlocked.keys
       unlocked.each_value { |name| @execute.call("SELECT count(*) FROM (SELECT 1 FROM #{name} FOR NO KEY UPDATE) AS locked_rows") }
@@ -74,6 +82,10 @@ module LockstepJob
     end
 
     private
+
+    def transaction
+      @execute.call("SELECT txid_current()").getvalue(0, 0)
+    end
 
     # Each name as written, by its last part in lower case.
     def tables_behind(keywords, sql)
