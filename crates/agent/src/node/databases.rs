@@ -127,7 +127,8 @@ impl Databases {
         first: Option<Arc<dyn Database>>,
     ) -> Result<String, Error> {
         let (name, is_first) = (self.config.node_name(&wanted.settings), first.is_some());
-        let Some((node, database, pooler)) = stop.run_until_cancelled(self.join(&wanted, first)).await else {
+        let Some((node, database, pooler)) = stop.run_until_cancelled(Box::pin(self.join(&wanted, first))).await
+        else {
             return Ok(name.to_owned());
         };
         let incarnation = Incarnation::new(&self.config, &self.store, &database);

@@ -7,7 +7,7 @@ mod reuse;
 
 pub use self::dsn::ignored_libpq_variables;
 use self::dsn::{Dsn, Wanted};
-pub(super) use self::reuse::{LoginState, Reusable, still_answers};
+pub(super) use self::reuse::{Reusable, SessionState, still_answers};
 use super::clients::KnownEntries;
 use super::tls;
 use crate::dsn::{DataSource, Failure, Logins, Parsed as _};
@@ -43,7 +43,7 @@ const SETTINGS: &str = "
     SELECT pg_catalog.set_config('synchronous_commit', 'on', false)
         WHERE pg_catalog.current_setting('synchronous_commit') OPERATOR(pg_catalog.=) 'off'";
 
-const OWN_SEARCH_PATH: &str = "SET search_path = pg_catalog, pg_temp";
+const OWN_SCHEMAS: &str = "pg_catalog, pg_temp";
 
 /// Where a database is, and how to get in. Prints nothing secret. Clones share their connections.
 #[derive(Clone)]
@@ -119,6 +119,11 @@ impl Server {
         Self { watcher: host.watcher.pool(), host: Some(Arc::new(host.clone())), ..self }
     }
 
+    /// True for one of many schemas or databases that share connections.
+    pub(super) fn is_tenant(&self) -> bool {
+        self.tenant.is_some() || self.host.is_some()
+    }
+
     /// With this schema first in the search path.
     pub(super) fn searching(&self, schema: &str) -> Self {
         Self { first_schema: Some(schema.to_owned()), ..self.clone() }
@@ -152,7 +157,7 @@ impl Server {
     /// of a function or an operator in them.
     pub(super) async fn connect_for_own(&self) -> Result<Client, Error> {
         let client = self.connect().await?;
-        let sql = &format!("{OWN_SEARCH_PATH}; SET jit = off");
+        let sql = &format!("SET search_path = {OWN_SCHEMAS}; SET jit = off");
         client.batch_execute(sql).await.map_err(|error| meaning(&self.place, sql, &error))?;
         Ok(client)
     }

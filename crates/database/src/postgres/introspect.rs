@@ -3,19 +3,20 @@
 mod part;
 
 use self::part::Part;
-use super::connect::{Server, meaning, still_answers};
+use super::connect::{Reusable, Server, meaning, still_answers};
 use super::facts;
 use super::pipeline;
+use super::prepared::PreparedQueries;
 use super::printed::{in_order, settled};
 use super::schemas::{Renaming, Visible};
 use crate::error::Error;
 use crate::spare::Spare;
 use futures_util::TryFutureExt as _;
+use futures_util::future::OptionFuture;
 use lockstep_core::facts::Facts;
 use lockstep_core::footprint::Scope;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Table};
-use std::collections::HashMap;
-use tokio_postgres::{Client, Row, Statement};
+use tokio_postgres::{Client, Row};
 
 /// With an empty search path the server prints every name with its schema, so that no session's setting shows. With a large
 /// catalog it would compile queries that run only once.
@@ -24,10 +25,13 @@ pub(super) const SESSION_SETTINGS: &str = "SET search_path = ''; SET lock_timeou
 /// A snapshot with the [`SESSION_SETTINGS`]. A connection whose read fails or is given up is closed, which ends it.
 const BEGIN: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL search_path = ''; SET LOCAL lock_timeout = '2s'; SET LOCAL jit = off";
 
+/// Of the index `i`. The queries about tables have subqueries instead of joins, which take several times longer to plan.
+const INDEX_NAME: &str = "(SELECT relname::text FROM pg_class WHERE oid = i.indexrelid)";
+
 /// A connection with its prepared queries. Connecting and planning cost several times more than reading a small schema.
 pub(super) struct Session {
     pub(super) client: Client,
-    prepared: HashMap<String, Statement>,
+    queries: PreparedQueries,
 }
 
 impl Session {
@@ -35,7 +39,7 @@ impl Session {
     pub(super) async fn acquire(server: &Server, spare: &Spare<Self>) -> Result<Self, Error> {
         match spare.take() {
             Some(session) if still_answers(&session.client).await => Ok(session),
-            _ => Ok(Self { client: server.connect_for_own().await?, prepared: HashMap::new() }),
+            _ => Ok(Self { client: server.connect_for_own().await?, queries: PreparedQueries::default() }),
         }
     }
 }
@@ -48,18 +52,12 @@ pub(super) async fn schema_with_facts(server: &Server, spare: &Spare<Session>) -
     introspect(server, spare, Extent::SchemaAndFacts).await
 }
 
-/// A database uses the connection of the step, whose caches it warms. Tenants' schemas share their prepared queries.
-pub(super) async fn schema_within(
-    server: &Server,
-    spare: &Spare<Session>,
-    scope: &Scope,
-) -> Result<Schema, Error> {
-    if server.tenant.is_some() {
-        return Ok(introspect(server, spare, Extent::Within(scope)).await?.0);
-    }
+/// It uses the connection of the step, whose caches it warms.
+pub(super) async fn schema_within(server: &Server, scope: &Scope) -> Result<Schema, Error> {
     crate::retry::introspection(|| async {
-        let connection = server.acquire_for_own().await?;
-        let (schema, _) = read(server, &connection.client, None, Extent::Within(scope)).await?;
+        let mut connection = server.acquire_for_own().await?;
+        let Reusable { client, session } = &mut connection;
+        let (schema, _) = read(server, client, &mut session.queries, Extent::Within(scope)).await?;
         server.release_unchanged(connection);
         Ok(schema)
     })
@@ -82,7 +80,7 @@ async fn introspect(
 ) -> Result<(Schema, Facts), Error> {
     crate::retry::introspection(|| async {
         let mut session = Session::acquire(server, spare).await?;
-        let found = read(server, &session.client, Some(&mut session.prepared), extent).await?;
+        let found = read(server, &session.client, &mut session.queries, extent).await?;
         spare.keep(session);
         Ok(found)
     })
@@ -97,33 +95,49 @@ fn printed(row: &Row, column: usize) -> String {
 async fn read(
     server: &Server,
     client: &Client,
-    prepared: Option<&mut HashMap<String, Statement>>,
+    queries: &mut PreparedQueries,
     extent: Extent<'_>,
 ) -> Result<(Schema, Facts), Error> {
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "introspection", &error);
     let (visible, select_tenant) = Visible::by_setting(server);
     let renaming = server.options.host_schemas.as_ref().map(|host| Renaming::of(server, &host.template));
-    let mut catalogue = Catalogue { place: &server.place, client, prepared, part: Part::everything(), visible };
-    let begin = format!("{BEGIN}; {select_tenant}");
-    let begun = client.batch_execute(&begin).map_err(failed);
-    match extent {
-        Extent::Within(scope) => catalogue.part = pipeline::both(begun, Part::of(&mut catalogue, scope)).await?.1,
-        Extent::Schema | Extent::SchemaAndFacts => begun.await?,
-    }
+    let part = if let Extent::Within(scope) = extent { Part::of(scope) } else { Part::everything() };
+    // A tenant's database is left before a query would run again.
+    let prepares = server.host.is_none();
+    let begin = format!("{BEGIN}; {select_tenant}; {}", part.settings());
+    let mut catalogue = Catalogue { place: &server.place, client, queries, prepares, part, visible };
+    let (mut schema, objects) = (Schema::default(), objects(&catalogue.visible));
 
+    // One round trip reads the tables, and finds out which other kinds there are.
     let mut sections = vec![catalogue.tables(), catalogue.columns(), catalogue.constraints(), catalogue.indexes()];
-    sections.extend(catalogue.part.has("trigger").then(|| catalogue.triggers()));
-    sections.extend(catalogue.part.has("policy").then(|| catalogue.policies()));
-    for (kind, sql) in objects(&catalogue.visible) {
-        if catalogue.part.has(kind) && (kind != "extension" || server.tenant.is_none()) {
-            sections.push(Section::of_objects(kind, sql));
-        }
-    }
+    let is_read_first = |kind: &str| match kind {
+        "schema" => renaming.is_some() || catalogue.part.may_have_global_objects(),
+        "extension" => server.tenant.is_none() && catalogue.part.may_have_global_objects(),
+        _ => false,
+    };
+    let (first, others): (Vec<_>, Vec<_>) =
+        objects.into_iter().partition(|(kind, _)| ["schema", "extension"].contains(kind));
+    sections.extend(first.into_iter().filter(|(kind, _)| is_read_first(kind)).map(Section::of_objects));
+    let finding = catalogue.part.finding(&catalogue.visible);
+    catalogue.prepare(Vec::from_iter(finding.iter().chain(sections.iter().map(|section| &section.sql)))).await?;
+    let found = pipeline::both(client.batch_execute(&begin).map_err(failed), async {
+        OptionFuture::from(finding.as_ref().map(|sql| catalogue.query(sql))).await.transpose()
+    });
+    let (((), found), ()) = pipeline::both(found, catalogue.add(&sections, &mut schema)).await?;
+
+    let kinds: Option<Vec<String>> = found.map(|rows| rows[0].get(0));
+    let has = |kind: &str| kinds.as_ref().is_none_or(|kinds| kinds.iter().any(|found| found == kind));
+    let mut sections = Vec::from_iter(has("trigger").then(|| catalogue.triggers()));
+    sections.extend(has("policy").then(|| catalogue.policies()));
+    sections.extend(others.into_iter().filter(|(kind, _)| has(kind)).map(Section::of_objects));
     let facts = match extent {
         Extent::Within(_) | Extent::Schema => facts::Rows::default(),
         Extent::SchemaAndFacts => facts::read(&mut catalogue).await?,
     };
-    let mut schema = catalogue.finish(&sections).await?;
+    catalogue.prepare(Vec::from_iter(sections.iter().map(|section| &section.sql))).await?;
+    pipeline::both(catalogue.add(&sections, &mut schema), client.batch_execute("ROLLBACK").map_err(failed))
+        .await?;
+
     // What was dropped meanwhile has only its number left.
     schema.tables.retain(|name, _| name.parse::<u32>().is_err());
     schema.objects.values_mut().for_each(|objects| objects.retain(|name, _| name.parse::<u32>().is_err()));
@@ -140,8 +154,8 @@ async fn read(
 pub(super) struct Catalogue<'a> {
     place: &'a str,
     client: &'a Client,
-    /// `None`: each query runs once.
-    prepared: Option<&'a mut HashMap<String, Statement>>,
+    queries: &'a mut PreparedQueries,
+    prepares: bool,
     part: Part,
     pub(super) visible: Visible,
 }
@@ -159,7 +173,7 @@ impl Section {
         Self { sql, add: Box::new(add) }
     }
 
-    fn of_objects(kind: &'static str, sql: String) -> Self {
+    fn of_objects((kind, sql): (&'static str, String)) -> Self {
         Self::new(sql, move |schema, row| {
             let definition = printed(&row, 1);
             let definition = if kind == "statistics" { in_order(&definition) } else { definition };
@@ -170,38 +184,29 @@ impl Section {
 
 impl Catalogue<'_> {
     pub(super) async fn rows(&mut self, sql: &str) -> Result<Vec<Row>, Error> {
-        self.prepare(sql).await?;
+        self.prepare(vec![sql]).await?;
         self.query(sql).await
     }
 
-    async fn prepare(&mut self, sql: &str) -> Result<(), Error> {
-        if let Some(prepared) = self.prepared.as_mut().filter(|prepared| !prepared.contains_key(sql)) {
-            let statement = self.client.prepare(sql).await.map_err(|error| meaning(self.place, sql, &error))?;
-            prepared.insert(sql.to_owned(), statement);
+    async fn prepare(&mut self, texts: Vec<impl AsRef<str>>) -> Result<(), Error> {
+        for sql in if self.prepares { texts } else { Vec::new() } {
+            let sql = sql.as_ref();
+            self.queries.prepare(self.client, sql, &[]).await.map_err(|error| meaning(self.place, sql, &error))?;
         }
         Ok(())
     }
 
     async fn query(&self, sql: &str) -> Result<Vec<Row>, Error> {
-        let rows = match self.prepared.as_ref().and_then(|prepared| prepared.get(sql)) {
-            Some(statement) => self.client.query(statement, &[]).await,
-            None => self.client.query_typed(sql, &[]).await,
-        };
-        rows.map_err(|error| meaning(self.place, sql, &error))
+        self.queries.query(self.client, sql, &[]).await.map_err(|error| meaning(self.place, sql, &error))
     }
 
-    /// Reads the sections and ends the snapshot, in one round trip.
-    async fn finish(mut self, sections: &[Section]) -> Result<Schema, Error> {
-        for section in sections {
-            self.prepare(&section.sql).await?;
-        }
-        let mut queries = Vec::from_iter(sections.iter().map(|section| self.query(&section.sql)));
-        queries.push(self.query("ROLLBACK"));
-        let mut schema = Schema::default();
+    /// Reads the sections in one round trip.
+    async fn add(&self, sections: &[Section], schema: &mut Schema) -> Result<(), Error> {
+        let queries = Vec::from_iter(sections.iter().map(|section| self.query(&section.sql)));
         for (rows, section) in pipeline::all(queries).await?.into_iter().zip(sections) {
-            rows.into_iter().for_each(|row| (section.add)(&mut schema, row));
+            rows.into_iter().for_each(|row| (section.add)(schema, row));
         }
-        Ok(schema)
+        Ok(())
     }
 
     fn tables(&self) -> Section {
@@ -214,10 +219,10 @@ impl Catalogue<'_> {
                 pg_get_partkeydef(c.oid), pg_get_expr(c.relpartbound, c.oid),
                 (SELECT string_agg(i.inhparent::regclass::text, ', ' ORDER BY i.inhseqno)
                  FROM pg_inherits i WHERE i.inhrelid = c.oid),
-                CASE c.relreplident WHEN 'f' THEN 'full' WHEN 'n' THEN 'nothing' WHEN 'i' THEN coalesce((SELECT 'index ' || x.relname
-                 FROM pg_index i JOIN pg_class x ON x.oid = i.indexrelid WHERE i.indrelid = c.oid AND i.indisreplident), 'nothing') END
-             FROM {}",
-            self.part.classes(&self.visible, "")
+                CASE c.relreplident WHEN 'f' THEN 'full' WHEN 'n' THEN 'nothing' WHEN 'i' THEN coalesce((SELECT 'index ' || {INDEX_NAME}
+                 FROM pg_index i WHERE i.indrelid = c.oid AND i.indisreplident), 'nothing') END
+             FROM pg_class c WHERE {}",
+            self.part.has_table("c.oid", &self.visible)
         );
         const NAMES: [&str; 7] = [
             "definition",
@@ -241,16 +246,13 @@ impl Catalogue<'_> {
 
     fn columns(&self) -> Section {
         let sql = format!(
-            "SELECT c.oid::regclass::text, a.attname::text, format_type(a.atttypid, a.atttypmod), a.attnotnull,
-                pg_get_expr(d.adbin, d.adrelid), a.attidentity::text, a.attgenerated::text,
-                CASE WHEN a.attcollation <> t.typcollation THEN a.attcollation::regcollation::text END
-             FROM {} ORDER BY c.oid, a.attnum",
-            self.part.classes(
-                &self.visible,
-                "JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped
-                 JOIN pg_type t ON t.oid = a.atttypid
-                 LEFT JOIN pg_attrdef d ON d.adrelid = c.oid AND d.adnum = a.attnum"
-            )
+            "SELECT attrelid::regclass::text, attname::text, format_type(atttypid, atttypmod), attnotnull,
+                CASE WHEN atthasdef THEN (SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE adrelid = attrelid AND adnum = attnum) END,
+                attidentity::text, attgenerated::text,
+                CASE WHEN attcollation <> 0 AND attcollation <> (SELECT typcollation FROM pg_type WHERE oid = atttypid)
+                    THEN attcollation::regcollation::text END
+             FROM pg_attribute WHERE {} AND attnum > 0 AND NOT attisdropped ORDER BY attrelid, attnum",
+            self.part.has_table("attrelid", &self.visible)
         );
         Section::new(sql, |schema, row| {
             if let Some(table) = schema.tables.get_mut(row.get::<_, &str>(0)) {
@@ -261,12 +263,10 @@ impl Catalogue<'_> {
 
     fn constraints(&self) -> Section {
         let sql = format!(
-            "SELECT c.oid::regclass::text, k.conname::text, k.contype::text, pg_get_constraintdef(k.oid),
-                coalesce((SELECT array_agg(a.attname::text ORDER BY p.position)
-                    FROM unnest(k.conkey) WITH ORDINALITY p(number, position)
-                    JOIN pg_attribute a ON a.attrelid = c.oid AND a.attnum = p.number), '{{}}')
-             FROM {} AND k.contype IN ('p', 'u', 'f', 'c', 'x')",
-            self.part.classes(&self.visible, "JOIN pg_constraint k ON k.conrelid = c.oid")
+            "SELECT conrelid::regclass::text, conname::text, contype::text, pg_get_constraintdef(oid), array_remove(ARRAY(
+                SELECT (SELECT attname::text FROM pg_attribute WHERE attrelid = conrelid AND attnum = number) FROM unnest(conkey) number), NULL)
+             FROM pg_constraint WHERE {} AND contype IN ('p', 'u', 'f', 'c', 'x')",
+            self.part.has_table("conrelid", &self.visible)
         );
         Section::new(sql, |schema, row| {
             let kind = match row.get::<_, &str>(2) {
@@ -285,11 +285,10 @@ impl Catalogue<'_> {
 
     fn indexes(&self) -> Section {
         let sql = format!(
-            "SELECT c.oid::regclass::text, x.relname::text, i.indisunique, i.indisvalid AND i.indisready,
-                pg_get_indexdef(i.indexrelid)
-             FROM {} AND NOT EXISTS (
-                SELECT FROM pg_constraint k WHERE k.conrelid = c.oid AND k.conindid = i.indexrelid AND k.contype IN ('p', 'u', 'x'))",
-            self.part.classes(&self.visible, "JOIN pg_index i ON i.indrelid = c.oid JOIN pg_class x ON x.oid = i.indexrelid")
+            "SELECT indrelid::regclass::text, {INDEX_NAME}, indisunique, indisvalid AND indisready, pg_get_indexdef(indexrelid)
+             FROM pg_index i WHERE {} AND NOT indisprimary AND NOT indisexclusion AND NOT (indisunique AND EXISTS (
+                SELECT FROM pg_constraint WHERE conrelid = indrelid AND conindid = indexrelid AND contype = 'u' OFFSET 0))",
+            self.part.has_table("indrelid", &self.visible)
         );
         Section::new(sql, |schema, row| {
             if let Some(table) = schema.tables.get_mut(row.get::<_, &str>(0)) {
@@ -327,13 +326,13 @@ impl Catalogue<'_> {
 
     fn policies(&self) -> Section {
         let sql = format!(
-            "SELECT c.oid::regclass::text, p.polname::text, concat_ws(' ', p.polcmd::text,
+            "SELECT p.polrelid::regclass::text, p.polname::text, concat_ws(' ', p.polcmd::text,
                 CASE WHEN p.polpermissive THEN 'permissive' ELSE 'restrictive' END,
                 (SELECT string_agg(coalesce(r.rolname::text, 'public'), ', ' ORDER BY r.rolname)
                  FROM unnest(p.polroles) o(id) LEFT JOIN pg_roles r ON r.oid = o.id),
                 'using ' || pg_get_expr(p.polqual, p.polrelid), 'check ' || pg_get_expr(p.polwithcheck, p.polrelid))
-             FROM {}",
-            self.part.classes(&self.visible, "JOIN pg_policy p ON p.polrelid = c.oid")
+             FROM pg_policy p WHERE {}",
+            self.part.has_table("p.polrelid", &self.visible)
         );
         Section::new(sql, |schema, row| {
             if let Some(table) = schema.tables.get_mut(row.get::<_, &str>(0)) {

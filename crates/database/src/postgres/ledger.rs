@@ -270,9 +270,9 @@ pub(super) async fn found(here: &Here<'_>) -> Result<Found, Error> {
     let (sql, Here { server, transaction, job, .. }) = (format!("SELECT {}", lock(here.server)), here);
     let version: [(&(dyn ToSql + Sync), Type); 1] = [(&signed(job.version.0), Type::INT8)];
     let locked = transaction.execute_typed(&sql, &version).map_err(|error| here.meaning(&sql, &error));
-    let rows = pipeline::both(one_row(server, *transaction, job.base), one_row(server, *transaction, job.version));
-    let (_, (base, row)) = pipeline::both(locked, rows).await?;
-    Ok(Found { base, row })
+    let (_, rows) = pipeline::both(locked, rows_of(server, *transaction, &[job.base, job.version])).await?;
+    let of = |version| rows.iter().find(|row| row.version == version).cloned();
+    Ok(Found { base: of(job.base), row: of(job.version) })
 }
 
 /// Locks version `$1`, which may have no row yet. The first key is `lock` in ASCII, or the id of a tenant's schema.
@@ -353,11 +353,15 @@ pub(super) async fn rows_after(
 }
 
 async fn one_row(server: &Server, client: &impl GenericClient, version: Version) -> Result<Option<Row>, Error> {
-    let place = &server.place;
-    let sql = format!("SELECT {ROW_COLUMNS} FROM {prefix}ledger WHERE version = $1", prefix = prefix(server));
-    let row = client.query_typed_opt(&sql, &[(&signed(version.0), Type::INT8)]).await;
-    let row = row.map_err(|error| meaning(place, &sql, &error))?;
-    row.map(|row| parse(place, &row)).transpose()
+    Ok(rows_of(server, client, &[version]).await?.pop())
+}
+
+async fn rows_of(server: &Server, client: &impl GenericClient, versions: &[Version]) -> Result<Vec<Row>, Error> {
+    let (place, versions) = (&server.place, Vec::from_iter(versions.iter().map(|version| signed(version.0))));
+    let sql =
+        format!("SELECT {ROW_COLUMNS} FROM {prefix}ledger WHERE version = ANY ($1)", prefix = prefix(server));
+    let rows = client.query_typed(&sql, &[(&versions, Type::INT8_ARRAY)]).await;
+    rows.map_err(|error| meaning(place, &sql, &error))?.iter().map(|row| parse(place, row)).collect()
 }
 
 fn parse(place: &str, row: &tokio_postgres::Row) -> Result<Row, Error> {

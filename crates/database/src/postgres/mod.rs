@@ -29,6 +29,7 @@ mod partitions;
 mod pipeline;
 mod pooler;
 mod preflight;
+mod prepared;
 pub(crate) mod printed;
 mod probe;
 pub(crate) mod provider;
@@ -120,20 +121,17 @@ impl Postgres {
         }
     }
 
-    /// A connection for reading the ledger. A tenant's database uses that of its steps: a server process costs more than most steps.
+    /// A connection for reading the ledger. A tenant uses that of its steps: a server process with cold caches costs more than most steps.
     async fn ledger_reader(&self) -> Result<LedgerReader, Error> {
-        match self.server.host {
-            Some(_) => {
-                self.server.acquire_for_own().await.map(|connection| LedgerReader::OfSteps(connection.into()))
-            }
-            None => self.reader().await.map(LedgerReader::Shared),
+        match self.server.is_tenant() {
+            true => self.server.acquire_for_own().await.map(|connection| LedgerReader::OfSteps(connection.into())),
+            false => self.reader().await.map(LedgerReader::Shared),
         }
     }
 
     fn release_ledger_reader(&self, reader: LedgerReader) {
-        match reader {
-            LedgerReader::OfSteps(connection) => self.server.release_unchanged(*connection),
-            LedgerReader::Shared(reader) => self.release_reader(reader),
+        if let LedgerReader::OfSteps(connection) = reader {
+            self.server.release_unchanged(*connection);
         }
     }
 
@@ -192,7 +190,7 @@ impl Database for Postgres {
     }
 
     async fn schema_within(&self, scope: &Scope) -> Result<Schema, Error> {
-        introspect::schema_within(&self.server, &self.introspection, scope).await
+        introspect::schema_within(&self.server, scope).await
     }
 
     async fn schema_with_facts(&self) -> Result<(Schema, Facts), Error> {

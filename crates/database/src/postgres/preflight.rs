@@ -4,15 +4,17 @@
 
 mod columns;
 
-use super::connect::{Server, meaning};
+use super::connect::{Reusable, Server, meaning};
 use super::lookout::IS_ANY_HELD;
 use super::{commits, pipeline, rights};
 use crate::error::{Error, beginning};
 use crate::preflight::{Limits, Violation, failed_look, statements_of};
 use crate::retry::milliseconds;
-use lockstep_core::Step;
+use futures_util::future::join;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::Assertion;
+use lockstep_core::{Engine, Step};
+use lockstep_sql::token::tokens;
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, SimpleQueryMessage};
 
@@ -24,21 +26,23 @@ pub(super) async fn preflight(server: &Server, step: &Step, limits: &Limits) -> 
 }
 
 async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obstacle>, Error> {
-    let connection = server.acquire().await?;
+    // Under one search path for all tenants, the first query is planned once.
+    let is_repeated = server.tenant.is_some() && step.targets.iter().all(|target| has_schema(target));
+    let mut connection = if is_repeated { server.acquire_for_own().await? } else { server.acquire().await? };
+    let Glance { is_read_only, is_any_held, has_prepared, may_lack_rights } =
+        glance(server, &mut connection, &step.targets, is_repeated).await?;
+    server.set_path_of_steps(&mut connection).await?;
     let client = &connection.client;
     let mut obstacles = Vec::new();
     for statements in statements_of(step) {
         let checked = commits::check(&server.place, client, &step.name, statements).await;
         obstacles.extend(checked.err().map(|error| failed_look(&error)));
     }
-    let full_tables = columns::full_tables(server, client, &step.forward);
-    let (glance, full_tables) = pipeline::both(glance(server, client, &step.targets), full_tables).await?;
-    let Glance { is_read_only, is_any_held, has_prepared, may_lack_rights } = glance;
     obstacles.extend(is_read_only.then(|| read_only(server)));
     if may_lack_rights {
         obstacles.extend(rights::missing(server, client, Some(&step.targets)).await?);
     }
-    obstacles.extend(full_tables);
+    obstacles.extend(columns::full_tables(server, client, &step.forward).await?);
     if is_any_held {
         obstacles.extend(old_transactions(server, client, &step.targets, limits).await?);
     }
@@ -63,13 +67,26 @@ struct Glance {
     may_lack_rights: bool,
 }
 
-async fn glance(server: &Server, client: &Client, targets: &[String]) -> Result<Glance, Error> {
+fn has_schema(name: &str) -> bool {
+    tokens(Engine::Postgres, name).iter().any(|token| token.is_symbol("."))
+}
+
+async fn glance(
+    server: &Server,
+    connection: &mut Reusable,
+    targets: &[String],
+    is_repeated: bool,
+) -> Result<Glance, Error> {
     let sql = format!(
         "SELECT pg_is_in_recovery() OR current_setting('default_transaction_read_only')::boolean, {IS_ANY_HELD}, EXISTS (SELECT FROM pg_prepared_xact()), {}",
         rights::MAY_LACK_ANY
     );
-    let row = client.query_typed_one(&sql, &[(&targets, Type::TEXT_ARRAY)]).await;
-    let row = row.map_err(|error| meaning(&server.place, "looking for locks", &error))?;
+    let Reusable { client, session } = connection;
+    let failed = |error| meaning(&server.place, "looking for locks", &error);
+    if is_repeated {
+        session.queries.prepare(client, &sql, &[Type::TEXT_ARRAY]).await.map_err(failed)?;
+    }
+    let row = &session.queries.query(client, &sql, &[(&targets, Type::TEXT_ARRAY)]).await.map_err(failed)?[0];
     Ok(Glance {
         is_read_only: row.get(0),
         is_any_held: row.get(1),
@@ -159,20 +176,19 @@ pub(super) async fn violation(
 ) -> Result<Option<Violation>, Error> {
     let query = &assertion.violations_query;
     let failed = |error: tokio_postgres::Error| meaning(&server.place, query, &error);
-    client.batch_execute("BEGIN READ ONLY").await.map_err(failed)?;
     let declare = format!("DECLARE lockstep NO SCROLL CURSOR FOR {query}");
-    let rows = match client.execute(&declare, &[]).await {
-        Ok(_) => client.simple_query(&format!("FETCH {} FROM lockstep", Violation::rows_max(assertion))).await,
-        Err(error) => Err(error),
-    };
+    let fetch = format!("FETCH {} FROM lockstep", Violation::rows_max(assertion));
+    // Outside a transaction, the server declares no cursor, so the query never runs with the right to write.
+    let opened = pipeline::both(client.batch_execute("BEGIN READ ONLY"), client.execute_typed(&declare, &[]));
     // Ends the transaction in any case; when that fails, the connection is gone, and so is the transaction.
-    let ended = client.batch_execute("ROLLBACK").await;
+    let (rows, ended) =
+        join(pipeline::both(opened, client.simple_query(&fetch)), client.batch_execute("ROLLBACK")).await;
     let rows = match rows {
         // Class 22: data exceptions.
         Err(error) if error.code().is_some_and(|state| state.code().starts_with("22")) => {
             return Ok(Some(Violation::of_value(assertion, &failed(error))));
         }
-        rows => rows.map_err(failed)?,
+        rows => rows.map_err(failed)?.1,
     };
     ended.map_err(failed)?;
     let texts = |message: &SimpleQueryMessage| {

@@ -18,9 +18,8 @@ const IS_TINY: &str = "SELECT FROM pg_catalog.pg_class WHERE oid = pg_catalog.to
 
 /// True when the step is one concurrent build, and is done now.
 pub(super) async fn try_build(run: &mut Run<'_>, statements: &[String]) -> Result<bool, Error> {
-    let is_tenant = run.server.tenant.is_some() || run.server.host.is_some();
     let [sql] = statements else { return Ok(false) };
-    let Some(index) = doubt::concurrent_index(sql).filter(|_| is_tenant) else { return Ok(false) };
+    let Some(index) = doubt::concurrent_index(sql).filter(|_| run.server.is_tenant()) else { return Ok(false) };
     run.go_on().await?;
     Ok(run.try_write(&Build { sql, table: &index.table }).await.unwrap_or(false))
 }

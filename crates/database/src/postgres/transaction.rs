@@ -1,6 +1,6 @@
 //! Transactions with short lock timeouts that are tried again, and statements that can be cancelled.
 
-use super::connect::{LoginState, Reusable, Server, commit_meaning, meaning, unanswered};
+use super::connect::{Reusable, Server, SessionState, commit_meaning, meaning, unanswered};
 use super::ledger;
 use super::lock_mode::LockMode;
 use super::lookout::{self, TableHolders};
@@ -39,7 +39,7 @@ const BLOCKERS_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) struct Run<'a> {
     pub(super) server: &'a Server,
     pub(super) client: Client,
-    login: LoginState,
+    session: SessionState,
     pub(super) job: &'a Job,
     pub(super) attempts: Attempts<'a>,
     pub(super) progress: &'a watch::Sender<Progress>,
@@ -147,7 +147,7 @@ impl<'a> Run<'a> {
         progress: &'a watch::Sender<Progress>,
         control: &'a Control,
     ) -> Result<Self, Error> {
-        let Reusable { client, login } = server.acquire().await?;
+        let Reusable { client, session } = server.acquire().await?;
         let settings =
             format!("SET lock_timeout = {}; {END_WHEN_CUT_OFF}", milliseconds(job.patience.lock_timeout));
         let set = client.batch_execute(&settings).map_err(|error| meaning(&server.place, "SET", &error));
@@ -163,12 +163,12 @@ impl<'a> Run<'a> {
         }
         let attempts = Attempts::new(&job.patience, control, progress);
         let (prepared, tls) = (ledger::Prepared::default(), server.connector()?);
-        Ok(Self { server, client, login, job, attempts, progress, control, prepared, watchdog, tls })
+        Ok(Self { server, client, session, job, attempts, progress, control, prepared, watchdog, tls })
     }
 
     /// Leaves its connection to the next step.
     pub(super) async fn release(self) {
-        self.server.release(Reusable { client: self.client, login: self.login }).await;
+        self.server.release(Reusable { client: self.client, session: self.session }).await;
     }
 
     pub(super) fn again(&self) -> Again<'a> {

@@ -36,6 +36,8 @@ pub(super) struct Running {
     pub(super) stops: watch::Receiver<Stops>,
     /// The ledger when it was last read.
     pub(super) ledger: Option<LedgerView>,
+    /// True when a tenant has executed its step since then. That has checked the older rows, so only the newest are read.
+    pub(super) has_just_executed: bool,
     /// The ledger is read again when the database has reconnected more often than this.
     reconnections: u64,
     /// Every call to the database goes through it.
@@ -107,6 +109,7 @@ impl Running {
             observed: None,
             slot: None,
             ledger: None,
+            has_just_executed: false,
             held: None,
             hurried_at: LogIndex::default(),
             out_of_reach: None,
@@ -190,6 +193,7 @@ impl Running {
             self.held = None;
             self.out_of_reach = None;
             self.replay_target = None;
+            self.has_just_executed = false;
         }
     }
 
@@ -226,14 +230,14 @@ impl Running {
         if is_tenant && before.is_passive() && self.ledger.is_some() {
             return self.begin(before).await;
         }
-        if let Some(next) = self.preflight_without_visit(&before).await {
+        if let Some(next) = Box::pin(self.preflight_without_visit(&before)).await {
             return self.hold_back(before, next);
         }
         if is_tenant && !self.await_slot(&before).await {
             return Next::AtOnce;
         }
-        if let Err(error) = self.read_ledger().await {
-            return self.lost_the_database(&error).await;
+        if let Err(error) = Box::pin(self.read_ledger()).await {
+            return Box::pin(self.lost_the_database(&error)).await;
         }
         self.out_of_reach = None;
         let duty = self.owed();
@@ -255,7 +259,8 @@ impl Running {
         } else if !self.await_slot(&duty).await {
             return Next::AtOnce;
         }
-        let next = self.perform(&duty).await;
+        // Boxed, because thousands of lanes wait for each one that works.
+        let next = Box::pin(self.perform(&duty)).await;
         if !self.parts.settings.is_tenant {
             self.slot = None;
         }
@@ -300,18 +305,25 @@ impl Running {
 
     /// Reads only the rows that can matter: who holds a version holds all up to its base.
     async fn read_ledger(&mut self) -> Result<(), Error> {
+        let floor = match (std::mem::take(&mut self.has_just_executed), &self.ledger) {
+            (true, Some(known)) => known.floor,
+            _ => self.read_floor().await?,
+        };
+        self.ledger = Some(self.ledger_above(floor).await?);
+        self.shared.ledger.send_replace(self.ledger.clone());
+        Ok(())
+    }
+
+    async fn read_floor(&self) -> Result<Version, Error> {
         let Ledger { head, head_hash, claimed, .. } = self.liveness.call(self.claim()).await?;
-        let floor = self.look(|state| {
+        Ok(self.look(|state| {
             let base = |version, hash: &str| {
                 state.entry(version).filter(|entry| entry.hash == hash).map(|entry| entry.base)
             };
             let oldest =
                 claimed.map(|row| base(row.version, &row.hash)).into_iter().fold(base(head, &head_hash), Ord::min);
             detour::floor(state, oldest.unwrap_or(Version::BASELINE))
-        });
-        self.ledger = Some(self.ledger_above(floor).await?);
-        self.shared.ledger.send_replace(self.ledger.clone());
-        Ok(())
+        }))
     }
 
     pub(super) async fn ledger_above(&self, floor: Version) -> Result<LedgerView, Error> {
@@ -358,7 +370,7 @@ impl Running {
     async fn still_out_of_reach(&mut self) -> Option<Next> {
         let (obstacle, until) = self.out_of_reach.clone()?;
         let rest = until.checked_duration_since(Instant::now()).filter(|rest| !rest.is_zero())?;
-        self.tell_unreachable(obstacle).await;
+        Box::pin(self.tell_unreachable(obstacle)).await;
         Some(Next::After(rest))
     }
 

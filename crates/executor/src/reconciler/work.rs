@@ -44,6 +44,7 @@ impl Running {
                     duration_ms, lock_wait_ms, attempts, rows, batches, "done"
                 );
                 self.measured = (job.kind == Kind::Forward).then_some((job.version, measurement));
+                self.has_just_executed = self.parts.settings.is_tenant && matches!(duty, Duty::Execute(_));
                 self.attempts = None;
                 self.show_error(None);
                 failpoint::reach(after(duty));

@@ -224,7 +224,7 @@ async fn a_failed_rollback_has_a_badge_of_its_own() {
 #[tokio::test]
 async fn the_overview_shows_an_upgrade_as_its_release_with_three_stretches() {
     let page = get(&site(&view::tests::prepared()), "/").await;
-    assert!([">shop 2<", ">prepare", ">deploy", ">finish"].iter().all(|text| page.contains(text)), "{page}");
+    assert!([">shop 2<", ">Prepare<", ">Deploy<", ">Finish<"].iter().all(|text| page.contains(text)), "{page}");
 }
 
 #[tokio::test]

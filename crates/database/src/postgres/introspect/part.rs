@@ -1,88 +1,87 @@
 //! The part of the catalogues that has the objects of a scope. Planning a query in a new session costs more than running it, so queries
 //! that would find nothing are left out.
 
-use super::{Catalogue, Visible, classes, not_of_extension};
-use crate::error::Error;
+use super::{Visible, classes};
 use crate::statement::literal;
 use lockstep_core::footprint::Scope;
 
-/// Which queries run, and for which tables.
-pub(super) struct Part {
-    /// The kinds of objects that are read. The ids of the tables are then in the setting `lockstep.tables`, which keeps the text of the
-    /// queries the same. `None`: everything.
-    kinds: Option<Vec<String>>,
-}
+/// The ids of its tables. Settings keep the text of the queries the same.
+const TABLES: &str = "(SELECT current_setting('lockstep.tables')::oid[])::oid[]";
+
+/// The names of its objects. `None`: everything.
+pub(super) struct Part(Option<Vec<String>>);
 
 impl Part {
     pub(super) fn everything() -> Self {
-        Self { kinds: None }
+        Self(None)
     }
 
     /// Everything, unless each name of the scope is a plain one that the server folds as the scope does.
-    pub(super) async fn of(catalogue: &mut Catalogue<'_>, scope: &Scope) -> Result<Self, Error> {
-        let is_plain = |name: &&str| {
-            name.matches('.').count() <= 1
-                && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.".contains(&byte))
+    pub(super) fn of(scope: &Scope) -> Self {
+        let plain = |name: &str| {
+            let is_plain = name.matches('.').count() <= 1
+                && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.".contains(&byte));
+            is_plain.then(|| name.to_owned())
         };
-        let Some(names) = scope.names().filter(|names| names.iter().all(is_plain)) else {
-            return Ok(Self::everything());
-        };
-        let bare = Vec::from_iter(names.iter().filter_map(|name| name.rsplit('.').next()).map(literal)).join(", ");
+        Self(scope.names().and_then(|names| names.into_iter().map(plain).collect()))
+    }
+
+    /// For the transaction that reads it. The statistics of a catalogue that grows with each tenant are often too low.
+    pub(super) fn settings(&self) -> String {
+        let Some(names) = &self.0 else { return String::new() };
+        let bare = Vec::from_iter(names.iter().filter_map(|name| name.rsplit('.').next())).join(",");
+        format!(
+            "SET LOCAL lockstep.names = {}; SET LOCAL enable_seqscan = off; SET LOCAL enable_bitmapscan = off",
+            literal(&bare)
+        )
+    }
+
+    /// True when it may have a schema or an extension.
+    pub(super) fn may_have_global_objects(&self) -> bool {
+        self.0.as_ref().is_none_or(|names| names.iter().any(|name| !name.contains('.')))
+    }
+
+    /// A query that finds its tables for the other queries, and returns the other kinds of objects that it may have.
+    pub(super) fn finding(&self, visible: &Visible) -> Option<String> {
+        self.0.as_ref()?;
         let is_named = |column: &str| {
-            format!("lower(translate(split_part({column}, '(', 1), '\"`', '')) = ANY (ARRAY[{bare}]::text[])")
-        };
-        let visible = &catalogue.visible;
-        let any = |catalog: &str, prefix: &str, condition: &str| {
-            let objects = match visible.hides_tenants() {
-                true => {
-                    format!("JOIN pg_namespace n ON n.oid = {prefix}namespace WHERE {}", visible.objects("o.oid"))
-                }
-                false => "WHERE o.oid >= 16384".to_owned(),
-            };
             format!(
-                "EXISTS (SELECT FROM {catalog} o {objects} AND {condition} AND {})",
-                is_named(&format!("{prefix}name"))
+                "lower(translate(split_part({column}, '(', 1), '\"`', ''))
+                    = ANY ((SELECT string_to_array(current_setting('lockstep.names'), ','))::text[])"
             )
         };
-        let sql = format!(
+        Some(format!(
             "SELECT array_remove(ARRAY[
                     CASE WHEN bool_or(relhastriggers AND EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND NOT tgisinternal OFFSET 0)) THEN 'trigger' END,
                     CASE WHEN bool_or(EXISTS (SELECT FROM pg_policy WHERE polrelid = c.oid OFFSET 0)) THEN 'policy' END,
                     CASE WHEN bool_or(relkind = 'v') THEN 'view' END,
-                    CASE WHEN bool_or(relkind = 'S') THEN 'sequence' END,
-                    CASE WHEN bool_or(relkind = 'c') OR {types} THEN 'type' END,
-                    CASE WHEN {functions} THEN 'function' END,
-                    CASE WHEN {statistics} THEN 'statistics' END], NULL),
+                    CASE WHEN bool_or(relkind = 'S') THEN 'sequence' END
+                ] || ARRAY(SELECT CASE classid
+                    WHEN 'pg_type'::regclass THEN (SELECT 'type' FROM pg_type WHERE oid = objid AND {type_name})
+                    WHEN 'pg_proc'::regclass THEN (SELECT 'function' FROM pg_proc WHERE oid = objid AND {function_name})
+                    WHEN 'pg_statistic_ext'::regclass THEN 'statistics' END
+                    FROM {members} AND classid <> 'pg_class'::regclass), NULL),
                 set_config('lockstep.tables', coalesce(array_agg(c.oid) FILTER (WHERE relkind IN ('r', 'p', 'm', 'f')), '{{}}')::text, true)
-             FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE {} AND {} AND {}",
-            visible.relations(),
-            is_named("c.relname"),
-            not_of_extension("pg_class", "c.oid"),
-            // In a tenant's schema, a composite type is found here and not as a relation; the type of a table's rows is not.
-            types = any("pg_type", "typ", if visible.hides_tenants() { "true" } else { "typtype IN ('e', 'd', 'r')" }),
-            functions = any("pg_proc", "pro", "true"),
-            statistics = any("pg_statistic_ext", "stx", "true"),
-        );
-        let mut kinds: Vec<String> = catalogue.rows(&sql).await?[0].get(0);
-        kinds.extend(["schema", "extension"].map(str::to_owned));
-        Ok(Self { kinds: Some(kinds) })
+             FROM pg_class c WHERE c.oid = ANY (ARRAY(SELECT objid FROM {members})) AND {table_name}{without_ledger} AND NOT EXISTS (
+                SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e' OFFSET 0)",
+            members = visible.members(),
+            without_ledger = visible.without_ledger(),
+            type_name = is_named("typname"),
+            function_name = is_named("proname"),
+            table_name = is_named("relname"),
+        ))
     }
 
-    /// True when objects of this kind are read.
-    pub(super) fn has(&self, kind: &str) -> bool {
-        self.kinds.as_ref().is_none_or(|kinds| kinds.iter().any(|known| known == kind))
-    }
-
-    /// As [`classes`], for its tables.
-    pub(super) fn classes(&self, visible: &Visible, joined: &str) -> String {
-        match self.kinds.is_some() {
-            true => format!("pg_class c {joined} WHERE true{}", self.condition()),
-            false => classes(visible, joined),
+    /// A condition that this is the id of one of its tables.
+    pub(super) fn has_table(&self, id: &str, visible: &Visible) -> String {
+        match self.0 {
+            Some(_) => format!("{id} = ANY ({TABLES})"),
+            None => format!("{id} IN (SELECT c.oid FROM {})", classes(visible, "")),
         }
     }
 
-    /// More of a condition for the table `c`.
-    pub(super) fn condition(&self) -> &'static str {
-        if self.kinds.is_some() { " AND c.oid = ANY (current_setting('lockstep.tables')::oid[])" } else { "" }
+    /// More of a condition for the relation `c`, which may be a view.
+    pub(super) fn condition(&self) -> String {
+        self.0.as_ref().map(|_| format!(" AND c.oid = ANY ({TABLES})")).unwrap_or_default()
     }
 }

@@ -45,7 +45,7 @@ impl Visible {
     /// the tenant until its transaction ends.
     pub(super) fn by_setting(server: &Server) -> (Self, String) {
         let Some(schema) = &server.tenant else { return (Self::to(server), String::new()) };
-        let ids = "ARRAY(SELECT oid FROM pg_namespace WHERE nspname = current_setting('lockstep.tenant')::name)";
+        let ids = "ARRAY(SELECT to_regnamespace(quote_ident(current_setting('lockstep.tenant')))::oid)";
         (Self(Some(ids.to_owned())), format!("SET LOCAL lockstep.tenant = {}", literal(schema)))
     }
 
@@ -59,19 +59,31 @@ impl Visible {
         self.0.as_ref().map_or_else(|| OF_APPLICATION.to_owned(), |ids| format!("n.oid = ANY ({ids})"))
     }
 
-    /// A condition for an object in the schema `n`. No catalog but `pg_depend` has an index by schema.
-    pub(super) fn objects(&self, id: &str) -> String {
-        let Some(ids) = &self.0 else { return self.schemas() };
+    /// What follows FROM in a query for the objects in its schemas. No catalog but `pg_depend` has an index by schema.
+    pub(super) fn members(&self) -> String {
+        let all = || format!("ARRAY(SELECT oid FROM pg_namespace n WHERE {OF_APPLICATION})");
         format!(
-            "{} AND {id} = ANY (ARRAY(SELECT objid FROM pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = ANY ({ids})))",
-            self.schemas()
+            "pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = ANY ({})",
+            self.0.clone().unwrap_or_else(all)
         )
     }
 
-    /// As [`Visible::objects`] for the relation `c`, without the tables that a whole database has in the schema `lockstep`.
+    /// A condition for an object in the schema `n`.
+    pub(super) fn objects(&self, id: &str) -> String {
+        match self.0 {
+            Some(_) => format!("{} AND {id} = ANY (ARRAY(SELECT objid FROM {}))", self.schemas(), self.members()),
+            None => self.schemas(),
+        }
+    }
+
+    /// As [`Visible::objects`] for the relation `c`, [without the ledger](Self::without_ledger).
     pub(super) fn relations(&self) -> String {
-        let hidden = self.0.as_ref().map(|_| " AND c.relname !~ '^lockstep_(meta$|ledger$|copied_)'");
-        self.objects("c.oid") + hidden.unwrap_or_default()
+        self.objects("c.oid") + self.without_ledger()
+    }
+
+    /// More of a condition for the relation `c`. It leaves out the tables that a whole database has in the schema `lockstep`.
+    pub(super) fn without_ledger(&self) -> &'static str {
+        if self.0.is_some() { " AND c.relname !~ '^lockstep_(meta$|ledger$|copied_)'" } else { "" }
     }
 }
 
