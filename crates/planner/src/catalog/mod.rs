@@ -227,6 +227,11 @@ impl Catalog {
         self.created_columns.contains(&(table.to_owned(), column.to_owned()))
     }
 
+    /// The columns that this change itself made, each after its table.
+    pub(crate) fn created_columns(&self) -> impl Iterator<Item = &(String, String)> {
+        self.created_columns.iter()
+    }
+
     /// Notes that the change made an object that is no table.
     pub(crate) fn create_object(&mut self, kind: &str, name: &str) {
         self.created_objects.insert((kind.to_owned(), name.to_owned()));

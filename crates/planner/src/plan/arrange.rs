@@ -82,7 +82,12 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
         && one.is_housekeeping == other.is_housekeeping
         && one.restores_at_once == other.restores_at_once
         && one.revert.is_some() == other.revert.is_some();
-    let is_one_table = one.targets.iter().chain(&other.targets).collect::<BTreeSet<_>>().len() <= 1;
+    // Nobody else sees a table that the same transaction creates.
+    let is_own = |table: &String| before.creates.as_ref() == Some(table);
+    let only_locks_own =
+        after.role == Some(Role::Attribute) && !other.targets.is_empty() && other.targets.iter().all(is_own);
+    let is_one_table =
+        only_locks_own || one.targets.iter().chain(&other.targets).collect::<BTreeSet<_>>().len() <= 1;
     // A revert of several transactions must not become one.
     let autocommits = |step: &Step| matches!(step.revert, Some(Action::Statements { transactional: false, .. }));
     let shares_transaction = |draft: &Draft| !draft.impact.scans && !autocommits(&draft.step);

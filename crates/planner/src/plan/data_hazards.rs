@@ -8,7 +8,7 @@ use crate::script::Statement;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::step::Action;
-use lockstep_sql::postgres::quote_if_needed;
+use lockstep_sql::postgres::{self, quote_if_needed};
 use lockstep_sql::{Write, is_mysql};
 
 /// Names an UPDATE of a column that the old release has. It never runs a second time: that would overwrite the new release's values.
@@ -30,9 +30,15 @@ pub(super) fn warn_of_update(engine: Engine, statement: &Statement, catalog: &Ca
     }
 }
 
-/// An UPDATE in one transaction that sets only new columns needs no revert: a rollback drops them. PostgreSQL's rule sees to that itself.
+/// An UPDATE in one transaction that sets only new columns needs no revert: a rollback drops them.
 pub(super) fn spare_revert(engine: Engine, statement: &Statement, catalog: &Catalog, drafts: &mut Drafts) {
-    if engine == Engine::Postgres || !catalog.is_complete || !statement.directives.is_empty() {
+    let has_other_effect =
+        |hazard: &Hazard| matches!(hazard, Hazard::CallMayWrite { .. } | Hazard::WriteFiresTrigger { .. });
+    let is_plain = statement
+        .parsed()
+        .is_none_or(|typed| matches!(typed, postgres::Statement::Update(_) | postgres::Statement::Query(_)))
+        && !drafts.hazards.iter().any(has_other_effect);
+    if !is_plain || !catalog.is_complete || !statement.directives.is_empty() {
         return;
     }
     let only_updates =
@@ -40,14 +46,7 @@ pub(super) fn spare_revert(engine: Engine, statement: &Statement, catalog: &Cata
     let updated = updated(engine, statement, catalog);
     let mut columns =
         updated.iter().flat_map(|(table, columns)| columns.iter().map(move |column| (table, column))).peekable();
-    let has_trigger = updated
-        .iter()
-        .any(|(table, _)| catalog.schema.tables.get(table).is_none_or(|known| !known.triggers.is_empty()));
-    if only_updates
-        && !has_trigger
-        && columns.peek().is_some()
-        && columns.all(|(table, column)| is_new(catalog, table, column))
-    {
+    if only_updates && columns.peek().is_some() && columns.all(|(table, column)| is_new(catalog, table, column)) {
         for draft in &mut drafts.steps {
             draft.step.revert.get_or_insert(Action::Nothing);
         }

@@ -186,8 +186,15 @@ fn trigger<'a>(
         && !tokens.iter().any(|token| token.names("nextval"));
 
     // Triggers fire by name, so a source that this change fills may still be NULL.
-    let reads_new_column =
-        sources.iter().any(|source| rule.catalog.is_column_created_here(&found.name.key(), &source.name));
+    let is_named = |name: &str| tokens.iter().any(|token| token.names(name));
+    let reads_new_column = rule.catalog.created_columns().any(|(table, name)| match *table == found.name.key() {
+        true => sources.iter().any(|source| source.name == *name),
+        false => {
+            is_named(name)
+                && !rule.catalog.is_created_here(table)
+                && Name::from_key(table).is_some_and(|table| is_named(&table.name))
+        }
+    });
     let dropped = Vec::from_iter(sources.into_iter().filter(|source| later.drops(&source.name)));
     // The new release leaves a dropped column at its default, so any other value is the old release's.
     let shows_writer = |source: &&Column| {

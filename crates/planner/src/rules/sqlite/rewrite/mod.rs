@@ -5,6 +5,7 @@ mod as_rebuild;
 mod column_swap;
 mod computed_columns;
 mod early_drop;
+mod kept_view;
 mod net_effect;
 mod plain_form;
 mod rename;
@@ -116,6 +117,7 @@ fn normalize(statements: &mut Vec<Statement>, at: usize, catalog: &Catalog) {
 /// See [`crate::rules::rewrite::rearranged`].
 pub(crate) fn rearranged(target: Target, statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
     let mut statements = net_effect::of(with_other_inserts_first(statements), catalog);
+    kept_view::until_replaced(&mut statements);
     super::cascade::mark(&mut statements);
     let statements = reused_key_name::freed(&statements, catalog);
     renames_last::of(target, statements.clone(), catalog).unwrap_or(statements)

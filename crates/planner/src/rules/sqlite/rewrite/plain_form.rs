@@ -24,6 +24,8 @@ const SPAN_MAX: usize = 200;
 /// The statements from the first to the last one of a rebuild.
 #[derive(Default)]
 struct Parts<'a> {
+    /// They put rows of the old table into other new tables.
+    earlier: Vec<Statement>,
     core: Vec<Statement>,
     /// Of the new table.
     indexes: Vec<(&'a Statement, &'a CreateIndex)>,
@@ -39,7 +41,7 @@ struct Parts<'a> {
 pub(super) fn of(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Vec<Statement>)> {
     let statements = &statements[..statements.len().min(SPAN_MAX)];
     let (table, interim) = names(statements)?;
-    let Parts { mut core, indexes, mut others, mut count, .. } =
+    let Parts { earlier, mut core, indexes, mut others, mut count, .. } =
         Parts::of(statements, [table.clone(), interim], catalog)?;
     let fills = computed_columns::out_of_join(&mut core, catalog);
     let known = match fills {
@@ -53,7 +55,7 @@ pub(super) fn of(statements: &[Statement], catalog: &Catalog) -> Option<(usize, 
         *last = last.with_sql(Engine::Sqlite, &renaming(&from, &known));
         last.with_sql(Engine::Sqlite, &renaming(&known, &to))
     });
-    let mut all = [fills.unwrap_or_default(), core].concat();
+    let mut all = [earlier, fills.unwrap_or_default(), core].concat();
     all.extend(indexes.into_iter().map(|(statement, index)| on_table(statement, index, &known)));
 
     // The indexes of several rebuilds often come last. A table must not be without them in between.
@@ -122,6 +124,11 @@ impl<'a> Parts<'a> {
                     }
                     parts.core.push(without_alias(statement).unwrap_or_else(|| statement.clone()));
                 }
+                sqlite::Statement::WriteRows(WriteRows { table, action: Write::Insert(_), .. })
+                    if includes(&parts.created, table) && uses(&statement.sql, &names[0]) =>
+                {
+                    parts.bring_forward(statement, &names[1])?;
+                }
                 _ => parts.postpone(statement, &names, catalog)?,
             }
         }
@@ -129,12 +136,23 @@ impl<'a> Parts<'a> {
         (!needs_others).then_some(parts)
     }
 
+    /// Moves an INSERT that reads the old table before the rebuild, with the tables that were created so far.
+    fn bring_forward(&mut self, insert: &Statement, interim: &str) -> Option<()> {
+        let only_adds = |statement: &Statement| {
+            matches!(statement.sqlite(), Some(sqlite::Statement::CreateTable(_) | sqlite::Statement::WriteRows(_)))
+        };
+        (self.core.iter().chain(&self.others).all(only_adds) && !uses(&insert.sql, interim)).then(|| {
+            self.earlier.append(&mut self.others);
+            self.earlier.push(insert.clone());
+        })
+    }
+
     /// `None` unless the statement is independent of the rebuild, as those of another rebuild are.
     fn postpone(&mut self, statement: &Statement, names: &[String; 2], catalog: &Catalog) -> Option<()> {
         let is_independent = match without_alias(statement).as_ref().unwrap_or(statement).sqlite()? {
             sqlite::Statement::CreateTable(CreateTable { object, body: TableBody::Columns(_), .. }) => {
                 self.created.push(object.name.clone());
-                !uses(&statement.sql, &names[1])
+                !uses(&statement.sql, &names[1]) && named(&catalog.schema.tables, &object.name).is_none()
             }
             _ if names.iter().any(|name| uses(&statement.sql, name)) => false,
             sqlite::Statement::WriteRows(WriteRows {
