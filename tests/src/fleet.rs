@@ -76,7 +76,8 @@ impl Cluster {
         self.agent(&node(1)).signal("HUP").expect("it runs");
     }
 
-    fn configure_with(&mut self, keys: toml::Table) {
+    /// Writes the settings of the first agent again, with these keys for its database.
+    pub fn configure_with(&mut self, keys: toml::Table) {
         let mut database = self.shards.settings(&node(1));
         database.as_table_mut().expect("it is a table").extend(keys);
         self.configure_databases(&node(1), database);

@@ -87,6 +87,11 @@ async fn start(engine: Engine, tenants: usize, round_trip: Duration) -> Result<C
     };
     let mut cluster = Cluster::start_configured(engine, 1, 1, tables).await;
     delay::add(&mut cluster, round_trip)?;
+    // Another address of the first database takes a restart.
+    cluster.configure_with(toml::Table::new());
+    cluster.kill(&node(1));
+    cluster.start_agent(&node(1), &[]);
+    cluster.wait_status("the agent answers", |status| status.leader.is_some()).await;
     cluster.find_tenants().await;
     cluster.apply("0_tables", &schema(), &[]).await;
     cluster.sql(TEMPLATE, CREATE_PLAIN).await;
