@@ -77,6 +77,10 @@ impl Cluster {
     }
 
     /// Writes the settings of the first agent again, with these keys for its database.
+    ///
+    /// # Panics
+    ///
+    /// When they cannot be written.
     pub fn configure_with(&mut self, keys: toml::Table) {
         let mut database = self.shards.settings(&node(1));
         database.as_table_mut().expect("it is a table").extend(keys);
