@@ -193,13 +193,7 @@ const ALLOWED: [(&str, &str, &[&str]); 52] = [
     (
         "require-concurrent-index-creation",
         NEW,
-        &[
-            "create_table",
-            "create_table_as",
-            "drop_table_the_change_made",
-            "materialized_view",
-            "materialized_view_with_no_data",
-        ],
+        &["create_table_as", "materialized_view", "materialized_view_with_no_data"],
     ),
     ("adding-required-field", NEW, &["create_table"]),
     ("adding-not-nullable-field", NEW, &["create_table"]),
