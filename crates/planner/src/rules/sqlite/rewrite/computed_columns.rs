@@ -2,6 +2,7 @@
 //! that the rules and guards of an UPDATE apply.
 
 use crate::catalog::Catalog;
+use crate::catalog::column::Attributes;
 use crate::name::{joined, quote};
 use crate::rules::sqlite::dialect::named;
 use crate::rules::sqlite::table::copy::Value;
@@ -103,7 +104,7 @@ fn read_lookups(mut joins: Reader<'_>, table: &str, catalog: &Catalog) -> Option
         let (column, own) =
             (column_of(other, &column.value)?, column_of(named(&catalog.schema.tables, table)?.1, &own.value)?);
         // Under another collation or affinity, several keys can equal one value.
-        let has_collation = column.options.iter().chain(&own.options).any(|option| option.starts_with("collate "));
+        let has_collation = [column, own].into_iter().any(|column| Attributes::of(column).collation.is_some());
         let is_exact = equals.is_symbol("=") && Affinity::of(column) == Affinity::of(own) && !has_collation;
         let mut unique = keys(other, ConstraintKind::PrimaryKey).chain(keys(other, ConstraintKind::Unique));
         let is_by_key = is_exact && unique.any(|key| key.len() == 1 && includes(key, &column.name));

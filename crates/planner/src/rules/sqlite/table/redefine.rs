@@ -94,7 +94,7 @@ impl Redefinition<'_> {
         if !self.is_harmless() {
             return Vec::from_iter(stays);
         }
-        let gains_key = self.changes_collation();
+        let changes_collation = self.changes_collation();
         let key_name = |key: &Constraint| format!("the foreign key on {}", key.columns.join(", "));
         let started = Vec::from_iter(self.new_actions().filter(|key| !self.spares_old_release(key)));
         let is_replaced = |key: &Constraint| started.iter().any(|new| new.columns == key.columns);
@@ -118,7 +118,9 @@ impl Redefinition<'_> {
             .chain(stopped.map(|name| hazard!(KeyActionsStop { name })))
             .chain(started.iter().filter_map(start))
             .chain(derived.map(|column| hazard!(UpdatesNotFollowed { column })))
-            .chain(gains_key.then(|| hazard!(DuplicatesFail { key: format!("a new key of {}", self.found) })))
+            .chain(
+                changes_collation.then(|| hazard!(DuplicatesFail { key: format!("a new key of {}", self.found) })),
+            )
             .chain(stays)
             .collect()
     }
