@@ -28,7 +28,7 @@ pub struct Config {
     pub snapshot_every_entries: u64,
     /// So many entries that a snapshot covers stay in the log, for members that lag a little; 4 MiB of them at most. Default 1,000.
     pub keep_entries: u64,
-    /// Longest command that may be proposed, in bytes of JSON. Default 512 KiB.
+    /// Longest command that may be proposed, in bytes of JSON. Default 960 KiB.
     pub command_bytes_max: usize,
     /// How long [`crate::Consensus::propose`] and [`crate::Consensus::read_barrier`] try before they give up. Default 10 s.
     pub request_timeout: Duration,
@@ -68,7 +68,7 @@ impl Default for Config {
 }
 
 /// Longest command that can be configured: an entry must fit into one stored value and one message.
-pub(crate) const COMMAND_BYTES_LIMIT: usize = 512 * 1024;
+pub(crate) const COMMAND_BYTES_LIMIT: usize = 960 * 1024;
 
 impl Config {
     /// Refuses settings that cannot work.

@@ -17,7 +17,7 @@ use tonic::{Code, Response, Status};
 
 /// The newest format of peer payloads that this program speaks.
 pub(crate) const FORMAT: u32 = 1;
-/// Longest peer message. Entries are cut to 1 MiB a message; a single one may have 512 KiB.
+/// Longest peer message. Entries are cut to 1 MiB a message; a single one may have 960 KiB.
 pub(crate) const MESSAGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// Metadata key under which a refused call says which rule refused it.
 pub(crate) const REFUSED_KEY: &str = "lockstep-refused";

@@ -13,6 +13,20 @@ pub struct Facts {
     pub dependents: Vec<Dependent>,
     /// By name, as in the schema.
     pub domains: BTreeMap<String, Domain>,
+    /// SQLite's defaults whose case the schema has changed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub written_defaults: Vec<WrittenDefault>,
+}
+
+/// A default as its author spelled it. SQLite keeps that text, and migration tools compare it with their own.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WrittenDefault {
+    /// As the schema names it.
+    pub table: String,
+    /// As the schema names it.
+    pub column: String,
+    /// The expression.
+    pub sql: String,
 }
 
 /// An object, and all that it uses directly. Built-in types and functions are left out.

@@ -18,7 +18,10 @@ pub fn find(release: Option<u32>, programs: &[&str]) -> Option<PathBuf> {
     let mut packaged: Vec<PathBuf> = releases.map(|release| release.path().join("bin")).filter(has_all).collect();
     packaged.sort_by_key(|directory| (release == Some(release_of(directory)), release_of(directory)));
     let on_path = || std::env::split_paths(&std::env::var_os("PATH").unwrap_or_default()).find(has_all);
-    packaged.pop().or_else(on_path)
+    match packaged.pop() {
+        Some(older) if Some(release_of(&older)) < release => on_path().or(Some(older)),
+        packaged => packaged.or_else(on_path),
+    }
 }
 
 fn release_of(directory: &Path) -> u32 {

@@ -563,6 +563,12 @@ impl Draft {
         Self { drops: Some(table.to_owned()), is_of_own: true, ..self }.can_follow_release()
     }
 
+    /// For a step on an object that the same change has made: no client has to know.
+    pub(crate) fn at_once(mut self) -> Self {
+        (self.step.phase, self.step.requires) = (Phase::Expand, ClientRequirement::Nothing);
+        Self { is_of_own: true, ..self }.why("This change made it: nobody uses it yet.")
+    }
+
     /// Says which object it makes.
     pub(crate) fn makes(self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
         let object = Object { kind, name: name.to_owned(), table: table.map(str::to_owned) };

@@ -326,7 +326,7 @@ impl<'a> Claims<'a> {
         }
     }
 
-    /// True when the writes are updates of columns that no foreign key can point at, in a table without triggers.
+    /// True when the writes are inserts, or updates of columns that no foreign key can point at, in a table without triggers.
     fn keeps_keys(&self, table: &str, writes: &[&Write]) -> bool {
         let Some(known) = self.before.schema.tables.get(table) else { return false };
         let is_referred_to = |column: &String| {
@@ -335,8 +335,11 @@ impl<'a> Claims<'a> {
             primary.any(|key| key.columns.iter().any(is_it))
                 || self.keys_to(table).iter().any(|(_, key)| key.parent_columns.iter().any(is_it))
         };
-        let keeps =
-            |write: &&Write| matches!(write, Write::Update { columns } if !columns.iter().any(is_referred_to));
+        let keeps = |write: &&Write| match write {
+            Write::Insert { .. } => true,
+            Write::Update { columns } => !columns.iter().any(is_referred_to),
+            Write::Delete | Write::Truncate => false,
+        };
         let computes =
             known.columns.iter().any(|column| column.generated.is_some() && is_referred_to(&column.name));
         application_triggers(known).next().is_none() && !computes && writes.iter().all(keeps)

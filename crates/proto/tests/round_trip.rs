@@ -3,7 +3,7 @@
 use lockstep_core::advice::RemedyKind;
 use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::change::{Approval, Change, Hold, Spec, Status, StepRecord, StepStatus};
-use lockstep_core::facts::{Dependent, Domain, Facts, ObjectKind, ObjectRef};
+use lockstep_core::facts::{Dependent, Domain, Facts, ObjectKind, ObjectRef, WrittenDefault};
 use lockstep_core::footprint::{Footprint, Object, Seen};
 use lockstep_core::in_flight::{
     Failure, InFlight, Measurement, Obstacle, ObstacleKind, Preparation, RevertReason, Stage,
@@ -599,6 +599,7 @@ fn facts() -> Facts {
     Facts {
         dependents: vec![Dependent { object: ObjectRef::whole(ObjectKind::Relation, "v"), uses }],
         domains: [("public.d".into(), domain)].into(),
+        written_defaults: vec![WrittenDefault { table: "t".into(), column: "c".into(), sql: "TRUE".into() }],
     }
 }
 

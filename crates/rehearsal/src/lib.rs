@@ -22,7 +22,7 @@ pub use stage::Refusal;
 use copy::{Copy, Look};
 use lockstep_core::comparison::Comparison;
 use lockstep_core::rehearsal::{Change, Finding, Outcome, Problem};
-use lockstep_core::step::{Action, Step};
+use lockstep_core::step::{Action, Assertion, Step};
 use lockstep_database::{Database, Error};
 use place::Place;
 use releases::{Catalog, Upgrade};
@@ -250,9 +250,21 @@ async fn one(copy: &mut Copy, change: &Change, releases: &[Catalog]) -> Result<V
 /// Executes steps up to the first one that fails.
 async fn forward(copy: &mut Copy, steps: &[Step]) -> Result<Option<Problem>, Impossible> {
     for step in steps {
-        if let Err(reason) = copy.execute(step, &step.forward).await? {
-            return Ok(Some(Problem::StepFails { step: step.name.clone(), reason }));
+        for action in early_guards(step).iter().chain([&step.forward]) {
+            if let Err(reason) = copy.execute(step, action).await? {
+                return Ok(Some(Problem::StepFails { step: step.name.clone(), reason }));
+            }
         }
     }
     Ok(None)
+}
+
+/// The guards in the middle of a step that a node also checks before it. There they can wait forever for the step's own drops.
+fn early_guards(step: &Step) -> Option<Action> {
+    let Action::Statements { statements, .. } = &step.forward else { return None };
+    let is_inside = |check: &&Assertion| {
+        check.names_remedies && statements.iter().position(|sql| sql.contains(&check.violations_query)) > Some(0)
+    };
+    let assertions = Vec::from_iter(step.preconditions.iter().filter(is_inside).cloned());
+    (!assertions.is_empty()).then_some(Action::Assert { assertions })
 }

@@ -57,6 +57,8 @@ impl Upgrade {
         let (mut decisions, mut later_hazards, mut accepted, mut notes) = Default::default();
         for assessed in &plan.assessed {
             let risks = match assessed.standing {
+                // Its step is late, but the new release may fail from its first request.
+                Standing::Open { .. } if assessed.code == "declared_type_stays" => &mut decisions,
                 Standing::Open { .. } if is_late(&assessed.line) || is_drop_on_sqlite(&assessed.code) => {
                     &mut later_hazards
                 }

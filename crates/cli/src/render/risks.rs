@@ -32,11 +32,10 @@ pub(super) fn of_upgrade(upgrade: &Upgrade, allowed: &[String], look: Look) -> V
 
 /// One paragraph if it has a heading, and otherwise one for each sentence.
 fn lines(risk: &Risk, mark: &str, items_max: usize, look: Look) -> Vec<String> {
-    let items = distinct(risk.occurrences.iter().map(|occurrence| item(risk, occurrence)), items_max);
     let code = look.paint(Tone::Care, &risk.code);
     let paragraphs = match risk.heading.as_str() {
-        "" => items,
-        heading => vec![format!("{heading} {}", items.join(", "))],
+        "" => distinct(risk.occurrences.iter().map(|occurrence| sentence(risk, &occurrence.text)), items_max),
+        heading => vec![format!("{heading} {}", distinct(objects(risk), items_max).join(", "))],
     };
     let evidence = distinct(risk.occurrences.iter().map(|occurrence| occurrence.evidence.clone()), ITEMS_MAX);
     let paragraph = |(number, text): (usize, String)| match number {
@@ -46,14 +45,30 @@ fn lines(risk: &Risk, mark: &str, items_max: usize, look: Look) -> Vec<String> {
     paragraphs.into_iter().chain(evidence).enumerate().map(paragraph).collect()
 }
 
-fn item(risk: &Risk, Occurrence { text, object, rows_estimate, .. }: &Occurrence) -> String {
-    let rows = rows_estimate.filter(|_| risk.kind == HazardKind::Effect).map(|rows| count(rows, "row"));
-    let (main, named) = if risk.heading.is_empty() { (text, Some(object)) } else { (object, None) };
-    let named = named.filter(|object| !object.is_empty() && !text.contains(*object));
-    match Vec::from_iter(named.cloned().into_iter().chain(rows)).join(", ") {
-        details if details.is_empty() => main.clone(),
-        details => format!("{main} ({details})"),
-    }
+fn rows(risk: &Risk, occurrence: &Occurrence) -> Option<String> {
+    occurrence
+        .rows_estimate
+        .filter(|_| risk.kind == HazardKind::Effect)
+        .map(|rows| format!("~{}", count(rows, "row")))
+}
+
+fn objects(risk: &Risk) -> impl Iterator<Item = String> {
+    risk.occurrences
+        .iter()
+        .map(|occurrence| with_details(&occurrence.object, &rows(risk, occurrence).unwrap_or_default()))
+}
+
+/// The text, with every object that it is said of.
+fn sentence(risk: &Risk, text: &str) -> String {
+    let details = risk.occurrences.iter().filter(|occurrence| occurrence.text == text).map(|occurrence| {
+        let unnamed = Some(occurrence.object.clone()).filter(|object| !text.contains(object));
+        Vec::from_iter(unnamed.into_iter().chain(rows(risk, occurrence))).join(", ")
+    });
+    with_details(text, &distinct(details, usize::MAX).join("; "))
+}
+
+fn with_details(text: &str, details: &str) -> String {
+    if details.is_empty() { text.to_owned() } else { format!("{text} ({details})") }
 }
 
 /// The first texts that differ and are not empty, and how many more there are.

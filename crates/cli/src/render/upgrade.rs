@@ -250,7 +250,7 @@ mod tests {
         let at = |text: &str| screen.find(text).unwrap_or_else(|| panic!("no {text}: {screen}"));
         let risks = at("Risks:");
         assert!(
-            ["update public.users", "delete from public.teams", "public.fax (7 rows)"]
+            ["update public.users", "delete from public.teams", "public.fax (~7 rows)"]
                 .into_iter()
                 .all(|text| at(text) < risks)
         );

@@ -108,13 +108,22 @@ async fn an_agent_reports_for_itself_alone() {
 async fn an_oversized_command_is_refused_with_its_size_and_the_limit() {
     let cluster = Cluster::of(1).await;
     let before = cluster.agents[0].status().last_log;
-    let reason = "x".repeat(600 * 1024);
+    let reason = "x".repeat(1000 * 1024);
     let command = Command::CancelChange { change: "change".to_owned(), reason };
     let error = cluster.agents[0].propose(admin(command)).await.expect_err("too large");
     let Error::TooLarge { size_bytes, limit_bytes } = error else { panic!("{error}") };
-    assert!(size_bytes > 600 * 1024);
-    assert_eq!(limit_bytes, 512 * 1024);
+    assert!(size_bytes > 1000 * 1024);
+    assert_eq!(limit_bytes, 960 * 1024);
     assert_eq!(cluster.agents[0].status().last_log, before);
+}
+
+#[tokio::test]
+async fn a_command_just_below_the_limit_is_replicated() {
+    let cluster = Cluster::of(3).await;
+    for agent in &cluster.agents {
+        let command = Command::CancelChange { change: "change".to_owned(), reason: "x".repeat(959 * 1024) };
+        agent.propose(admin(command)).await.expect("it is committed");
+    }
 }
 
 #[test]

@@ -5,6 +5,7 @@ use super::normalise::{self, ColumnExtras, Extras};
 use super::session::Here;
 use crate::blueprint::{Blueprint, Object};
 use crate::error::Error;
+use lockstep_core::facts::{Facts, WrittenDefault};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Table};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::{Mutex, PoisonError};
@@ -44,6 +45,22 @@ pub(super) fn schema(here: &Here<'_>) -> Result<Schema, Error> {
     recent.push_front((definitions, schema.clone()));
     recent.truncate(RECENT_MAX);
     Ok(schema)
+}
+
+pub(super) fn schema_with_facts(here: &Here<'_>) -> Result<(Schema, Facts), Error> {
+    const DEFAULTS: &str = "SELECT name, dflt_value FROM pragma_table_xinfo(?1) WHERE dflt_value IS NOT NULL";
+    let (schema, mut written_defaults) = (schema(here)?, Vec::new());
+    // A virtual table has no columns here, and its module may be missing.
+    for (table, _) in schema.tables.iter().filter(|(_, table)| !table.columns.is_empty()) {
+        written_defaults.extend(list(here, DEFAULTS, [table], |row| {
+            Ok(WrittenDefault { table: table.clone(), column: row.get(0)?, sql: row.get(1)? })
+        })?);
+    }
+    written_defaults.retain(|WrittenDefault { sql, .. }| {
+        let [written, normalised] = [sql, &normalise::default(sql)].map(|text| text.replace(' ', ""));
+        written != normalised && written.eq_ignore_ascii_case(&normalised)
+    });
+    Ok((schema, Facts { written_defaults, ..Facts::default() }))
 }
 
 /// What an empty copy of the file is made from.

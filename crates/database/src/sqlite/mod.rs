@@ -35,6 +35,7 @@ use crate::probe::Probe;
 use crate::sizes::Sizes;
 use crate::volume::Volume;
 use connect::file_of;
+use lockstep_core::facts::Facts;
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
@@ -115,6 +116,10 @@ impl Database for Sqlite {
 
     async fn schema(&self) -> Result<Schema, Error> {
         self.read(introspect::schema).await
+    }
+
+    async fn schema_with_facts(&self) -> Result<(Schema, Facts), Error> {
+        self.read(introspect::schema_with_facts).await
     }
 
     async fn blueprint(&self) -> Result<Blueprint, Error> {

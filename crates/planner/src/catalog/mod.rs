@@ -19,7 +19,7 @@ use crate::catalog::dependencies::{Binding, Uses};
 use crate::name::{bare, has_word, is_helper};
 use lockstep_core::Schema;
 use lockstep_core::drift::Ignored;
-use lockstep_core::facts::{Domain, Facts, MysqlServer, ObjectRef};
+use lockstep_core::facts::{Domain, Facts, MysqlServer, ObjectRef, WrittenDefault};
 use lockstep_core::footprint::Object;
 pub use lockstep_core::schema::Size;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
@@ -88,6 +88,8 @@ pub struct Catalog {
     bindings: BTreeMap<ObjectRef, Binding<Uses>>,
     /// Domains as the server has reported them.
     domains: BTreeMap<String, Binding<Domain>>,
+    /// By table and column.
+    written_defaults: BTreeMap<(String, String), Binding<String>>,
 }
 
 /// What is known of a table.
@@ -110,14 +112,34 @@ impl Catalog {
 
     /// With the facts that were read together with its schema.
     #[must_use]
-    pub fn with_facts(mut self, Facts { dependents, domains }: Facts) -> Self {
+    pub fn with_facts(mut self, Facts { dependents, domains, written_defaults }: Facts) -> Self {
         for (name, facts) in domains {
             if let Some(definition) = self.object("type", &name).cloned() {
                 self.domains.insert(name, Binding { definition, facts });
             }
         }
+        for WrittenDefault { table, column, sql } in written_defaults {
+            let mut columns = self.schema.tables.get(&table).into_iter().flat_map(|known| &known.columns);
+            if let Some(definition) =
+                columns.find(|known| known.name == column).and_then(|known| known.default.clone())
+            {
+                self.written_defaults.insert((table, column), Binding { definition, facts: sql });
+            }
+        }
         dependents.into_iter().for_each(|dependent| self.bind_recorded(dependent));
         self
+    }
+
+    /// The table with its [written defaults](WrittenDefault), as far as no statement has changed them.
+    pub(crate) fn as_written(&self, name: &str, mut table: Table) -> Table {
+        for column in &mut table.columns {
+            if let Some(written) = self.written_defaults.get(&(name.to_owned(), column.name.clone()))
+                && column.default.as_ref() == Some(&written.definition)
+            {
+                column.default = Some(written.facts.clone());
+            }
+        }
+        table
     }
 
     /// Of a database that nobody looked at.

@@ -24,6 +24,7 @@ pub(crate) struct Options<'a> {
     /// Of a materialized view.
     pub(crate) query: Option<&'a str>,
     pub(crate) is_foreign: bool,
+    pub(crate) is_unlogged: bool,
     pub(crate) has_row_security: bool,
     pub(crate) forces_row_security: bool,
     pub(crate) replica_identity: Identity<'a>,
@@ -74,6 +75,7 @@ impl<'a> Options<'a> {
             is_default_partition: option(PARTITION_FOR) == Some("DEFAULT"),
             query: option(DEFINITION).filter(|text| *text != FOREIGN),
             is_foreign: option(DEFINITION) == Some(FOREIGN),
+            is_unlogged: option("persistence").is_some(),
             has_row_security: option(ROW_SECURITY).is_some(),
             forces_row_security: matches!(option(ROW_SECURITY), Some("forced" | "forced once enabled")),
             replica_identity: match option(REPLICA_IDENTITY).unwrap_or_default() {

@@ -10,6 +10,7 @@ use crate::script::Statement;
 use lockstep_core::Engine;
 use lockstep_core::footprint::{Claim, Footprint, Object};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
+use lockstep_sql::Write;
 use lockstep_sql::sqlite::{self, table::Alteration};
 use lockstep_sql::token::plain_words;
 use std::collections::BTreeSet;
@@ -30,6 +31,8 @@ pub(super) struct Access {
     pub(super) rebuilt: Option<String>,
     /// True: it only renames a table of SQLite, or its columns.
     pub(super) is_sqlite_rename: bool,
+    /// True: it deletes rows, and writes no others.
+    pub(super) only_deletes: bool,
     pub(super) changes_primary_key: bool,
     pub(super) adds_foreign_key: bool,
     /// True: it has the keyword DEFAULT, as in `SET column = DEFAULT`.
@@ -75,6 +78,9 @@ impl Access {
             absent: statements.iter().flat_map(|one| absent_columns(engine, &one.sql, before)).collect(),
             adds_foreign_key: outlines.iter().any(|outline| outline.adds_foreign_key),
             is_sqlite_rename: statements.iter().all(is_sqlite_rename),
+            only_deletes: outlines.iter().all(|outline| {
+                !outline.is_block && matches!(&outline.writes[..], [one] if one.write == Write::Delete)
+            }),
             says_default: statements.iter().any(|statement| name::has_word(&statement.sql, "default")),
             rights: outlines.iter().map(|outline| outline.rights).max().unwrap_or_default(),
             ..Self::default()

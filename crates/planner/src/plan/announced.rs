@@ -97,7 +97,7 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
         | H::HiddenColumnBreaksInsert { .. } => reach(old(&[ApplicationFails]), Own),
 
         // An old rule or type still holds for the new release.
-        H::UniqueUntilDropped => reach(new(&[Fails, WritesDiffer]), Own),
+        H::UniqueUntilDropped | H::DefaultStays { .. } => reach(new(&[Fails, WritesDiffer]), Own),
         H::ActsWhileHidden { .. } => reach(new(&[Fails, WritesDiffer]), Anywhere),
         H::WiderAfterSwap { .. }
         | H::WiderAfterDrop { .. }
@@ -105,6 +105,7 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
         | H::ZoneChangesLater { .. }
         | H::TypeChangesAtSwap { .. }
         | H::BothTypes { .. }
+        | H::DeclaredTypeStays { .. }
         | H::CopyHasOtherType { .. } => reach(new(&[Fails, ReadsDiffer, WritesDiffer]), Own),
         H::NeitherName { .. } => reach(either(&[Fails, ApplicationFails, Definition]), Anywhere),
         H::LabelChangesLater { .. } | H::TriggerChangesLater { .. } => {

@@ -1,8 +1,8 @@
 //! Sorts independent steps by phase, and merges neighbours where that adds no lock.
 
 use super::insert_runs;
-use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Role, add_missing, statements_of};
-use crate::name::is_helper;
+use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Effect, Role, add_missing, statements_of};
+use crate::name::{has_word, is_helper};
 use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -59,15 +59,35 @@ pub(super) fn by_phase(mut segment: Vec<Placed>) -> impl Iterator<Item = Draft> 
     let tail = segment.iter().rposition(stays).map_or(0, |last| last + 1);
     segment[tail..].sort_by_key(|placed| placed.draft.step.is_housekeeping);
     let mut merged: Vec<Placed> = Vec::new();
+    // By the last of the merged steps.
+    let mut dropped = Vec::new();
     for placed in segment {
-        match merged.last_mut() {
+        let (drops, needs_drops) = (dropped_name(&placed.draft), checks_for(&placed.draft, &dropped));
+        match merged.last_mut().filter(|_| !needs_drops) {
             Some(before) if before.reached == placed.reached && fit_together(&before.draft, &placed.draft) => {
                 merge(&mut before.draft, placed.draft);
             }
-            _ => merged.push(placed),
+            _ => {
+                merged.push(placed);
+                dropped.clear();
+            }
         }
+        dropped.extend(drops);
     }
     merged.into_iter().map(|placed| placed.draft)
+}
+
+fn dropped_name(draft: &Draft) -> Option<String> {
+    match (&draft.effect, &draft.index) {
+        (Some(Effect::Drops(object)), _) => Some(object.name.clone()),
+        (_, index) => index.as_ref().filter(|work| work.is_drop).map(|work| work.name.clone()),
+    }
+}
+
+/// True when a precondition may take one of these objects for unknown. A merged step checks it before it has dropped them.
+fn checks_for(draft: &Draft, dropped: &[String]) -> bool {
+    let mut checks = draft.step.preconditions.iter().filter(|check| check.names_remedies);
+    checks.any(|check| dropped.iter().any(|name| !is_helper(name) && !has_word(&check.violations_query, name)))
 }
 
 /// True when two steps can be one transaction without locking a second table in use while the first is locked, or when both only

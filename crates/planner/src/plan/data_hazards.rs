@@ -1,5 +1,6 @@
 //! Hazards that depend on what the UPDATEs of a change mean for the old release.
 
+use super::shared_columns::normalized;
 use crate::catalog::Catalog;
 use crate::draft::{Drafted, Drafts, Finish};
 use crate::name::joined;
@@ -9,7 +10,8 @@ use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::step::Action;
 use lockstep_sql::postgres::{self, quote_if_needed};
-use lockstep_sql::{Write, is_mysql};
+use lockstep_sql::token::{Reader, tokens};
+use lockstep_sql::{Kind, Write, is_mysql};
 
 /// Names an UPDATE of a column that the old release has. It never runs a second time: that would overwrite the new release's values.
 pub(super) fn warn_of_update(engine: Engine, statement: &Statement, catalog: &Catalog, drafts: &mut Drafts) {
@@ -22,12 +24,33 @@ pub(super) fn warn_of_update(engine: Engine, statement: &Statement, catalog: &Ca
         let is_new = |column: &String| is_new(catalog, table, column);
         if let Some(column) = columns.iter().find(|column| !catalog.is_created_here(table) && !is_new(column)) {
             drafts.warn(hazard!(UpdateOfColumnInUse { column: format!("{table}.{column}") }));
+        } else if sets_defaults(engine, statement, catalog, table) {
+            drafts.hazards.retain(|hazard| !matches!(hazard, Hazard::OldRowsKeepDefault { .. }));
         } else if engine != Engine::Postgres && !catalog.is_created_here(table) && !columns.is_empty() {
             // PostgreSQL's rule says more precisely which later writes reach the column.
             let column = joined(columns, ", ", |column| format!("{table}.{column}"));
             drafts.warn(hazard!(UpdatesNotFollowed { column }));
         }
     }
+}
+
+/// True when an UPDATE only assigns the constants that later rows get by default.
+fn sets_defaults(engine: Engine, statement: &Statement, catalog: &Catalog, table: &str) -> bool {
+    let is_default = |assignment: Reader<'_>| {
+        let [name, _, value] = assignment.rest else { return None };
+        let column = catalog.schema.tables.get(table)?.columns.iter().find(|column| name.names(&column.name))?;
+        let is_constant =
+            matches!(value.kind, Kind::Text | Kind::Number) || value.is_word("true") || value.is_word("false");
+        Some(match &column.default {
+            None => value.is_word("null"),
+            Some(default) => is_constant && normalized(engine, default) == normalized(engine, &value.text),
+        })
+    };
+    let tokens = tokens(engine, &statement.sql);
+    let mut reader = Reader::new(&tokens);
+    reader.word("update")
+        && reader.skip_past("set")
+        && reader.take_until(&["where"]).items().into_iter().all(|assignment| is_default(assignment) == Some(true))
 }
 
 /// An UPDATE in one transaction that sets only new columns needs no revert: a rollback drops them.

@@ -1,6 +1,7 @@
 //! Has each statement planned by its engine's rules, and joins those that only make sense together.
 
 use super::narrowed_view::OldViews;
+use super::own_objects::NamesInUse;
 use super::{Target, compatible, data_hazards, new_keys, recreate_table, replace_index, replace_object};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Drafts};
@@ -47,6 +48,7 @@ pub(super) fn draft<'a>(
     let mut names = names(catalog, catalog.schema.tables.keys());
     let mut copies = Copies::new(target.engine, catalog);
     let old_views = OldViews::of(target.engine, catalog);
+    let names_in_use = NamesInUse::of(target.engine, catalog);
     let mut rest = statements;
     while let Some(statement) = rest.first() {
         let boundary = Boundary::of(statement, catalog);
@@ -60,6 +62,7 @@ pub(super) fn draft<'a>(
             first: Box::new((statement.line.clone(), refused)),
             others: later_refusals(target, &rest[taken.max(1)..], catalog),
         })?;
+        names_in_use.iter().for_each(|names| names.drop_others_at_once(&mut drafts));
         after_each(&rest[..taken], &drafts, catalog);
         let now = self::names(catalog, &drafts.touches);
         copies.follow((drafted.len(), &rest[..taken]), [&names, &now], &mut drafts);

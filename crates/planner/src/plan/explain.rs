@@ -6,6 +6,7 @@ use crate::draft::{Draft, Drafted, Drafts};
 use crate::script::Statement;
 use crate::wording::{Hazard, Notice, hazard, notice};
 use lockstep_core::step::Phase;
+use lockstep_sql::sqlite;
 use lockstep_sql::token::beginning;
 
 /// Explains the `written` statements by those that were planned in their place.
@@ -28,9 +29,13 @@ pub(super) fn explain(written: &[Statement], drafted: Drafted<'_>, steps: &[Draf
         if drafts.steps.iter().any(drops_unique_index_late) {
             drafts.warn(Hazard::UniqueUntilDropped);
         }
-        drafts
-            .hazards
-            .retain(|hazard| !matches!(hazard, Hazard::UniqueGap { old, new } if is_built_first(steps, old, new)));
+        drafts.hazards.retain(|hazard| match hazard {
+            Hazard::UniqueGap { old, new } => !is_built_first(steps, old, new),
+            Hazard::GoesWithOldTable { name, .. } => {
+                !written[statement.position..].iter().any(|statement| drops(statement, name))
+            }
+            _ => true,
+        });
         drafts.steps.clear();
         match &mut parts[statement.position] {
             Some(earlier) => earlier.append(drafts),
@@ -72,6 +77,10 @@ impl Explained {
             part: statement.part.clone(),
         }
     }
+}
+
+fn drops(statement: &Statement, name: &str) -> bool {
+    matches!(statement.sqlite(), Some(sqlite::Statement::Drop(object)) if object.name.eq_ignore_ascii_case(name))
 }
 
 fn drops_unique_index_late(draft: &Draft) -> bool {

@@ -17,6 +17,7 @@ mod new_keys;
 mod operation;
 mod outer_names;
 mod overlap;
+mod own_objects;
 mod recreate_table;
 mod replace_index;
 mod replace_object;

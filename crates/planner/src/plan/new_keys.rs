@@ -3,13 +3,14 @@
 
 use crate::catalog::Catalog;
 use crate::draft::{Drafted, Drafts, EVERYTHING, NewKey, Role};
-use crate::name::is_same;
-use crate::rules::outline::{KeyOutline, Outline, is_table};
+use crate::name::{has_word, is_same};
+use crate::rules::outline::{KeyOutline, Outline, TableWrite, is_table};
 use crate::script::Statement;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Constraint};
 use lockstep_core::step::Action;
+use lockstep_sql::Write;
 
 /// Adds a note to each statement of an upgrade that creates a table with such a foreign key.
 pub(super) fn warn(engine: Engine, drafted: &mut Drafted<'_>, before: &Catalog, after: &Catalog) {
@@ -37,8 +38,9 @@ pub(super) fn excuse(engine: Engine, drafted: &mut Drafted<'_>, after: &Catalog)
                         .iter()
                         .any(|column| is_same(engine, &column.name, name) && is_optional(column))
             };
-            let is_filled =
-                || drafted.iter().any(|(statement, drafts)| may_write(engine, statement, drafts, &table));
+            let is_filled = || {
+                drafted.iter().any(|(statement, drafts)| may_write(engine, statement, drafts, &table, &columns))
+            };
             if !columns.iter().all(stays_null) || is_filled() {
                 continue;
             }
@@ -62,15 +64,19 @@ fn is_optional(column: &Column) -> bool {
     column.nullable && !has_default && column.generated.is_none()
 }
 
-/// True when a statement may give values to rows of the table.
-fn may_write(engine: Engine, statement: &Statement, drafts: &Drafts, table: &str) -> bool {
+/// True when a statement may give values to these columns of the table.
+fn may_write(engine: Engine, statement: &Statement, drafts: &Drafts, table: &str, columns: &[String]) -> bool {
+    let is_named = columns.iter().any(|column| has_word(&statement.sql, column));
     let fills = drafts.steps.iter().any(|draft| {
-        (matches!(draft.step.forward, Action::Backfill(_)) && !drafts.is_rebuild())
+        (matches!(draft.step.forward, Action::Backfill(_)) && is_named && !drafts.is_rebuild())
             || draft.step.job.is_some()
             || draft.role == Some(Role::Opaque)
     });
+    let fires_trigger = drafts.hazards.iter().any(|hazard| matches!(hazard, Hazard::WriteFiresTrigger { .. }));
+    let reaches_them =
+        |one: &TableWrite| is_named || fires_trigger || one.write == Write::Insert { lists_columns: false };
     (fills && drafts.touches.iter().any(|touched| touched == table || touched == EVERYTHING))
-        || Outline::of(engine, statement).writes.iter().any(|write| write.is_of(engine, table))
+        || Outline::of(engine, statement).writes.iter().any(|one| one.is_of(engine, table) && reaches_them(one))
 }
 
 fn blocked_deletes(

@@ -190,7 +190,7 @@ impl<'a> Operation<'a> {
         let is_taken = |removed: &&Object| {
             self.access.claims().iter().any(|claim| claim.writes && !claim.removes && claim.object == **removed)
         };
-        removed.into_iter().find(is_taken)
+        removed.filter(is_taken).min_by_key(|object| object.table.is_some())
     }
 
     fn written(&self) -> impl Iterator<Item = &Object> {
@@ -352,6 +352,11 @@ impl<'a> Operation<'a> {
                     && !sets_default(table, column)
                     && !self.replaces(table)
                     && !copies(table)
+            }
+            // Without a trigger, the DELETE would meet rows that are not filled yet.
+            Finish::Fill { table, .. } if self.access.only_deletes && writes("rows", table, "") => {
+                earlier.early.iter().any(|placed| placed.draft.step.is_scaffolding)
+                    && !earlier.late.iter().any(|placed| placed.draft.step.phase == Phase::Backfill)
             }
             Finish::Fill { table, columns } => {
                 let is_of_rows = |claim: &&Claim| ["rows", "data"].contains(&claim.object.kind.as_str());

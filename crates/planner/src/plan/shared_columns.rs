@@ -1,5 +1,5 @@
-//! A column that both releases use has one default and one type at a time. The old release gets the new default, and until the swap
-//! the new release gets the old precision.
+//! A column that both releases use has one default and one type at a time. The old release gets the new default, and until the finish
+//! the new release gets the old precision, and a default that the files drop.
 
 use super::arrange;
 use super::operation::waits_for_clients;
@@ -29,6 +29,13 @@ pub(super) fn warn(engine: Engine, drafted: &mut Drafted<'_>, before: &Catalog, 
                 && let Some((_, drafts)) = own.iter_mut().rfind(|(statement, _)| sets_default(&statement.sql))
             {
                 drafts.warn(hazard!(DefaultChanges { column, from, to }));
+            }
+            if let Some(default) = dropped_default(engine, old, new)
+                && let Some((_, drafts)) = own.iter_mut().rfind(|(statement, drafts)| {
+                    has_word(&statement.sql, &old.name) && drafts.steps.iter().any(waits_for_clients)
+                })
+            {
+                drafts.warn(hazard!(DefaultStays { column, default }));
             }
             if let [Some(from), Some(to)] = [old, new].map(|column| fraction_digits(engine, &column.data_type))
                 && from < to
@@ -76,8 +83,15 @@ fn changed_default<'a>(engine: Engine, old: &'a Column, new: &'a Column) -> Opti
     (normalized(engine, from) != normalized(engine, to)).then_some([from, to])
 }
 
+/// The old default, if the new release expects NULL in its place.
+fn dropped_default<'a>(engine: Engine, old: &'a Column, new: &Column) -> Option<&'a String> {
+    let is_value = |default: &&String| normalized(engine, default) != "null";
+    let expects_null = new.nullable && new.default.as_ref().filter(is_value).is_none();
+    old.default.as_ref().filter(is_value).filter(|_| expects_null)
+}
+
 /// Gives the written and the printed form of a default one spelling.
-fn normalized(engine: Engine, default: &str) -> String {
+pub(super) fn normalized(engine: Engine, default: &str) -> String {
     let mut is_in_cast = false;
     let word = |token: Token| {
         let is_of_type = token.is_name() || [".", "[", "]"].contains(&token.text.as_str());

@@ -3,6 +3,7 @@
 
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts, Finish, Role, switch, together};
+use crate::name::{bare, has_word};
 use crate::rules::outline::Outline;
 use crate::rules::sqlite;
 use crate::script::{Directive, Statement};
@@ -36,15 +37,18 @@ pub(super) fn add(
     })?;
     let requires = |at: &usize| match engine {
         Engine::Sqlite => sqlite::rewrite::forbids_null(&later[*at..], catalog, table, column),
-        _ => forbids_null(engine, &later[*at], column),
+        _ => has_word(&later[*at].sql, bare(table)) && forbids_null(engine, &later[*at], column),
     };
     let required = &later[(0..later.len()).find(requires)?];
     let is_set_again = |statement: &Statement| {
-        let mut writes = Outline::of(engine, statement).writes.into_iter();
+        let mut writes =
+            Outline::of(engine, statement).writes.into_iter().filter(|written| written.is_of(engine, table));
         writes.any(|written| matches!(written.write, Write::Update { columns } if columns.iter().any(|one| one.eq_ignore_ascii_case(column))))
     };
     let has_trigger = required.directives.iter().any(|directive| matches!(directive, Directive::Backfill { column: filled, .. } if filled.eq_ignore_ascii_case(column)));
-    if has_trigger || !drafts.steps.iter().all(is_final) || later.iter().any(is_set_again) {
+    // A window function would give a later row a number that another row has.
+    let has_window = tokens(engine, &update.sql).iter().any(|token| token.is_word("over"));
+    if has_trigger || has_window || !drafts.steps.iter().all(is_final) || later.iter().any(is_set_again) {
         return None;
     }
 

@@ -1,6 +1,7 @@
 //! The statements that add what a database lacks. Deliberately absent: statements that drop anything or change a type, which only a person can decide.
 
 use crate::catalog::column::Attributes;
+use crate::catalog::postgres::IndexDefinition;
 use crate::name::{backquote, joined, quote};
 use crate::rules::mysql::column::as_restored;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
@@ -61,7 +62,7 @@ impl Repair<'_> {
 
     fn index(&self, index: &Index) -> Option<String> {
         match self.engine {
-            Engine::Postgres => Some(index.definition.replacen(" ON ONLY ", " ON ", 1)),
+            Engine::Postgres => Some(IndexDefinition::edited(index, |index| index.is_only = false).definition),
             Engine::Mariadb | Engine::Mysql => Some(self.alter(&Key::of(index)?.adding())),
             Engine::Sqlite => None,
         }

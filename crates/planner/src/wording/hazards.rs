@@ -22,21 +22,24 @@ messages! {
 
     // Several engines.
     AbsentMeanwhile { object, line }:
-        "there is no {object} until line {line} has run: requests that need it fail, and what it does is not done";
+        "{object} does not exist until line {line} has run: requests that need it fail, and it has no effect";
     AnnouncedTooEarly: "applications that follow the change's phases are told to use this before it exists: write it \
          into a file of its own";
     BackfillFiresTrigger { trigger, remedy }:
         "{trigger} fires for every row that is filled, on a rollback too: the step waits for approval{remedy}";
     BothTypes { column, from, to }: "clients that understand the change read and write {column} as {from} and as {to}";
-    BreaksClients { name }: "as written every client that says {name} fails from that moment on";
+    BreaksClients { name }: "as written, every client that uses {name} fails at once";
     CallMayWrite { function }: "it calls function {function}, which may write to any table, and a rollback does not revert \
          that: check the function before you approve";
+    DeclaredTypeStays { column, from, to }: "{column} stays {from} until the finish, and the new release expects {to}: its driver must \
+         not decode by the declared type, and a text column turns numbers into text";
     DefaultChanges { column, from, to }:
         "both releases share the default of {column}: rows that the running release inserts can get {to} instead of {from}";
+    DefaultStays { column, default }: "until the finish, rows that the new release inserts without {column} get {default} instead of NULL";
     DuplicatesFail { key }: "from here on, a write fails if it makes two rows equal in {key}";
     FillLeavesNull { column, expression }: "where `{expression}` gives NULL or an error, a client's write succeeds without \
          setting {column}, and a row that is left with NULL stops the change: cover such rows with COALESCE or CASE";
-    HoldsRowLocks: "as written it holds the locks of all its rows until it is through with the last one";
+    HoldsRowLocks: "as written, it locks all its rows until it commits";
     IfNotExistsIgnored { name }: "IF NOT EXISTS is left out: an existing table {name} would not be this one";
     Irreversible { step }: "`{step}` cannot be reverted: it waits for approval; `-- lockstep: revert STATEMENT` above the \
          statement gives it a way back, `-- lockstep: irreversible` accepts that there is none";
@@ -47,7 +50,7 @@ messages! {
     KeyActionStarts { name, table, parent, action }: "{name} of {table} also binds the running release: its DELETE from {parent} has the action {action}, and rows without a parent are rejected";
     KeyActionsStop { name }: "the ON DELETE and ON UPDATE actions of {name} go with it, although the running release may rely on them";
     LocksAllRows { because }: "it runs in one transaction, which holds the locks of all its rows: {because}";
-    LongTransaction: "one transaction, as long as its query takes";
+    LongTransaction: "the INSERT runs in one transaction, however long its query takes";
     ManyRows { rows }: "{rows} rows in one statement";
     MayAllowNull { name, table }:
         "if {name} is a NOT NULL constraint of {table}, running releases may read NULL where they expect a value";
@@ -68,8 +71,7 @@ messages! {
          columns fails: name the columns";
     InsertOfBothNames { old, new }: "an INSERT with different values for {old} and {new} keeps only one: an ORM that reads its \
          columns from the database, such as Rails, must ignore the name that it does not use";
-    UnexpectedNull { column }:
-        "clients of an older release may not expect NULL in {column}; rows with NULL stand in the way of a rollback";
+    UnexpectedNull { column }: "older releases may not expect NULL in {column}, and rows with NULL block a rollback";
     ActsWhileHidden { name }: "{name} stays in force until the drop, and can reject writes or delete rows: drop it in an \
          earlier statement, or approve the last steps together";
     AgentIsDefiner { kind, name }: "when Lockstep creates {kind} {name}, also in a rollback, the agent's user becomes its \
@@ -84,16 +86,15 @@ messages! {
          is filled where the plan has a step for that";
     VersionReplaced { table }: "{table} holds only the newest version: if the old release checks it at startup, that release keeps \
          running, but cannot restart until a rollback";
-    WritesAfterCopyLost { what, line }: "what clients write to {what} after line {line} has copied it is not in the copy: the drop \
-         waits until you have carried such rows over, or accepted their loss";
+    WritesAfterCopyLost { what, line }:
+        "the copy on line {line} misses later writes to {what}: the drop waits until you have carried such rows over, or accepted their loss";
 
     // PostgreSQL.
     ArrayNeedsCast { name, after }: "a client that compares a column of {after} with a value cast to {name}, or gives it an array of \
          {name}, fails: leave the cast out";
     CastApplies: "from this step on, the server may apply this cast in statements of the running release";
-    CheckedAtOtherTime { constraint }:
-        "a client meets what breaks {constraint} earlier or later in its transaction from here on";
-    DefaultRightsOfAgent: "it counts for objects that the agent's own role makes, unless it says FOR ROLE";
+    CheckedAtOtherTime { constraint }: "a violation of {constraint} is now reported earlier or later in a client's transaction";
+    DefaultRightsOfAgent: "without FOR ROLE, it applies only to objects that the agent's role creates";
     ExtensionFiles: "its files must be on every node";
     FillMeetsCheck { name }: "the backfill fails on a row that violates {name}, although that check is NOT VALID: correct \
          such rows first, or drop the check";
@@ -102,8 +103,7 @@ messages! {
     FollowsSource { column, expression }: "until the last step, an UPDATE that changes `{expression}` also changes {column} \
          where the two were equal, even if a client wrote that value: to keep such values, add the column in an earlier \
          change, and backfill it with SET NOT NULL";
-    ForeignServer: "its server must be there on every node; whether the rows there are as the columns say shows when \
-         they are read";
+    ForeignServer: "its foreign server must exist on every node, and the remote columns are checked only when they are read";
     FunctionLosesTable { function, name }: "{function} uses {name}, and will fail";
     FunctionMayUseColumn { name, column }: "{name} may use {column}: replace it before the old column goes";
     FunctionNeedsColumns { function, table }: "{function} takes the columns of {table} by position, and may fail while \
@@ -112,8 +112,8 @@ messages! {
     GrantedToAll { rights, objects }: "every role of the server gets {rights} on {objects}";
     HiddenKeepsPosition { table, column }: "{column} keeps its position until the last step, and an INSERT without a list of \
          columns writes into it what is meant for the next one: name the columns";
-    IdentityStartsOver { sequence }: "the numbers begin where the statement says, and not behind those that are there: \
-         `SELECT setval('{sequence}', ...)` moves them on";
+    IdentityStartsOver { sequence }:
+        "the identity starts at the statement's value, not after the existing rows: advance it with `SELECT setval('{sequence}', ...)`";
     IndexIncomplete { index }: "no query uses index {index} until one of each partition is attached to it";
     JsonbNormalizes { column }: "jsonb keeps neither blanks, nor the order of keys, nor a key that comes twice: a \
          rollback does not bring them back into {column}";
@@ -125,7 +125,7 @@ messages! {
     LabelsMoveLater { name }:
         "until older releases have left, the new release sorts and compares type {name} in the old order of its labels";
     LabelsGoLater { name, labels }: "type {name} keeps {labels} until older releases have left and no row has such a label";
-    NeitherName { from, to }: "clients say neither {from} nor {to} until the change is through";
+    NeitherName { from, to }: "clients must use neither {from} nor {to} until the change has settled";
     NoLongerComputed { column }: "between this step and the switch, rows are written without a value in {column}";
     NullBecomesDefault { column }: "until the old column is gone, a client that inserts NULL into {column} gets the default \
          there: the two cannot be told apart";
@@ -140,8 +140,8 @@ messages! {
          where it is NULL, even if the new release wrote that NULL, and misses rows that they updated";
     OldRowsKeepDefault { column }: "rows that older releases write after this UPDATE do not get its value in {column}";
     OnConflictFails { name }: "ON CONFLICT that relies on {name} fails from here on";
-    OtherRowsVisible: "where row security is on, other rows may be seen from here on";
-    OverlapsFail: "from here on writes fail that would make two rows overlap";
+    OtherRowsVisible: "under row-level security, clients may now see other rows";
+    OverlapsFail: "from here on, a write fails if it violates the exclusion constraint";
     PreparedResultType { column }: "a client that prepared a statement that reads {column} gets `cached plan must not \
          change result type` until it prepares it again: turn prepared statements off first \
          (docs/guide/prepared.md)";
@@ -158,12 +158,12 @@ messages! {
          prepare them again";
     RollbackDropsTypeName { name }: "a rollback takes away what {name} meant in statements that clients have prepared \
          since: they have to prepare them again";
-    RollbackKeepsComment: "a rollback leaves the comment: what it was before is not known";
+    RollbackKeepsComment: "a rollback keeps the new comment, because the old one is not known";
     RollbackKeepsSequence { sequence }:
         "a rollback leaves {sequence} where it stands; numbers that were given meanwhile may be given again";
     RollbackNeedsEmptyTable { table }: "a rollback adds this NOT NULL column again before it drops {table}: delete the table's rows first";
-    RollbackNeedsValues { column, name }: "rows that clients write without {column} have no value in it, and going back \
-         needs a value in each: `-- lockstep: backfill {name} = EXPRESSION` says which";
+    RollbackNeedsValues { column, name }:
+        "a rollback needs a value of {column} for rows that were inserted without it: give one with `-- lockstep: backfill {name} = EXPRESSION`";
     RollbackRecreatesView { name }: "a rollback recreates view {name} and the views on it: anything else that depends on them is in the way";
     RollbackRewrites { table }: "a rollback rewrites {table} under ACCESS EXCLUSIVE";
     RollbackRewritesNarrower { table, data_type }:
@@ -192,9 +192,9 @@ messages! {
     UpsertsRace { column }: "{column} has a second unique index until the old column is dropped: of two concurrent `INSERT ... \
          ON CONFLICT` that name this key and have the same new value, one can fail with a duplicate key (23505) or a \
          deadlock (40P01), and must be retried";
-    UniqueUntilDropped: "the unique index stays until older releases have left, and until then rejects the new release's duplicates";
-    ViolationsBlockRollback { name }: "rows that break {name} from here on stand in the way of a rollback";
-    ViolationsFail { name }: "from here on writes fail that break {name}";
+    UniqueUntilDropped: "until the finish, the old unique key rejects the new release's duplicates";
+    ViolationsBlockRollback { name }: "rows that violate {name} block a rollback";
+    ViolationsFail { name }: "from here on, a write fails if it violates {name}";
     WidensLater { column, from, to }: "the new release starts before the swap, and must work with {column} as {from} and as {to}";
 
     ZoneChangesLater { column, from, to }: "the new release starts before the swap, and must work with {column} as {from} and as \
@@ -214,20 +214,19 @@ messages! {
          break it fails instead of skipping the row";
     CopyFailsOldTransactions { name }: "a transaction that began before the copy can fail when it updates or deletes \
          rows of {name}, and must be retried";
-    CopyHasOtherType { what }: "clients that understand the change read {what} in both types; until the copy has the \
-         name, only the old type's values fit";
-    CopyIsIrreversible { name }: "there is no way back once the copy has the name of {name}: it waits for approval";
-    CopyMissesTruncate { name }:
-        "the copy does not see TRUNCATE of {name}: whoever may do that must not until the copy has the name";
+    CopyHasOtherType { what }:
+        "the new release must read {what} in both types; until the tables are swapped, only the old type's values fit";
+    CopyIsIrreversible { name }: "the swap of {name} with its copy cannot be reverted: it waits for approval";
+    CopyMissesTruncate { name }: "do not TRUNCATE {name} before the swap: the copy would keep the rows";
     CopyReusesNumbers { name }: "numbers that failed inserts into {name} use up during the copy may be given again";
-    CopyTakesRoom { name }: "a second {name} takes as much room again until the old table is gone, and each write is done \
-         in both until the copy takes the name";
+    CopyTakesRoom { name }:
+        "{name} needs twice its disk space until the old table is dropped, and each write goes to both tables until the swap";
     DefaultComesLate { name }: "until the step `settle`, `SET {name} = DEFAULT` in an UPDATE means NULL: write the value out";
     EventRuns { name }: "event {name} runs by itself on every node, and a rollback does not revert what it writes";
     ExplicitNullLost { old, new }: "until {old} is gone, a client that inserts NULL into {new} on purpose gets the \
          default instead: set NULL by an UPDATE";
-    FilledValueGoesStale { column }: "an UPDATE by a running release that changes what {column} is made of does not \
-         change {column}: compare before you drop the former";
+    FilledValueGoesStale { column }:
+        "{column} does not follow a running release's UPDATE of its source columns: compare them before you drop the sources";
     HiddenColumnBreaksInsert { table, column }: "until the last step has dropped {column}, it counts as a column, also while it is \
          hidden: an INSERT without a list of columns that leaves it out fails, so name the columns";
     IgnoreLeftOut { table }: "IGNORE is left out: the change stops at a row of {table} that does not fit, instead of deleting or \
@@ -248,7 +247,7 @@ messages! {
     MoreColumns { table }: "from here on `SELECT * FROM {table}` also returns each new column, and an INSERT without a list of \
          columns fails: name the columns; or write INVISIBLE, and make the column visible with MODIFY in a later change";
     OtherColumns { table }: "`SELECT *` and an INSERT without a list of columns get other columns of {table}: name the columns";
-    NewNameIsView: "through a view TRUNCATE, ALTER TABLE and hints about indexes do not work";
+    NewNameIsView: "the new name is a view for now, so TRUNCATE, ALTER TABLE and index hints fail on it";
     ParentComesLater { name, target }:
         "{name} points at {target}, which comes later: until then it takes no row that points there";
     ReferencesIgnored { name }: "MySQL reads REFERENCES behind column {name} and makes no foreign key";
@@ -264,7 +263,7 @@ messages! {
     RollbackKeepsOption { name, table }: "a rollback leaves the {name} of {table} as it is";
     RollbackNeedsDefiner { name }: "a rollback gives trigger {name} its DEFINER back: if that is another user, the agent needs the \
          right to set definers (docs/grants.md)";
-    RollbackUnchecked { name }: "a rollback brings {name} back without a look at rows that break it";
+    RollbackUnchecked { name }: "a rollback restores {name} without checking for orphans";
     RowVersions { table, most, table_sql }: "from MySQL 8.0.29 on, {table} takes {most} columns that come or go at once; \
          beyond that the server refuses until `ALTER TABLE {table_sql} FORCE` has rewritten it";
     TimestampMoves { old, new }:
@@ -272,7 +271,7 @@ messages! {
     UniqueTwinDeadlocks { column }: "{column} has a second unique index until the old one is dropped: a REPLACE, or an UPDATE, \
          DELETE or locking SELECT by this key, can deadlock (1213) with a concurrent INSERT, upsert or REPLACE of the same value, \
          and one of the two must be retried";
-    UpsertDuplicates { name }: "ON DUPLICATE KEY UPDATE and REPLACE that rely on {name} make second rows from here on";
+    UpsertDuplicates { name }: "from here on, ON DUPLICATE KEY UPDATE and REPLACE insert duplicates if they rely on {name}";
     WiderAfterDrop { column, data_type }:
         "{column} takes values that do not fit {data_type} only once the old column is gone";
 
@@ -280,9 +279,8 @@ messages! {
     BatchesMissWrites: "rows that clients write while the batches run may be missed, or matched by their new values";
     FullTextIndexLosesContent { index, content }: "the full-text index {index} reads {content}, which is gone afterwards: \
         drop the index and create it again";
-    GoesWithOldTable { what }:
-        "{what} goes with the old table, as with the statements as they stand: create it again behind them to keep it";
-    InsertMissesWrites: "what clients write into the tables that it reads afterwards is not in it";
+    GoesWithOldTable { kind, name }: "the rebuild drops {kind} {name}: to keep it, create it again afterwards";
+    InsertMissesWrites: "the INSERT misses later writes to the tables that it reads";
     UpdateMissesWrites: "it runs once: rows that older releases write afterwards are not updated";
     InsertsGetDefault { name }: "rows that clients insert without `{name}` get its default, not the backfill's value";
     PragmaIgnored { sql }: "`{sql}` is left out: it is about one connection only, and the executor has its own";
@@ -294,8 +292,7 @@ messages! {
         "meanwhile a REPLACE of an existing key in `{table}` can act as an UPDATE, without ON DELETE actions or INSERT triggers";
     RequiredLater { column }: "rows that the old release inserts have NULL in {column}: the new release reads that NULL, and the \
          finish waits until you give those rows a value";
-    StaleReturning { name }:
-        "until `{name}` is gone, RETURNING tells of the other column what it was before the triggers ran";
+    StaleReturning { name }: "until `{name}` is dropped, RETURNING shows a stale value for the column that you did not write";
     TakenTogether { count }: "the {count} statements from here on are taken together; after a rollback the table lacks its \
          comments and constraint names, and its triggers may fire in another order";
     UnknownUsers { name }: "whether foreign keys, views or triggers name `{name}` is not known";

@@ -47,6 +47,7 @@ impl Hazard {
             | Self::CopyIsIrreversible { .. }
             | Self::DefaultChanges { .. }
             | Self::DefaultComesLate { .. }
+            | Self::DefaultStays { .. }
             | Self::DuplicatesFail { .. }
             | Self::EventRuns { .. }
             | Self::ExplicitNullLost { .. }
@@ -115,6 +116,7 @@ impl Hazard {
             | Self::CopyMissesTruncate { .. }
             | Self::CopyTakesRoom { .. }
             | Self::CopyWithParent { .. }
+            | Self::DeclaredTypeStays { .. }
             | Self::DefaultRightsOfAgent
             | Self::FillMeetsCheck { .. }
             | Self::FunctionLosesTable { .. }
@@ -239,6 +241,9 @@ impl Hazard {
             Self::DefaultChanges { column, to, .. } => {
                 of("the running release's new rows can get the new default of", &format!("{column} ({to})"))
             }
+            Self::DefaultStays { column, default } => {
+                of("the new release's rows get the old default, not NULL, in", &format!("{column} ({default})"))
+            }
             Self::DuplicatesFail { key } => {
                 of("the running release's writes fail if they make a duplicate in", key)
             }
@@ -247,7 +252,7 @@ impl Hazard {
                 &format!("{column} ({value})"),
             ),
             Self::Irreversible { step } | Self::IrreversibleAccepted { step } => {
-                of("the release cannot be rolled back after", step)
+                of("no rollback is possible after", step)
             }
             Self::Job { name } => of(
                 "code changes rows under the old release, misses its later writes, and is not reverted in job",
@@ -262,7 +267,9 @@ impl Hazard {
                 of("the old release inserts NULL, and the finish fills every NULL, in", column)
             }
             Self::ObjectLost { object } => of("no rollback brings back", object),
-            Self::OldRowsKeepDefault { column } => of("the old release's new rows keep the default of", column),
+            Self::OldRowsKeepDefault { column } => {
+                of("the old release's later inserts and updates do not fill", column)
+            }
             Self::OnConflictFails { name } => of("ON CONFLICT fails if it relies on", name),
             Self::RequiredLater { column } => {
                 of("the old release inserts NULL, which blocks the finish, in", column)
@@ -277,8 +284,9 @@ impl Hazard {
                 of("until the finish, new values are rounded to the old type of", column)
             }
             Self::RowsLost { table } => of("the finish drops all rows of", table),
+            Self::TriggerFiresForAll { table } => of("the running release's writes fire a new trigger on", table),
             Self::UpdateOfColumnInUse { column } => {
-                of("an UPDATE changes values under the old release, and misses its later writes, in", column)
+                of("an UPDATE changes values in use, and misses later writes, in", column)
             }
             Self::UpdatesNotFollowed { column } => of("the old release's later writes do not reach", column),
             Self::ValuesLost { column } => of("the finish drops the values of", column),
@@ -298,7 +306,9 @@ impl Hazard {
             Self::PreparedSelectAll { table } => {
                 of("a prepared `SELECT *` fails (docs/guide/prepared.md) on", table)
             }
-            Self::RollbackNeedsValues { column, .. } => of("a rollback needs a value for each new row in", column),
+            Self::RollbackNeedsValues { column, .. } => {
+                of("the new release's rows lack a value, for the old release and for a rollback, in", column)
+            }
             Self::RollbackCopiesNarrower { table, .. } | Self::RollbackRewritesNarrower { table, .. } => {
                 of("a rollback needs values that fit the old type, and blocks writes while it rewrites", table)
             }

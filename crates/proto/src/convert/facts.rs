@@ -2,7 +2,7 @@
 
 use super::{enumeration, same_variants, unmap};
 use crate::v1;
-use lockstep_core::facts::{Dependent, Domain, Facts, ObjectKind, ObjectRef};
+use lockstep_core::facts::{Dependent, Domain, Facts, ObjectKind, ObjectRef, WrittenDefault};
 
 same_variants!(
     v1::ObjectKind,
@@ -25,6 +25,7 @@ impl From<Facts> for v1::Facts {
         Self {
             dependents: facts.dependents.into_iter().map(Into::into).collect(),
             domains: unmap(facts.domains, |name| name),
+            written_defaults: facts.written_defaults.into_iter().map(Into::into).collect(),
         }
     }
 }
@@ -35,6 +36,7 @@ impl From<v1::Facts> for Facts {
         Self {
             dependents: message.dependents.into_iter().filter_map(dependent).collect(),
             domains: message.domains.into_iter().map(|(name, domain)| (name, domain.into())).collect(),
+            written_defaults: message.written_defaults.into_iter().map(Into::into).collect(),
         }
     }
 }
@@ -70,5 +72,17 @@ impl From<Domain> for v1::Domain {
 impl From<v1::Domain> for Domain {
     fn from(v1::Domain { base, not_null, checks, has_default }: v1::Domain) -> Self {
         Self { base, not_null, checks, has_default }
+    }
+}
+
+impl From<WrittenDefault> for v1::WrittenDefault {
+    fn from(WrittenDefault { table, column, sql }: WrittenDefault) -> Self {
+        Self { table, column, sql }
+    }
+}
+
+impl From<v1::WrittenDefault> for WrittenDefault {
+    fn from(v1::WrittenDefault { table, column, sql }: v1::WrittenDefault) -> Self {
+        Self { table, column, sql }
     }
 }

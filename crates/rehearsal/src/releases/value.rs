@@ -209,10 +209,29 @@ impl<'a> Values<'a> {
             _ if self.is_text() => {
                 vec![word.to_uppercase(), format!("{word}@example.org"), format!("https://{word}.example"), word]
             }
+            "inet" => vec![format!("192.0.2.{small}")],
             name if name.starts_with("timestamp") || name.starts_with("date") => vec![format!("2011-02-0{small}")],
             _ => Vec::from_iter(unquoted(&typical).parse::<u8>().ok().map(|_| small.to_string())),
         };
         let others = others.iter().map(|text| literal(self.engine(), text));
-        [typical].into_iter().chain(self.boundaries()).chain(others).collect()
+        self.listed(&typical, variant)
+            .into_iter()
+            .chain([typical])
+            .chain(self.boundaries())
+            .chain(others)
+            .collect()
+    }
+
+    /// One of the strings of `CHECK (column IN (...))`, unless the typical value is among them. SQLite's error may name no column.
+    fn listed(self, typical: &String, variant: Variant) -> Option<String> {
+        let list_of = |values: Self| {
+            let checks = checks_of(self.engine(), values.table, &self.column.name);
+            let check = checks.into_iter().find(|check| words(self.engine(), check).contains("in"))?;
+            Some(constants(self.engine(), check, Kind::Text))
+        };
+        let (mut list, other) =
+            (list_of(self).filter(|_| self.engine() == Engine::Sqlite)?, self.counterpart().and_then(list_of));
+        list.retain(|one| other.as_ref().is_none_or(|other| other.contains(one)));
+        (!list.is_empty() && !list.contains(typical)).then(|| list[variant as usize % list.len()].clone())
     }
 }

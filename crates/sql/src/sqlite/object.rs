@@ -63,7 +63,7 @@ pub struct IndexKey {
     /// The indexed expressions, without `ASC` and `DESC`.
     pub terms: Vec<Vec<Token>>,
     /// What follows `WHERE`.
-    condition: Option<String>,
+    pub condition: Option<String>,
     /// All of it.
     pub text: String,
 }

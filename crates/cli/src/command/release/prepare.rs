@@ -231,7 +231,7 @@ impl Preparation<'_> {
             undecided.join(",")
         );
         let failure = Failure::new(Exit::NeedsDecision, problem)
-            .hint("or accept it for a reviewer to see, with `-- lockstep: allow CODE` above its statement");
+            .hint("or write `-- lockstep: allow CODE` above its statement, where a reviewer sees it");
         let depends_on_driver =
             |hazard: &Assessed| hazard.depends_on_driver && undecided.contains(&hazard.code.as_str());
         Err(match self.options.driver == Driver::default() && upgrade.plan.hazards().any(depends_on_driver) {

@@ -195,7 +195,7 @@ fn what_lockstep_prevents_is_no_hazard() {
     let comment = review(&[Plan::of("a.sql".to_owned(), planned)], &[], None);
     let (hazards, without) = comment.split_once("**Without Lockstep**").unwrap();
     assert!(
-        !hazards.contains("every client that says") && without.contains("every client that says"),
+        !hazards.contains("every client that uses") && without.contains("every client that uses"),
         "{comment}"
     );
 }

@@ -106,8 +106,10 @@ fn keep(
     creates_it: impl Fn(&Catalog, &sql::Statement) -> bool,
 ) -> Option<Drafts> {
     // Of two equal ones, only the first stays.
-    let unnamed =
-        |name: &str| definition(rule.catalog, &found.name, name).map(|text| text.rsplit(" USING ").next());
+    let unnamed = |name: &str| match found.table.constraints.get(name) {
+        Some(key) => Some(key.definition.clone()),
+        None => Some(IndexDefinition::of(found.table.indexes.get(name)?)?.body),
+    };
     let is_equal = |(table, other): &(String, String)| {
         *table == found.name.key() && other != old && unnamed(other) == unnamed(old)
     };

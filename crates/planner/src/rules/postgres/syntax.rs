@@ -36,3 +36,8 @@ pub(crate) fn full_name(reader: &mut Reader<'_>) -> Option<Name> {
         Name::new(sql::DEFAULT_SCHEMA, &first)
     })
 }
+
+/// True for `column IS NULL`.
+pub(crate) fn tests_for_null(condition: &str, column: &str) -> bool {
+    matches!(&lex(condition)[..], [name, is, null] if name.names(column) && is.is_word("is") && null.is_word("null"))
+}

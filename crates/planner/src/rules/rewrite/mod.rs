@@ -1,6 +1,7 @@
 //! Statements with the same effect as those that were written, and a better plan.
 
 pub(crate) mod edit;
+pub(crate) mod new_columns;
 mod renames;
 pub(crate) mod replaced_key;
 mod truncate;
@@ -20,9 +21,11 @@ pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Cat
     let statements = &Vec::from_iter(statements.iter().map(delete));
     let mut simplified = match engine {
         Engine::Postgres => postgres::rewrite::simplified(statements, catalog),
-        Engine::Mariadb | Engine::Mysql => mysql::rewrite::simplified(engine, statements, catalog),
+        Engine::Mariadb | Engine::Mysql => {
+            mysql::rewrite::simplified(engine, &new_columns::in_last_form(engine, statements, catalog), catalog)
+        }
         Engine::Sqlite => {
-            let mut marked = statements.clone();
+            let mut marked = new_columns::in_last_form(engine, statements, catalog);
             sqlite::cascade::mark(&mut marked);
             sqlite::rewrite::simplified(target, &marked, catalog).unwrap_or(marked)
         }

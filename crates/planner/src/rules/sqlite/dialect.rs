@@ -5,6 +5,7 @@ use crate::draft::{Draft, Drafts, Mode, Revert, Sql, Stall, assertion, step};
 use crate::name::{is_helper, quote};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule;
+use crate::rules::sqlite::table::definition::{has_key, plain_columns};
 use crate::script::{self, Directive};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
@@ -52,13 +53,12 @@ impl TableInfo {
         format!("ALTER TABLE {} RENAME COLUMN {} TO {}", self.sql(), quote(from), quote(to))
     }
 
-    /// Adds the hazard of a new unique index.
+    /// Adds the hazard of a new unique index, unless it repeats a key.
     pub(crate) fn with_unique_key(&self, drafts: Drafts, name: &str, key: &IndexKey) -> Drafts {
-        let columns = key.terms.iter().map(|term| match &term[..] {
-            [column] => column.name(),
-            _ => None,
-        });
-        let columns: Vec<String> = columns.collect::<Option<_>>().unwrap_or_default();
+        let columns = plain_columns(key).unwrap_or_default();
+        if has_key(&self.table, &columns) {
+            return drafts;
+        }
         let key = if is_helper(name) { format!("{self} ({})", columns.join(", ")) } else { name.to_owned() };
         drafts.with_new_rule(hazard!(DuplicatesFail { key }), self, columns)
     }
@@ -81,7 +81,10 @@ impl RuleContext<'_> {
     pub(crate) fn table(&self, name: &str) -> Result<TableInfo, Refused> {
         let name = named(&self.catalog.schema.tables, name).map_or(name, |(known, _)| known).to_owned();
         match self.catalog.table(&name) {
-            Known::Table(_) => Ok(self.assumed(name)),
+            Known::Table(_) => {
+                let found = self.assumed(name);
+                Ok(TableInfo { table: self.catalog.as_written(&found.name, found.table), ..found })
+            }
             Known::Unknown => Ok(TableInfo::unknown(name)),
             Known::Absent if self.view(&name).is_some() => Err(refusal!(IsView { name })),
             Known::Absent => Err(refusal!(NoTable { table: name })),

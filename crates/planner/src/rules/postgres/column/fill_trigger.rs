@@ -3,6 +3,7 @@
 use crate::name::{joined, quote};
 use crate::rules::postgres::dialect::TableInfo;
 use crate::rules::postgres::sync::{self, Trigger};
+use crate::rules::postgres::syntax::tests_for_null;
 use crate::rules::postgres::volatility::is_constant;
 use lockstep_core::schema::Column;
 
@@ -28,7 +29,8 @@ impl FillTrigger<'_> {
 
     /// True when every row gets the same value, whatever is written to it later.
     pub(super) fn is_constant(&self) -> bool {
-        self.condition.is_none() && is_constant(self.value)
+        self.condition.is_none_or(|condition| tests_for_null(condition, &self.column.name))
+            && is_constant(self.value)
     }
 
     pub(super) fn build(&self) -> Trigger {

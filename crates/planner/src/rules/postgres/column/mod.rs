@@ -26,6 +26,7 @@ pub(crate) mod types;
 use crate::catalog::Catalog;
 use crate::catalog::column::{Generation, set_collation, set_identity};
 use crate::catalog::postgres::Sequence;
+use crate::catalog::table::Options;
 use crate::name::quote;
 use crate::plan::Target;
 use crate::rules::postgres::constraint::{self, not_null_constraint};
@@ -169,10 +170,17 @@ pub(crate) struct Numbering {
 impl Numbering {
     pub(crate) fn new(sequence: &Name, found: &TableInfo, column: &str, data_type: &str, options: &str) -> Self {
         let (quoted, table) = (sequence.sql(), found.sql());
+        // Since version 15, the sequence of an unlogged table is unlogged too.
+        let unlogged = match Options::of(&found.table).is_unlogged {
+            true => format!(
+                "  IF pg_catalog.current_setting('server_version_num')::int >= 150000 THEN\n    ALTER SEQUENCE {quoted} SET UNLOGGED;\n  END IF;\n"
+            ),
+            false => String::new(),
+        };
         // Both must have one owner, and the agent that made the sequence need not own the table.
         let own = sync::do_block(&format!(
             "\nBEGIN\n  EXECUTE pg_catalog.format('ALTER SEQUENCE %s OWNER TO %s', {}, (SELECT relowner::pg_catalog.regrole FROM pg_catalog.pg_class \
-             WHERE oid = {}::pg_catalog.regclass));\n  ALTER SEQUENCE {quoted} OWNED BY {table}.{};\nEND ",
+             WHERE oid = {}::pg_catalog.regclass));\n  ALTER SEQUENCE {quoted} OWNED BY {table}.{};\n{unlogged}END ",
             literal(&quoted),
             literal(&table),
             quote(column)

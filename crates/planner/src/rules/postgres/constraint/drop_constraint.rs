@@ -47,7 +47,7 @@ pub(crate) fn plan(
             rule.table_mut(part.table).constraints.remove(&part.name);
         }
         rule.table_mut(found).constraints.remove(name);
-        vec![step]
+        vec![if found.is_new { step.at_once() } else { step }]
     };
 
     // A foreign key needs this key, unless another one has the same columns.
@@ -55,14 +55,14 @@ pub(crate) fn plan(
     if is_key(&known) && alike.count() == 1 {
         foreign_key::refuse_relying(rule, found, &known.columns, name)?;
     }
-    let acts = ForeignKey::of(&known).is_some_and(|key| key.has_actions());
+    let acts = ForeignKey::of(&known).is_some_and(|key| key.has_actions()) && !found.is_new;
     Ok(on(found, steps)
         .freeing([name.to_owned()])
         .with_hazards(acts.then(|| hazard!(KeyActionsStop { name })))
         .of_index(found.dropping(name, true).filter(|_| known.kind == ConstraintKind::Unique))
         .with_hazards(stays.then_some(Hazard::UniqueUntilDropped))
         .with_hazard(hazard!(ViolationsBlockRollback { name }))
-        .with_hazards(is_key(&known).then(|| hazard!(OnConflictFails { name }))))
+        .with_hazards((is_key(&known) && !found.is_new).then(|| hazard!(OnConflictFails { name }))))
 }
 
 /// The step that drops it.

@@ -64,7 +64,7 @@ fn renamed(rule: &mut RuleContext<'_>, old: &Object, new: &Object) -> Planned {
     let renamed = step(format!("rename {old}"), Phase::Contract, rename(old, new), rename(new, old))
         .why("No client is left that says the old name.");
     let drafts = if old.is_unused(rule) {
-        anywhere(vec![new.made_by(object::at_once(renamed))])
+        anywhere(vec![new.made_by(renamed.at_once())])
     } else if old.kind == ObjectKind::Type && !is_moved {
         with_both_names(old, new, [rename(old, new), rename(new, old)])
     } else {

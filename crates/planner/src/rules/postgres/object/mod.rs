@@ -31,7 +31,7 @@ use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::facts::{self, ObjectRef};
 use lockstep_core::schema::Table;
-use lockstep_core::step::{ClientRequirement, Phase};
+use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{ObjectKind, ObjectName, Signature, quote_if_needed};
 use std::fmt::Display;
 
@@ -265,7 +265,7 @@ pub(crate) fn dropping_known(
 ) -> Drafts {
     let mut drafts = dropping(rule, format!("{kind} {key}"), sql, back);
     if rule.catalog.is_object_created_here(kind, key) && !rule.catalog.names_in_use.contains(key) {
-        drafts.steps = drafts.steps.pop().into_iter().map(at_once).collect();
+        drafts.steps = drafts.steps.pop().into_iter().map(Draft::at_once).collect();
     }
     drafts
 }
@@ -275,12 +275,6 @@ pub(crate) fn locking(mut dropping: Drafts, table: &Name) -> Drafts {
     let drop = dropping.steps.pop().map(|drop| drop.holds(table, ACCESS_EXCLUSIVE));
     dropping.steps.extend(drop);
     dropping
-}
-
-/// Nobody uses it: no client has to know.
-pub(crate) fn at_once(mut draft: Draft) -> Draft {
-    (draft.step.phase, draft.step.requires) = (Phase::Expand, ClientRequirement::Nothing);
-    Draft { is_of_own: true, ..draft }.why("This change made it: nobody uses it yet.")
 }
 
 /// Notes an object.

@@ -149,7 +149,7 @@ fn value_renamed(rule: &mut RuleContext<'_>, of: &Object, from: &str, to: &str) 
     let rename = |from: &str, to: &str| of.alter(format!("RENAME VALUE {from} TO {to}"));
     let step = step(format!("value {to} of {key}"), Phase::Contract, rename(from, to), rename(to, from));
     if of.is_new(rule) {
-        return Ok(anywhere(vec![object::at_once(step)]));
+        return Ok(anywhere(vec![step.at_once()]));
     }
     let step = step.why("No older release is left. Rows keep their values: only the label changes.");
     let functions = rule.catalog.objects("function").filter(|(_, text)| text.contains(from));

@@ -8,7 +8,7 @@ use crate::rules::postgres::column::types;
 use crate::rules::postgres::computed_update::has_slow_join;
 use crate::rules::postgres::dialect::clause;
 use crate::rules::postgres::references::mentions;
-use crate::rules::postgres::syntax::lex;
+use crate::rules::postgres::syntax::{lex, tests_for_null};
 use crate::rules::postgres::table_name::Name;
 use crate::script::Statement;
 use lockstep_sql::postgres::{self as sql, Assignment, ColumnChange, ExpressionKind, TableAction};
@@ -87,7 +87,7 @@ impl<'a> Fill<'a> {
         let before = first.value_or(&data_type, &column);
         let value = match &self.condition {
             _ if mentions(&self.value, self.column) => return None,
-            Some(condition) if self.tests_for_null(condition) => {
+            Some(condition) if tests_for_null(condition, self.column) => {
                 format!("COALESCE({before}, ({})::{data_type})", self.value)
             }
             Some(condition) if mentions(condition, self.column) => return None,
@@ -105,10 +105,6 @@ impl<'a> Fill<'a> {
         self.condition
             .as_ref()
             .map_or(value.clone(), |condition| format!("CASE WHEN {condition} THEN {value} ELSE {otherwise} END"))
-    }
-
-    fn tests_for_null(&self, condition: &str) -> bool {
-        matches!(&lex(condition)[..], [name, is, null] if name.names(self.column) && is.is_word("is") && null.is_word("null"))
     }
 
     fn actions_of<'s>(&self, statement: &'s Statement) -> &'s [TableAction] {

@@ -65,7 +65,9 @@ pub(crate) fn create_trigger(
         create = create.holds_all((!found.is_new).then_some(found), LOCK);
     }
     let create = create.makes("trigger", name, Some(table)).why("A trigger is a definition only.");
-    Ok(on_all(touched(rule.catalog, sql), vec![create]).with_hazard(hazard!(TriggerFiresForAll { table })))
+    let touches = touched(rule.catalog, sql);
+    let is_in_use = !rule.catalog.is_complete || touches.iter().any(|table| !rule.catalog.is_created_here(table));
+    Ok(on_all(touches, vec![create]).with_hazards(is_in_use.then(|| hazard!(TriggerFiresForAll { table }))))
 }
 
 /// The table or view of a trigger, its name, and its text.

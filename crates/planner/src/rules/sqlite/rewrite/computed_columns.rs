@@ -38,7 +38,7 @@ pub(super) fn from_dropped(statements: &[Statement], catalog: &Catalog) -> Optio
 /// Takes the joins out of the INSERT of a rebuild. Returns the statements that come first.
 pub(super) fn out_of_join(statements: &mut [Statement], catalog: &Catalog) -> Option<Vec<Statement>> {
     let insert = statements.get(1)?.clone();
-    let (table, tokens) = without_alias(&insert.sql)?;
+    let (table, tokens) = with_alias_resolved(&insert.sql)?;
     let mut joins = Reader::new(&tokens);
     let mut head = joins.take_until(&[OUTER_JOINS, INNER_JOINS].concat()).rest.to_vec();
     // Without the join, a column of another table in double quotes would read as a string.
@@ -66,7 +66,7 @@ pub(super) fn out_of_join(statements: &mut [Statement], catalog: &Catalog) -> Op
 }
 
 /// The first table behind FROM, and the statement with that name instead of its alias. `None` if it has a subquery or a `*`.
-fn without_alias(sql: &str) -> Option<(String, Vec<Token>)> {
+fn with_alias_resolved(sql: &str) -> Option<(String, Vec<Token>)> {
     let tokens = text::tokens(sql);
     let mut rest = Reader::new(&tokens);
     let head = [rest.take_until(&["from"]).rest, rest.take(2).rest].concat();

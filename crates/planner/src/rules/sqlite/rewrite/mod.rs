@@ -58,7 +58,11 @@ struct Rewriter {
 /// See [`crate::rules::rewrite::simplified`]. `None`: the written statements or the others are refused.
 pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Catalog) -> Option<Vec<Statement>> {
     let mut rest = with_other_inserts_first(statements);
-    let (plain, actual) = (catalog.clone(), catalog.clone());
+    let mut plain = catalog.clone();
+    for (name, table) in &mut plain.schema.tables {
+        *table = catalog.as_written(name, std::mem::take(table));
+    }
+    let actual = plain.clone();
     let mut rewriter = Rewriter { target, plain, actual, pending: BTreeMap::new(), statements: Vec::new() };
     while !rest.is_empty() {
         normalize(&mut rest, 0, &rewriter.plain);
@@ -179,6 +183,7 @@ impl Rewriter {
         let actual =
             self.actual.schema.tables.get(name).filter(|_| written.iter().all(|one| one.directives.is_empty()))?;
         let mut table = interim::between(actual, after)?;
+        interim::default_to_constants(&mut table, [actual, after], &rebuild.values);
 
         // The old release's later writes would not reach a column that is computed from one of its own.
         let reads_dropped = |value: &Value| {
@@ -236,7 +241,10 @@ impl Rewriter {
 
         let is_fill = |value: &&Value| match (column_of(before, &value.column), column_of(after, &value.column)) {
             (Some(_), Some(column)) => !column.nullable && replaces_null(value),
-            (_, column) => column.is_some_and(is_mandatory),
+            (_, column) => {
+                column.is_some_and(is_mandatory)
+                    && column_of(&table, &value.column).is_some_and(|now| now.nullable)
+            }
         };
         let mut fills = self.pending.remove(name).map(|pending| pending.fills).unwrap_or_default();
         fills.extend(rebuild.values.iter().filter(is_fill).cloned());

@@ -3,8 +3,9 @@
 use super::rebuilding;
 use crate::catalog::Catalog;
 use crate::name::quote;
-use crate::rules::rewrite::edit::{ColumnEdit, Edit};
-use crate::rules::sqlite::dialect::{named, user_of};
+use crate::rules::rewrite::new_columns::is_blind;
+use crate::rules::sqlite::dialect::named;
+use crate::rules::sqlite::index::find;
 use crate::rules::sqlite::table::copy::plain_values;
 use crate::rules::sqlite::table::definition::{column_of, keys_to};
 use crate::rules::sqlite::table::interim;
@@ -12,7 +13,7 @@ use crate::script::Statement;
 use lockstep_core::Engine;
 use lockstep_sql::sqlite;
 use lockstep_sql::sqlite::object::{Object, ObjectKind};
-use lockstep_sql::sqlite::table::{Alteration, CreateTable, TableBody};
+use lockstep_sql::sqlite::table::{CreateTable, TableBody};
 use lockstep_sql::sqlite::text::uses;
 
 /// The statements without such drops.
@@ -33,41 +34,19 @@ pub(super) fn of(mut statements: Vec<Statement>, catalog: &Catalog) -> Vec<State
     statements
 }
 
-/// The position of the statement that creates the index or column which the last one drops, if nothing in between can tell.
+/// The position of the statement that creates the index which the last one drops, if nothing in between can tell.
 fn unused_creation(statements: &[Statement], catalog: &Catalog) -> Option<usize> {
     let (drop, earlier) = statements.split_last()?;
-    let (at, table) = match (drop.sqlite()?, Edit::of(drop)) {
-        (sqlite::Statement::Drop(Object { kind: ObjectKind::Index, name, .. }), _) => {
-            let at = earlier.iter().rposition(|one| uses(&one.sql, name))?;
-            let sqlite::Statement::CreateIndex(index) = earlier[at].sqlite()? else { return None };
-            named(&catalog.schema.tables, &index.table)?;
-            let may_exist = catalog.schema.tables.values().any(|table| named(&table.indexes, name).is_some())
-                || earlier[..at].iter().any(|one| uses(&one.sql, name));
-            (index.object.name == *name && !(index.object.is_conditional && may_exist))
-                .then_some((at, index.table.as_str()))?
-        }
-        (_, Some(Edit { table, change: ColumnEdit::Drop(column) })) => {
-            let at = earlier.iter().rposition(|one| uses(&one.sql, column))?;
-            let added = Edit::of(&earlier[at]).filter(|edit| edit.table == table)?.change;
-            let may_exist = column_of(named(&catalog.schema.tables, table)?.1, column).is_some();
-            (matches!(added, ColumnEdit::Add(name) if name == column) && !may_exist).then_some((at, table))?
-        }
-        _ => return None,
+    let sqlite::Statement::Drop(Object { kind: ObjectKind::Index, name, .. }) = drop.sqlite()? else {
+        return None;
     };
-
-    // A trigger or view may lead a write to the table.
-    let is_reached_indirectly = user_of(catalog, &[table], |_, _| true).is_some()
-        || earlier.iter().any(|one| {
-            matches!(one.sqlite(), Some(sqlite::Statement::CreateTrigger(_) | sqlite::Statement::CreateView(_)))
-                && uses(&one.sql, table)
-        });
-    let cannot_tell = |statement: &Statement| match statement.sqlite() {
-        Some(sqlite::Statement::CreateIndex(_)) => true,
-        Some(sqlite::Statement::AlterTable(alter)) if !matches!(alter.action, Alteration::RenameTo(_)) => true,
-        Some(sqlite::Statement::WriteRows(_)) if is_reached_indirectly => false,
-        _ => !uses(&statement.sql, table),
-    };
-    statements[at..].iter().all(|one| one.directives.is_empty() && cannot_tell(one)).then_some(at)
+    let at = earlier.iter().rposition(|one| uses(&one.sql, name))?;
+    let sqlite::Statement::CreateIndex(index) = earlier[at].sqlite()? else { return None };
+    named(&catalog.schema.tables, &index.table)?;
+    let may_exist = find(catalog, name).is_some() || earlier[..at].iter().any(|one| uses(&one.sql, name));
+    let is_unseen =
+        statements[at..].iter().all(|one| is_blind(Engine::Sqlite, one, &index.table, earlier, catalog));
+    (index.object.name == *name && !(index.object.is_conditional && may_exist) && is_unseen).then_some(at)
 }
 
 /// `DROP TABLE` and `CREATE TABLE` of one name at this position, as a DELETE and a rebuild, if the new table takes the old release's rows.

@@ -13,7 +13,7 @@ use lockstep_sql::sqlite::dml::{Insert, Source, Write, WriteRows};
 use lockstep_sql::sqlite::object::{CreateIndex, Object, ObjectKind};
 use lockstep_sql::sqlite::table::{CreateTable, TableBody};
 use lockstep_sql::sqlite::text::{self, includes, renaming, uses};
-use lockstep_sql::token::{Reader, verbatim};
+use lockstep_sql::token::{Reader, Token, verbatim};
 
 /// CREATE TABLE, INSERT, DROP TABLE and the rename.
 const CORE_STATEMENTS: usize = 4;
@@ -128,6 +128,14 @@ impl<'a> Parts<'a> {
                     if includes(&parts.created, table) && uses(&statement.sql, &names[0]) =>
                 {
                     parts.bring_forward(statement, &names[1])?;
+                }
+                // The rename carries a new child's foreign key along.
+                sqlite::Statement::CreateTable(_) if new_table == Some(&names[1]) => {
+                    let is_parent = |tokens: &[Token], at: usize| {
+                        tokens[..at].last().is_some_and(|last| last.is_word("references"))
+                    };
+                    let create = verbatim(&text::renamed_where(&statement.sql, &names[1], &names[0], is_parent));
+                    parts.postpone(&statement.with_sql(Engine::Sqlite, &create), &names, catalog)?;
                 }
                 _ => parts.postpone(statement, &names, catalog)?,
             }

@@ -7,8 +7,9 @@ use crate::name::{joined, quote, quoted_list};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::ConstraintKind::{Check, ForeignKey, PrimaryKey, Unique};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
+use lockstep_sql::Kind;
 use lockstep_sql::sqlite::column::read_value;
-use lockstep_sql::sqlite::object::CreateIndex;
+use lockstep_sql::sqlite::object::{CreateIndex, IndexKey};
 use lockstep_sql::sqlite::references::References;
 use lockstep_sql::sqlite::text::{self, includes};
 use lockstep_sql::token::{Reader, verbatim};
@@ -19,6 +20,12 @@ pub(crate) fn is_constant(default: &str) -> bool {
     let mut reader = Reader::new(&tokens);
     let mut value = reader.group().filter(|_| reader.is_empty()).unwrap_or(Reader::new(&tokens));
     read_value(&mut value).is_some_and(|value| !is_clock(&value)) && value.is_empty()
+}
+
+/// True for a string, a number or a boolean.
+pub(crate) fn is_literal(expression: &str) -> bool {
+    let [only] = &text::tokens(expression)[..] else { return false };
+    matches!(only.kind, Kind::Text | Kind::Number) || only.is_word("true") || only.is_word("false")
 }
 
 /// True for CURRENT_TIMESTAMP and its kin.
@@ -55,6 +62,24 @@ pub(crate) fn column_of<'a>(table: &'a Table, name: &str) -> Option<&'a Column> 
 /// The columns of each constraint of a kind.
 pub(crate) fn keys(table: &Table, kind: ConstraintKind) -> impl Iterator<Item = &Vec<String>> {
     table.constraints.values().filter(move |key| key.kind == kind).map(|key| &key.columns)
+}
+
+/// The columns of an index's key, unless it has an expression or a collation.
+pub(crate) fn plain_columns(key: &IndexKey) -> Option<Vec<String>> {
+    key.terms.iter().map(|term| if let [column] = &term[..] { column.name() } else { None }).collect()
+}
+
+/// The columns of a unique index that does what a UNIQUE constraint does.
+pub(crate) fn unique_columns(index: &Index) -> Option<Vec<String>> {
+    let key = CreateIndex::of(&index.definition)?.key;
+    plain_columns(&key).filter(|_| index.unique && key.condition.is_none())
+}
+
+/// True when a constraint or an index makes exactly these columns unique.
+pub(crate) fn has_key(table: &Table, columns: &[String]) -> bool {
+    let declared = keys(table, PrimaryKey).chain(keys(table, Unique)).cloned();
+    let mut all = declared.chain(table.indexes.values().filter_map(unique_columns));
+    all.any(|key| key.len() == columns.len() && key.iter().all(|column| includes(columns, column)))
 }
 
 /// Writes a CREATE TABLE.
@@ -141,6 +166,17 @@ fn write_constraint(constraint: &Constraint) -> Result<String, Refused> {
     })
 }
 
+/// A constraint as a message names it. The catalog has no names for them.
+pub(crate) fn shown(constraint: &Constraint) -> String {
+    let columns = constraint.columns.join(", ");
+    match constraint.kind {
+        PrimaryKey => format!("PRIMARY KEY ({columns})"),
+        Unique => format!("UNIQUE ({columns})"),
+        Check => format!("CHECK {}", text::executable(&constraint.definition)),
+        _ => format!("the foreign key on {columns}"),
+    }
+}
+
 /// The foreign keys that point at a table, its own too, each with the table that has it.
 pub(crate) fn keys_to<'a>(
     catalog: &'a Catalog,
@@ -191,6 +227,16 @@ impl Affinity {
             () if has(&["real", "floa", "doub"]) => Self::Real,
             () => Self::Numeric,
         }
+    }
+}
+
+/// True when the old column stores the values of the new one unchanged. INTEGER and NUMERIC differ only in a CAST, and TEXT converts
+/// nothing but numbers.
+pub(crate) fn can_stand_in(old: &Column, new: &Column) -> bool {
+    match (Affinity::of(old), Affinity::of(new)) {
+        (Affinity::Integer, Affinity::Numeric) | (Affinity::Numeric, Affinity::Integer) => true,
+        (Affinity::Text, Affinity::Blob) => !new.data_type.is_empty(),
+        (old, new) => old == new,
     }
 }
 

@@ -1,14 +1,15 @@
 //! The definition that a table has while both releases run: it takes the writes of both, and has the columns of both.
 
+use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::definition::{
-    Affinity, column_of, default_of, is_mandatory, placeholder, primary_key,
+    can_stand_in, column_of, default_of, is_literal, is_mandatory, placeholder, primary_key,
 };
 use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_sql::sqlite::references::References;
 use lockstep_sql::sqlite::text::{self, includes, uses};
 
-/// `None` if no definition serves both: the key, an option, an affinity or a generated column changes.
+/// `None` if no definition serves both: the key, an option, the storage of a column or a generated column changes.
 pub(crate) fn between(old: &Table, new: &Table) -> Option<Table> {
     let key = |table: &Table| primary_key(table).map(|key| key.join(",").to_lowercase());
     if key(old) != key(new) || old.options != new.options {
@@ -36,7 +37,7 @@ pub(crate) fn between(old: &Table, new: &Table) -> Option<Table> {
 
 fn shared(old: &Column, new: &Column) -> Option<Column> {
     let expression = |column: &Column| column.generated.as_deref().map(|sql| text::executable(sql).to_lowercase());
-    (Affinity::of(old) == Affinity::of(new) && expression(old) == expression(new)).then(|| Column {
+    (can_stand_in(old, new) && expression(old) == expression(new)).then(|| Column {
         nullable: old.nullable || new.nullable,
         default: new.default.clone().or(old.default.clone()),
         options: new.options.clone(),
@@ -46,15 +47,32 @@ fn shared(old: &Column, new: &Column) -> Option<Column> {
 
 /// The new release leaves it out. The old one gets a value where its type has one that says nothing, and no constraint minds.
 fn optional(table: &Table, column: &Column) -> Column {
-    let constrains = |constraint: &Constraint| {
-        includes(&constraint.columns, &column.name) || uses(&constraint.definition, &column.name)
-    };
-    let is_constrained = table.constraints.values().any(constrains)
-        || table.indexes.values().any(|index| index.unique && uses(&index.definition, &column.name));
-    match placeholder(column).filter(|_| !is_constrained) {
+    match placeholder(column).filter(|_| !is_constrained(table, column)) {
         _ if !is_mandatory(column) => column.clone(),
         Some(value) => Column { default: Some(value.to_owned()), ..column.clone() },
         None => Column { nullable: true, ..column.clone() },
+    }
+}
+
+fn is_constrained(table: &Table, column: &Column) -> bool {
+    let constrains = |constraint: &Constraint| {
+        includes(&constraint.columns, &column.name) || uses(&constraint.definition, &column.name)
+    };
+    table.constraints.values().any(constrains)
+        || table.indexes.values().any(|index| index.unique && uses(&index.definition, &column.name))
+}
+
+/// Where a rebuild gives a new required column one constant, the old release's later rows get that too.
+pub(crate) fn default_to_constants(interim: &mut Table, [old, new]: [&Table; 2], values: &[Value]) {
+    for column in interim.columns.iter_mut().filter(|column| column_of(old, &column.name).is_none()) {
+        if let Some(Value { expression, .. }) =
+            values.iter().find(|value| value.column.eq_ignore_ascii_case(&column.name))
+            && is_literal(expression)
+            && column_of(new, &column.name).is_some_and(is_mandatory)
+            && !is_constrained(new, column)
+        {
+            (column.nullable, column.default) = (false, Some(expression.clone()));
+        }
     }
 }
 

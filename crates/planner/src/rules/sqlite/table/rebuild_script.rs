@@ -240,23 +240,20 @@ impl<'a> Sequence<'a> {
         let triggers = found.table.triggers.keys().filter(|name| named(&becomes.triggers, name).is_none());
         let indexes =
             found.table.indexes.keys().filter(|name| named(&becomes.indexes, name).is_none() && !is_helper(name));
-        let lost =
-            triggers.map(|name| format!("trigger {name}")).chain(indexes.map(|name| format!("index {name}")));
+        let lost = triggers.map(|name| ("trigger", name)).chain(indexes.map(|name| ("index", name)));
         let drafts = on(found, steps).touching([&self.interim]).instead_of(LOCK.rewriting(found, found.rows));
         let drafts =
             drafts.with_hazard(hazard!(TakenTogether { count: self.length })).with_hazards(redefinition.hazards());
         let is_added =
-            |column: &&str| rule.catalog.is_column_created_here(&found.name, &column.to_ascii_lowercase());
-        let unfilled = redefinition.required_as_they_are().filter(is_added);
-        let mut drafts = drafts
-            .with_hazards(unfilled.map(|column| hazard!(RequiredLater { column: found.display_name(column) })));
+            |column: &str| rule.catalog.is_column_created_here(&found.name, &column.to_ascii_lowercase());
+        let mut drafts = drafts.with_hazards(redefinition.late_nulls(is_added));
         for (name, index) in redefinition.early_unique_indexes() {
             drafts = found.with_unique_key(drafts, name, &index.key);
         }
         let drafts = drafts.with_hazards(
             redefinition.lost_columns().filter_map(|column| values_lost(rule.catalog, found, column)),
         );
-        all.append(drafts.with_hazards(lost.map(|what| hazard!(GoesWithOldTable { what }))));
+        all.append(drafts.with_hazards(lost.map(|(kind, name)| hazard!(GoesWithOldTable { kind, name }))));
         for column in becomes.columns.iter().filter(|column| found.column(&column.name).is_err()) {
             rule.catalog.create_column(&found.name, &column.name.to_ascii_lowercase());
         }

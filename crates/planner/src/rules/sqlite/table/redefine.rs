@@ -5,7 +5,8 @@ use crate::name::{is_helper, own, quote, quoted_list};
 use crate::rules::sqlite::dialect::TableInfo;
 use crate::rules::sqlite::table::copy::{self, Copy, Value};
 use crate::rules::sqlite::table::definition::{
-    self, Affinity, belongings, column_of, is_mandatory, is_row_id, write_table,
+    self, Affinity, belongings, can_stand_in, column_of, has_key, is_mandatory, is_row_id, unique_columns,
+    write_table,
 };
 use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
 use crate::rules::sqlite::table::interim::{acts_on_delete, only_clears};
@@ -13,12 +14,10 @@ use crate::rules::strategy::shadow_column;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
 use lockstep_core::step::{Assertion, ClientRequirement, Phase};
-use lockstep_sql::Kind;
 use lockstep_sql::sqlite::object::CreateIndex;
 use lockstep_sql::sqlite::references::References;
 use lockstep_sql::sqlite::text::{self, tokens};
-use lockstep_sql::token::Reader;
-use std::collections::BTreeSet;
+use lockstep_sql::token::{Reader, Token};
 
 /// What a table becomes.
 pub(crate) struct Redefinition<'a> {
@@ -80,49 +79,71 @@ impl Redefinition<'_> {
     /// What the keys of one definition mean for the release that knows the other.
     pub(crate) fn hazards(&self) -> Vec<Hazard> {
         let (old, new) = (&self.found.table, self.becomes);
-        let unique = |table: &Table| {
-            let indexes = table.indexes.iter().filter(|(name, index)| index.unique && !is_helper(name));
-            let keys = [ConstraintKind::PrimaryKey, ConstraintKind::Unique]
-                .into_iter()
-                .flat_map(|kind| definition::keys(table, kind));
-            let keys = keys.map(|key| format!("UNIQUE ({})", key.join(", ")));
-            BTreeSet::from_iter(keys.chain(indexes.map(|(name, _)| name.clone())))
-        };
-        let lost = Vec::from_iter(unique(old).difference(&unique(new)).cloned());
+        let lost = self.lost_keys();
         let may_be_late = !(self.is_harmless() && self.is_needed());
         let stays = (may_be_late && !lost.is_empty()).then_some(Hazard::UniqueUntilDropped);
         if !self.is_harmless() {
-            return Vec::from_iter(stays);
+            return stays.into_iter().chain(self.late_types()).collect();
         }
         let changes_collation = self.changes_collation();
-        let key_name = |key: &Constraint| format!("the foreign key on {}", key.columns.join(", "));
         let started = Vec::from_iter(self.new_actions().filter(|key| !self.spares_old_release(key)));
         let is_replaced = |key: &Constraint| started.iter().any(|new| new.columns == key.columns);
-        let stopped =
-            new_constraints(new, old).filter(|key| acts_on_delete(key) && !is_replaced(key)).map(key_name);
+        let stopped = new_constraints(new, old)
+            .filter(|key| acts_on_delete(key) && !is_replaced(key))
+            .map(definition::shown);
         let start = |key: &&Constraint| {
             let References { parent, on_delete, .. } = References::of(key)?;
             Some(hazard!(KeyActionStarts {
-                name: key_name(key),
+                name: definition::shown(key),
                 table: self.found,
                 parent,
                 action: on_delete.to_uppercase()
             }))
         };
-        let is_derived = |value: &&Value| {
-            column_of(old, &value.column).is_none()
-                && old.columns.iter().any(|source| text::uses(&value.expression, &source.name))
-        };
-        let derived = self.values.iter().filter(is_derived).map(|value| self.found.display_name(&value.column));
         (lost.iter().map(|name| hazard!(OnConflictFails { name })))
             .chain(stopped.map(|name| hazard!(KeyActionsStop { name })))
             .chain(started.iter().filter_map(start))
-            .chain(derived.map(|column| hazard!(UpdatesNotFollowed { column })))
+            .chain(self.values.iter().filter_map(|value| self.missed_rows(value)))
             .chain(
                 changes_collation.then(|| hazard!(DuplicatesFail { key: format!("a new key of {}", self.found) })),
             )
             .chain(stays)
             .collect()
+    }
+
+    /// The unique keys and indexes that the new definition has in no form.
+    fn lost_keys(&self) -> Vec<String> {
+        let (old, new) = (&self.found.table, self.becomes);
+        let declared =
+            definition::keys(old, ConstraintKind::PrimaryKey).chain(definition::keys(old, ConstraintKind::Unique));
+        let is_lost = |(name, index): &(&String, &Index)| {
+            let stays = new.indexes.get(*name).is_some_and(|now| now.unique)
+                || unique_columns(index).is_some_and(|key| has_key(new, &key));
+            index.unique && !is_helper(name) && !stays
+        };
+        let keys = declared.filter(|key| !has_key(new, key)).map(|key| format!("UNIQUE ({})", key.join(", ")));
+        keys.chain(old.indexes.iter().filter(is_lost).map(|(name, _)| name.clone())).collect()
+    }
+
+    /// The copy gives a new column a value that the old release's later rows do not get.
+    fn missed_rows(&self, Value { column, expression }: &Value) -> Option<Hazard> {
+        let new = column_of(self.becomes, column).filter(|_| self.found.column(column).is_err())?;
+        let column = self.found.display_name(column);
+        match definition::is_literal(expression) {
+            _ if is_same_value(expression, &definition::default_of(new)) => None,
+            true => Some(hazard!(OldRowsKeepDefault { column })),
+            false => Some(hazard!(UpdatesNotFollowed { column })),
+        }
+    }
+
+    /// Some drivers decode a value by its column's declared type.
+    fn late_types(&self) -> impl Iterator<Item = Hazard> {
+        self.found.table.columns.iter().filter_map(|old| {
+            let new = column_of(self.becomes, &old.name)?;
+            let column = self.found.display_name(&old.name);
+            (Affinity::of(old) != Affinity::of(new) && !self.is_needed())
+                .then(|| hazard!(DeclaredTypeStays { column, from: old.data_type, to: new.data_type }))
+        })
     }
 
     /// The new unique indexes that also bind the old release.
@@ -131,9 +152,17 @@ impl Redefinition<'_> {
         early.filter_map(|(name, index)| Some((name, CreateIndex::of(&index.definition)?)))
     }
 
-    /// The columns that become NOT NULL, with nothing in the place of a NULL.
-    pub(crate) fn required_as_they_are(&self) -> impl Iterator<Item = &str> {
-        self.must_be_filled().map(|(column, _)| column).filter(|column| self.is_copied(column))
+    /// The old release leaves a new column without a default NULL, although it becomes NOT NULL here.
+    pub(crate) fn late_nulls(&self, is_added: impl Fn(&str) -> bool) -> impl Iterator<Item = Hazard> {
+        self.must_be_filled().filter_map(move |(name, _)| {
+            self.found.column(name).ok().filter(|old| is_added(name) && old.nullable && old.default.is_none())?;
+            let column = self.found.display_name(name);
+            Some(if self.is_copied(name) {
+                hazard!(RequiredLater { column })
+            } else {
+                hazard!(NullUntilRefilled { column })
+            })
+        })
     }
 
     /// The columns whose values the copy neither takes over nor converts in place.
@@ -186,7 +215,7 @@ impl Redefinition<'_> {
                 && column_of(new, &column.name).is_some_and(|now| now.nullable && !is_row_id(new, now))
         };
         let columns = old.columns.iter().filter(allows_null).map(|column| format!("{} NOT NULL", column.name));
-        let constraints = old.constraints.values().filter(|one| !is_implied(one, new)).map(Constraint::describe);
+        let constraints = old.constraints.values().filter(|one| !is_implied(one, new)).map(definition::shown);
         let options = old.options.keys().filter(|option| !new.options.contains_key(*option)).cloned();
         columns.chain(constraints).chain(options).collect()
     }
@@ -209,7 +238,9 @@ impl Redefinition<'_> {
     fn is_harmless(&self) -> bool {
         let is_same = |column: &Column| {
             let now = column_of(self.becomes, &column.name).filter(|now| now.data_type == column.data_type);
-            now.is_some_and(|now| now.generated.is_some() == column.generated.is_some()) && self.is_kept(column)
+            let keeps_default = |now: &&Column| definition::default_of(column) == "NULL" || now.default.is_some();
+            now.filter(keeps_default).is_some_and(|now| now.generated.is_some() == column.generated.is_some())
+                && self.is_kept(column)
         };
         let is_optional = |column: &Column| self.found.column(&column.name).is_ok() || !is_mandatory(column);
         self.tighter().is_empty()
@@ -223,7 +254,8 @@ impl Redefinition<'_> {
             let Some(new) = column_of(self.becomes, &old.name) else { return is_mandatory(old) };
             let is_converted = self.value_of(&old.name).is_some_and(|value| !keeps_values(value, &old.name));
             let is_looser = (new.nullable && !old.nullable) || (is_mandatory(old) && !is_mandatory(new));
-            Affinity::of(old) != Affinity::of(new)
+            !can_stand_in(old, new)
+                || (is_row_id(self.becomes, new) && Affinity::of(old) != Affinity::Integer)
                 || is_converted
                 || (is_looser && !is_row_id(&self.found.table, old))
         };
@@ -279,13 +311,11 @@ impl Redefinition<'_> {
     }
 
     fn changes_default(&self) -> bool {
-        let value = |column: &Column| {
-            let parts = tokens(&definition::default_of(column))
-                .into_iter()
-                .filter(|part| !part.is_symbol("(") && !part.is_symbol(")"));
-            Vec::from_iter(parts.map(|part| if part.is_name() { part.value.to_lowercase() } else { part.value }))
+        let is_other = |new: &Column| {
+            self.found
+                .column(&new.name)
+                .is_ok_and(|old| !is_same_value(&definition::default_of(old), &definition::default_of(new)))
         };
-        let is_other = |new: &Column| self.found.column(&new.name).is_ok_and(|old| value(old) != value(new));
         self.becomes.columns.iter().filter(|new| new.default.is_some()).any(is_other)
     }
 
@@ -319,7 +349,7 @@ impl Redefinition<'_> {
         checks.filter(can_be_asked).map(move |check| {
             let condition = text::executable(&check.definition);
             let query = format!("SELECT {} FROM {} WHERE NOT ({condition})", quoted_list(key), quote(name));
-            assertion(format!("every row of {name} passes {}", check.describe()), query)
+            assertion(format!("every row of {name} passes {}", definition::shown(check)), query)
         })
     }
 
@@ -329,7 +359,7 @@ impl Redefinition<'_> {
             |constraint: &&Constraint| !self.spares_old_release(constraint) && !acts_on_delete(constraint);
         let constraints =
             self.becomes.constraints.values().filter(|one| !is_implied(one, &self.found.table)).filter(binds_them);
-        let mut tighter = Vec::from_iter(constraints.map(Constraint::describe));
+        let mut tighter = Vec::from_iter(constraints.map(definition::shown));
         tighter.extend(self.must_be_filled().map(|(column, _)| format!("{column} NOT NULL")));
         let is_strict = |table: &Table| table.options.contains_key("strict");
         tighter.extend((is_strict(self.becomes) && !is_strict(&self.found.table)).then(|| "strict".to_owned()));
@@ -345,11 +375,21 @@ impl Redefinition<'_> {
             let is_default = column.default.is_some() && value == format!("({})", definition::default_of(column));
             let source = old.columns.iter().find(|source| text::is_column(value, &source.name));
             let may_be_null = source.is_none_or(|source| source.nullable && !is_row_id(old, source));
-            let is_literal =
-                matches!(&tokens(value)[..], [only] if matches!(only.kind, Kind::Text | Kind::Number));
-            (may_be_null && !is_default && !is_literal).then_some((column.name.as_str(), value))
+            (may_be_null && !is_default && !definition::is_literal(value)).then_some((column.name.as_str(), value))
         })
     }
+}
+
+/// True when two expressions differ at most in brackets, in the case of words, and in how they write a boolean.
+fn is_same_value(one: &str, other: &str) -> bool {
+    let word = |token: Token| match token.text.to_lowercase().as_str() {
+        "(" | ")" => None,
+        "false" => Some("0".to_owned()),
+        "true" => Some("1".to_owned()),
+        _ if token.is_name() => Some(token.value.to_lowercase()),
+        _ => Some(token.value),
+    };
+    tokens(one).into_iter().filter_map(word).eq(tokens(other).into_iter().filter_map(word))
 }
 
 /// The statements by which a copy with the definition `table` replaces its original.
