@@ -6,6 +6,8 @@ use super::printed;
 use super::sql::{literal, quote};
 use crate::blueprint::{Access, Blueprint, Object};
 use crate::error::Error;
+use lockstep_core::Engine;
+use lockstep_sql::token::{Reader, tokens};
 use mysql_async::prelude::Queryable as _;
 use mysql_async::{Conn, Row};
 
@@ -75,6 +77,7 @@ pub(super) async fn read(server: &Server, extent: Extent) -> Result<Blueprint, E
                 "TRIGGER" => {
                     let portable = printed::create_trigger(server, &mut connection, &name).await?;
                     let portable = without_definer(portable.as_ref().unwrap_or(&printed));
+                    let portable = with_plain_head(&portable, &name, &table).unwrap_or(portable);
                     match printed.split_once(" TRIGGER ").filter(|_| extent == Extent::Everything) {
                         Some((with_definer, _)) => portable.replacen("CREATE", with_definer, 1),
                         None => portable,
@@ -139,6 +142,20 @@ fn without_state(table: &str) -> String {
     let Some(number) = engine.map(|length| options + length) else { return table.to_owned() };
     let after = table[number + NUMBER.len()..].trim_start_matches(|character: char| character.is_ascii_digit());
     format!("{}{after}", &table[..number])
+}
+
+/// MariaDB keeps the head of a trigger as it was written, and a step spells it in its own way.
+fn with_plain_head(create: &str, name: &str, table: &str) -> Option<String> {
+    let tokens = tokens(Engine::Mariadb, create);
+    let head = Reader::new(&tokens).take_until(&["on"]).rest;
+    let timing = head.iter().rposition(|token| token.is_word("before") || token.is_word("after"))?;
+    let when = Vec::from_iter(head[timing..].iter().map(|token| token.text.to_ascii_uppercase())).join(" ");
+    let pieces = lockstep_sql::pieces(Engine::Mariadb, create).map(|piece| piece.text);
+    let rest = pieces
+        .skip_while(|text| !text.eq_ignore_ascii_case("each"))
+        .skip_while(|text| !text.eq_ignore_ascii_case("row"));
+    let body = String::from_iter(rest.skip(1));
+    Some(format!("CREATE TRIGGER {} {when} ON {} FOR EACH ROW {}", quote(name), quote(table), body.trim_start()))
 }
 
 #[cfg(test)]

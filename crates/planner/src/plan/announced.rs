@@ -3,6 +3,7 @@
 use super::{Explained, Plan};
 use crate::bookkeeping;
 use crate::draft::EVERYTHING;
+use crate::name::{bare, has_word};
 use crate::script::Directive;
 use crate::wording::Hazard;
 use lockstep_core::comparison::{Difference, Effect, Release};
@@ -97,7 +98,12 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
         | H::HiddenColumnBreaksInsert { .. } => reach(old(&[ApplicationFails]), Own),
 
         // An old rule or type still holds for the new release.
-        H::UniqueUntilDropped | H::DefaultStays { .. } => reach(new(&[Fails, WritesDiffer]), Own),
+        H::DefaultStays { column, .. } => {
+            let omits_it =
+                difference.statement.starts_with("INSERT") && !has_word(&difference.statement, bare(column));
+            reach(new(&[Fails, WritesDiffer]) && omits_it, Own)
+        }
+        H::UniqueUntilDropped => reach(new(&[Fails, WritesDiffer]), Own),
         H::ActsWhileHidden { .. } => reach(new(&[Fails, WritesDiffer]), Anywhere),
         H::WiderAfterSwap { .. }
         | H::WiderAfterDrop { .. }

@@ -353,9 +353,10 @@ impl<'a> Operation<'a> {
                     && !self.replaces(table)
                     && !copies(table)
             }
-            // Without a trigger, the DELETE would meet rows that are not filled yet.
+            // Unless a trigger fills each row from its own values, the DELETE would meet rows that are not filled yet.
             Finish::Fill { table, .. } if self.access.only_deletes && writes("rows", table, "") => {
                 earlier.early.iter().any(|placed| placed.draft.step.is_scaffolding)
+                    && earlier.drafts.touches.iter().all(|touched| touched == table)
                     && !earlier.late.iter().any(|placed| placed.draft.step.phase == Phase::Backfill)
             }
             Finish::Fill { table, columns } => {

@@ -1,49 +1,138 @@
-//! A column that both releases use has one default and one type at a time. The old release gets the new default, and until the finish
-//! the new release gets the old precision, and a default that the files drop.
+//! A table that both releases use has one definition at a time. Whatever the rules do, comparing the catalogs before and after an upgrade
+//! shows the defaults, precisions, collations and triggers that one release gets from the other.
 
 use super::arrange;
 use super::operation::waits_for_clients;
 use crate::catalog::Catalog;
+use crate::catalog::column::Attributes;
 use crate::draft::{Drafted, Drafts};
-use crate::name::has_word;
+use crate::name::{bare, first_word, has_word, is_same};
+use crate::rules::placeholder;
+use crate::rules::rewrite::edit::{ColumnEdit, Edit};
+use crate::script::Statement;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
-use lockstep_core::schema::Column;
+use lockstep_core::schema::{Column, Table};
 use lockstep_sql::token::{Token, tokens};
 use lockstep_sql::{Kind, unquoted};
 
 /// Names each such effect of an upgrade, at the last statement that causes it.
 pub(super) fn warn(engine: Engine, drafted: &mut Drafted<'_>, before: &Catalog, after: &Catalog) {
-    for (table, known) in &before.schema.tables {
-        let Some(changed) = after.schema.tables.get(table).filter(|changed| *changed != known) else { continue };
-        let mut own = Vec::from_iter(
-            drafted
-                .iter_mut()
-                .filter(|(statement, drafts)| statement.is_of_upgrade() && drafts.touches.contains(table)),
-        );
-        for old in &known.columns {
-            let Some(new) = changed.columns.iter().find(|new| new.name == old.name) else { continue };
-            let column = format!("{table}.{}", old.name);
-            let sets_default = |sql: &str| has_word(sql, "default") && has_word(sql, &old.name);
-            if let Some([from, to]) = changed_default(engine, old, new)
-                && let Some((_, drafts)) = own.iter_mut().rfind(|(statement, _)| sets_default(&statement.sql))
+    for (table, old) in
+        before.schema.tables.iter().filter(|(table, old)| after.schema.tables.get(*table) != Some(old))
+    {
+        let Some((last_name, new)) =
+            after.schema.tables.get_key_value(table).or_else(|| renamed(drafted, table, before, after))
+        else {
+            continue;
+        };
+        let is_own = |touched: &String| touched == table || touched == last_name;
+        let touches_table = |drafts: &Drafts| {
+            drafts.touches.iter().chain(drafts.steps.iter().flat_map(|draft| &draft.step.targets)).any(is_own)
+        };
+        let statements =
+            drafted.iter_mut().filter(|(statement, drafts)| statement.is_of_upgrade() && touches_table(drafts));
+        let mut shared = SharedTable {
+            engine,
+            table,
+            last_name,
+            statements: statements.map(|(statement, drafts)| (*statement, drafts)).collect(),
+        };
+        old.columns.iter().for_each(|column| shared.compare_column(column, new));
+        shared.compare_triggers(old, new);
+    }
+}
+
+/// The table that the statements rename this one to.
+fn renamed<'a>(
+    drafted: &Drafted<'_>,
+    table: &String,
+    before: &Catalog,
+    after: &'a Catalog,
+) -> Option<(&'a String, &'a Table)> {
+    let renames = drafted
+        .iter()
+        .filter(|(statement, drafts)| drafts.touches.contains(table) && has_word(&statement.sql, "rename"));
+    let mut names = renames
+        .flat_map(|(statement, drafts)| drafts.touches.iter().filter(|name| has_word(&statement.sql, bare(name))));
+    names.find_map(|name| {
+        after.schema.tables.get_key_value(name).filter(|_| !before.schema.tables.contains_key(name))
+    })
+}
+
+struct SharedTable<'a> {
+    engine: Engine,
+    table: &'a str,
+    last_name: &'a str,
+    /// Those that touch it.
+    statements: Vec<(&'a Statement, &'a mut Drafts)>,
+}
+
+impl SharedTable<'_> {
+    fn compare_column(&mut self, old: &Column, changed: &Table) {
+        let (engine, column) = (self.engine, format!("{}.{}", self.table, old.name));
+        let find = |name: &str| changed.columns.iter().find(|new| is_same(engine, &new.name, name));
+        let Some(new) = find(&old.name).or_else(|| find(self.last_name_of(&old.name))) else { return };
+        let names_it = |sql: &str| has_word(sql, &old.name) || has_word(sql, &new.name);
+
+        if let Some([from, to]) = changed_default(engine, old, new) {
+            let sets_default = |sql: &str| has_word(sql, "default") || has_word(sql, "enum");
+            self.warn(hazard!(DefaultChanges { column, from, to }), |sql, _| names_it(sql) && sets_default(sql));
+        }
+        if let Some(default) = dropped_default(engine, old, new) {
+            self.warn(hazard!(DefaultStays { column, default }), |sql, drafts| {
+                names_it(sql) && drafts.steps.iter().any(waits_for_clients)
+            });
+        }
+        if let [Some(from), Some(to)] = [old, new].map(|column| fraction_digits(engine, &column.data_type))
+            && from < to
+        {
+            self.warn(hazard!(RoundedUntilFinish { column, data_type: old.data_type }), |_, drafts| {
+                swaps_after_deployment(drafts, &old.name)
+            });
+        }
+
+        let [one, other] = [old, new].map(Attributes::of);
+        if one.on_update.is_some() != other.on_update.is_some() {
+            self.warn(hazard!(DefinitionShared { what: format!("ON UPDATE of {column}") }), |sql, _| {
+                names_it(sql)
+            });
+        }
+        let collation = |attributes: &Attributes<'_>| attributes.collation.map(|name| bare(name).to_lowercase());
+        if collation(&one) != collation(&other) {
+            self.warn(hazard!(DefinitionShared { what: format!("the collation of {column}") }), |sql, _| {
+                names_it(sql)
+            });
+        }
+    }
+
+    fn compare_triggers(&mut self, old: &Table, new: &Table) {
+        for name in old.triggers.keys().filter(|name| !new.triggers.contains_key(*name)) {
+            self.warn(
+                hazard!(DefinitionShared { what: format!("trigger {name} of {}", self.table) }),
+                |sql, _| has_word(sql, name) && first_word(sql) == "drop",
+            );
+        }
+    }
+
+    fn last_name_of<'s>(&'s self, column: &'s str) -> &'s str {
+        let renames = self.statements.iter().flat_map(|(statement, _)| Edit::renames(statement));
+        renames.fold(column, |name, Edit { table, change }| match change {
+            ColumnEdit::Rename { from, to }
+                if is_same(self.engine, from, name)
+                    && [self.table, self.last_name].iter().any(|own| bare(own).eq_ignore_ascii_case(table)) =>
             {
-                drafts.warn(hazard!(DefaultChanges { column, from, to }));
+                to
             }
-            if let Some(default) = dropped_default(engine, old, new)
-                && let Some((_, drafts)) = own.iter_mut().rfind(|(statement, drafts)| {
-                    has_word(&statement.sql, &old.name) && drafts.steps.iter().any(waits_for_clients)
-                })
-            {
-                drafts.warn(hazard!(DefaultStays { column, default }));
-            }
-            if let [Some(from), Some(to)] = [old, new].map(|column| fraction_digits(engine, &column.data_type))
-                && from < to
-                && let Some((_, drafts)) =
-                    own.iter_mut().rfind(|(_, drafts)| swaps_after_deployment(drafts, &old.name))
-            {
-                drafts.warn(hazard!(RoundedUntilFinish { column, data_type: old.data_type }));
-            }
+            _ => name,
+        })
+    }
+
+    fn warn(&mut self, hazard: Hazard, is_cause: impl Fn(&str, &Drafts) -> bool) {
+        if let Some((_, drafts)) =
+            self.statements.iter_mut().rfind(|(statement, drafts)| is_cause(&statement.sql, drafts))
+        {
+            drafts.warn(hazard);
         }
     }
 }
@@ -78,9 +167,16 @@ fn fraction_digits(engine: Engine, data_type: &str) -> Option<i32> {
 }
 
 /// Both defaults, if they differ and the running release can omit the column.
-fn changed_default<'a>(engine: Engine, old: &'a Column, new: &'a Column) -> Option<[&'a str; 2]> {
-    let (from, to) = (old.default.as_deref().or(old.nullable.then_some("NULL"))?, new.default.as_deref()?);
-    (normalized(engine, from) != normalized(engine, to)).then_some([from, to])
+fn changed_default(engine: Engine, old: &Column, new: &Column) -> Option<[String; 2]> {
+    // MySQL gives a required enum its first label.
+    let default = |column: &Column| {
+        column
+            .default
+            .clone()
+            .or_else(|| placeholder(engine, column).filter(|_| column.data_type.starts_with("enum(")))
+    };
+    let (from, to) = (default(old).or(old.nullable.then(|| "NULL".to_owned()))?, default(new)?);
+    (normalized(engine, &from) != normalized(engine, &to)).then_some([from, to])
 }
 
 /// The old default, if the new release expects NULL in its place.
@@ -98,7 +194,7 @@ pub(super) fn normalized(engine: Engine, default: &str) -> String {
         is_in_cast = token.is_symbol(":") || (is_in_cast && is_of_type);
         let word = match (token.kind, token.value.to_lowercase().as_str()) {
             _ if is_in_cast => return None,
-            (Kind::Text | Kind::Name, _) => unquoted(&token.text),
+            (Kind::Text | Kind::Name, _) => unquoted(&token.text).trim_end_matches(" 00:00:00").to_owned(),
             (_, "(" | ")" | "_utf8mb4") => return None,
             (_, "false") => "0".to_owned(),
             (_, "true") => "1".to_owned(),

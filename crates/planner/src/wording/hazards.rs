@@ -34,8 +34,10 @@ messages! {
     DeclaredTypeStays { column, from, to }: "{column} stays {from} until the finish, and the new release expects {to}: its driver must \
          not decode by the declared type, and a text column turns numbers into text";
     DefaultChanges { column, from, to }:
-        "both releases share the default of {column}: rows that the running release inserts can get {to} instead of {from}";
+        "both releases share the default of {column}, which changes from {from} to {to}: one release's new rows get the other's default";
     DefaultStays { column, default }: "until the finish, rows that the new release inserts without {column} get {default} instead of NULL";
+    DefinitionShared { what }: "both releases share {what}: before this step the new release gets the old behaviour, and after it the \
+         old release gets the new one";
     DuplicatesFail { key }: "from here on, a write fails if it makes two rows equal in {key}";
     FillLeavesNull { column, expression }: "where `{expression}` gives NULL or an error, a client's write succeeds without \
          setting {column}, and a row that is left with NULL stops the change: cover such rows with COALESCE or CASE";

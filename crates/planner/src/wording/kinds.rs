@@ -48,6 +48,7 @@ impl Hazard {
             | Self::DefaultChanges { .. }
             | Self::DefaultComesLate { .. }
             | Self::DefaultStays { .. }
+            | Self::DefinitionShared { .. }
             | Self::DuplicatesFail { .. }
             | Self::EventRuns { .. }
             | Self::ExplicitNullLost { .. }
@@ -238,12 +239,13 @@ impl Hazard {
         let of = |heading, object: &str| Some(Summary { heading, object: object.to_owned() });
         match self {
             Self::ActsWhileHidden { name } => of("until the drop, writes are still subject to", name),
-            Self::DefaultChanges { column, to, .. } => {
-                of("the running release's new rows can get the new default of", &format!("{column} ({to})"))
+            Self::DefaultChanges { column, from, to } => {
+                of("one release's new rows get the other's default of", &format!("{column} ({from} to {to})"))
             }
             Self::DefaultStays { column, default } => {
                 of("the new release's rows get the old default, not NULL, in", &format!("{column} ({default})"))
             }
+            Self::DefinitionShared { what } => of("both releases must work before and after the change to", what),
             Self::DuplicatesFail { key } => {
                 of("the running release's writes fail if they make a duplicate in", key)
             }

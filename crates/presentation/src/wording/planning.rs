@@ -1,8 +1,7 @@
 //! Why files cannot be submitted or a release cannot be rolled back, and the ways on.
 
 pub const ACCEPT_RELEASE_DIFFERENCES: &str = "if neither release depends on that, --accept-differences submits it";
-pub const ACCEPT_SCHEMA_DIFFERENCES: &str =
-    "if the differences are harmless, `lockstep change apply --accept-differences` submits it";
+pub const ACCEPT_SCHEMA_DIFFERENCES: &str = "if the differences are harmless, --accept-differences submits it";
 pub const APPLY_WITH_PAUSE: &str =
     "or stop the old release before you start the new one, and leave out --until-usable";
 pub const APPROVAL_BY_PLAN: &str = "its plan asks for an approval";

@@ -33,7 +33,7 @@ pub(crate) fn is_self_contained(statement: &Statement, earlier: &[Statement], ca
     let is_code = matches!(
         statement.parsed(),
         Some(sql::Statement::Do { .. } | sql::Statement::Query(Query::Value(_) | Query::Select))
-    );
+    ) || name::first_word(&statement.sql) == "call";
     if !is_code || !statement.directives.is_empty() {
         return false;
     }

@@ -33,6 +33,23 @@ impl<'a> Edit<'a> {
         }
     }
 
+    /// The renames of columns among all that a statement does.
+    pub(crate) fn renames(statement: &'a Statement) -> Vec<Self> {
+        let Some(mysql::Statement::AlterTable(alter)) = statement.mysql() else {
+            return Vec::from_iter(
+                Self::of(statement).filter(|edit| matches!(edit.change, ColumnEdit::Rename { .. })),
+            );
+        };
+        let rename = |clause: &'a Clause| match clause {
+            Clause::RenameColumn { from, to } => Some(ColumnEdit::Rename { from, to }),
+            Clause::Change { from, new, .. } if *from != new.name => {
+                Some(ColumnEdit::Rename { from, to: &new.name })
+            }
+            _ => None,
+        };
+        alter.clauses.iter().filter_map(rename).map(|change| Self { table: &alter.name, change }).collect()
+    }
+
     fn of_postgres(statement: &'a postgres::Statement) -> Option<Self> {
         let postgres::Statement::AlterTable(alter) = statement else { return None };
         let change = match &alter.actions[..] {

@@ -103,7 +103,7 @@ fn needed(change: &Redefinition<'_>) -> Result<Algorithm, Refused> {
 }
 
 /// True when every value is kept unchanged.
-fn is_widening(old: &str, new: &str, bytes_per_character: u32) -> bool {
+pub(crate) fn is_widening(old: &str, new: &str, bytes_per_character: u32) -> bool {
     let ((old, old_arguments, old_behind), (new, new_arguments, new_behind)) =
         (types::parts(old), types::parts(new));
     let number = |text: &str| text.parse::<u32>().ok();

@@ -90,7 +90,9 @@ pub(crate) fn create_trigger(rule: &mut RuleContext<'_>, create: &CreateTrigger)
         .holds(table, EXCLUSIVE)
         .makes("trigger", name, Some(table))
         .why("The server notes it; rows that are there are not looked at.");
+    let is_in_use = rule.statement.is_of_upgrade() && !rule.catalog.is_created_here(table);
     Ok(anywhere(vec![draft])
+        .with_hazards(is_in_use.then(|| hazard!(TriggerFiresForAll { table })))
         .with_hazards(object.names_definer.then(|| hazard!(AgentIsDefiner { kind: "trigger", name }))))
 }
 

@@ -2,7 +2,7 @@
 
 mod fills;
 mod foreign_keys;
-mod nullable;
+mod interim;
 mod primary_key;
 
 use crate::catalog::Catalog;
@@ -19,7 +19,7 @@ pub(crate) fn simplified(engine: Engine, statements: &[Statement], catalog: &Cat
     let statements = fills::as_backfills(engine, &statements);
     let statements =
         brought_together(statements, |statements| foreign_keys::replaced(engine, statements, catalog));
-    nullable::before_type_change(engine, statements, catalog)
+    interim::loosened_first(engine, statements, catalog)
 }
 
 /// The table and the clauses of an ALTER TABLE.

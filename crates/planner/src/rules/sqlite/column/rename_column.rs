@@ -73,10 +73,10 @@ fn rename_all(rule: &mut RuleContext<'_>, table: &str, renames: &[ColumnRename])
                 hazard!(StaleReturning { name: from }),
                 hazard!(InsertOfBothNames { old: from, new: to }),
             ]);
-            hazards.extend([
-                hazard!(ConflictClausesDiffer { column: shown }),
-                hazard!(TwoFormsBreakInsert { table: found, column: shown }),
-            ]);
+            let mut checks = found.table.constraints.values().filter(|one| one.kind == ConstraintKind::Check);
+            let is_checked = !column.nullable || checks.any(|check| uses(&check.definition, from));
+            hazards.extend(is_checked.then(|| hazard!(ConflictClausesDiffer { column: shown })));
+            hazards.push(hazard!(TwoFormsBreakInsert { table: found, column: shown }));
         }
         let steps = Rename { found, renamed: &renamed, key: found.batch_key()? }.steps(&title, forth, back)?;
         on(found, steps).instead_of(LOCK.on(found)).with_hazards(hazards)

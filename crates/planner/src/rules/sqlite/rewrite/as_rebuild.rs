@@ -2,13 +2,13 @@
 
 use super::column_swap::{self, Nulls, Swap};
 use super::rename::Rename;
-use super::{Rewriter, catalog_after, rebuilding};
+use super::{Rewriter, catalog_after, rebuilding, stand_in_for_key};
 use crate::catalog::Catalog;
 use crate::name::quote;
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
 use crate::rules::sqlite::dialect::named;
 use crate::rules::sqlite::table::copy::plain_values;
-use crate::rules::sqlite::table::definition::{Affinity, column_of, default_of, is_mandatory};
+use crate::rules::sqlite::table::definition::{Affinity, column_of, default_of, has_key, is_mandatory};
 use crate::rules::sqlite::table::interim::only_clears;
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, rebuilt_table};
 use crate::script::Statement;
@@ -24,7 +24,9 @@ use lockstep_sql::token::{Reader, Token};
 pub(super) fn of(rewriter: &Rewriter, statements: &[Statement]) -> Option<(usize, Vec<Statement>)> {
     let (target, catalog) = (rewriter.target, &rewriter.plain);
     let Some(Edit { table, change }) = Edit::of(statements.first()?) else {
-        return filter_as_delete(statements, catalog).or_else(|| without_key(statements, catalog));
+        return filter_as_delete(statements, catalog)
+            .or_else(|| without_key(statements, catalog))
+            .or_else(|| with_next_key(statements, catalog));
     };
     let (name, old) = named(&catalog.schema.tables, table).filter(|(name, _)| !catalog.is_created_here(name))?;
     if let Some(new) = with_required_column(&statements[0], old).filter(|_| catalog.rows(name) == Some(0)) {
@@ -134,6 +136,20 @@ fn without_key(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Ve
         .any(|at| rebuilt_table(&later[at..]).is_some_and(|table| table.eq_ignore_ascii_case(name)));
     (is_rebuilt && !later.iter().any(needs_it_gone)).then_some(())?;
     Some((1, rebuilding(drop, name, &new, None, &plain_values(&new))?))
+}
+
+/// The new release's upserts need a new primary key at once, so a unique index stands in for it until the rebuild.
+fn with_next_key(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Vec<Statement>)> {
+    let Rebuild { table, values, primary_key: key, .. } = Rebuild::read(statements, catalog)?;
+    let is_copied = |column: &String| {
+        values
+            .iter()
+            .any(|value| value.column.eq_ignore_ascii_case(column) && text::is_column(&value.expression, column))
+    };
+    let is_missing =
+        !key.is_empty() && key.iter().all(is_copied) && !has_key(&catalog.schema.tables[&table], &key);
+    is_missing
+        .then(|| (0, vec![statements[0].with_sql(Engine::Sqlite, &stand_in_for_key(&table, &key).1.definition)]))
 }
 
 fn has_binding_key(table: &Table, column: &str) -> bool {

@@ -220,12 +220,7 @@ impl Rewriter {
         }
 
         // The new release's upserts need its keys at once.
-        for key in new_keys {
-            let index = own("key", &[name, &key.join("_")]);
-            let definition =
-                format!("CREATE UNIQUE INDEX {} ON {} ({})", quote(&index), quote(name), quoted_list(key));
-            table.indexes.insert(index, Index { unique: true, valid: true, definition });
-        }
+        table.indexes.extend(new_keys.into_iter().map(|key| stand_in_for_key(name, key)));
         let is_new = |value: &&Value| {
             column_of(actual, &value.column).is_none() && column_of(after, &value.column).is_some()
         };
@@ -300,6 +295,13 @@ impl Rewriter {
         let statements = rebuilding(&origin, name, table, is_as_written.then_some(&text), &values)?;
         self.push(&statements)
     }
+}
+
+/// A unique index with its name. The table's last rebuild drops it.
+fn stand_in_for_key(table: &str, key: &[String]) -> (String, Index) {
+    let name = own("key", &[table, &key.join("_")]);
+    let definition = format!("CREATE UNIQUE INDEX {} ON {} ({})", quote(&name), quote(table), quoted_list(key));
+    (name, Index { unique: true, valid: true, definition })
 }
 
 fn has_same_definition(one: &Table, other: &Table) -> bool {

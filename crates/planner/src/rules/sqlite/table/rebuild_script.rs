@@ -59,6 +59,8 @@ pub(crate) struct Rebuild {
     pub(crate) values: Vec<Value>,
     /// The columns that are NOT NULL afterwards.
     pub(crate) required: Vec<String>,
+    /// Afterwards. May be empty.
+    pub(crate) primary_key: Vec<String>,
     /// What follows the name in its CREATE TABLE, as written.
     pub(crate) definition: String,
 }
@@ -75,6 +77,11 @@ impl Rebuild {
             table: table.clone(),
             values,
             required: required.map(|column| column.name.clone()).collect(),
+            primary_key: definition::primary_key(&sequence.definition.table)
+                .into_iter()
+                .flatten()
+                .cloned()
+                .collect(),
             definition,
         })
     }

@@ -1,5 +1,6 @@
 //! A table gets another definition: a copy that has it is filled beside it, and takes its place in one transaction.
 
+use crate::catalog::column::Attributes;
 use crate::draft::{Draft, assertion, switch};
 use crate::name::{is_helper, own, quote, quoted_list};
 use crate::rules::sqlite::dialect::TableInfo;
@@ -85,7 +86,6 @@ impl Redefinition<'_> {
         if !self.is_harmless() {
             return stays.into_iter().chain(self.late_types()).collect();
         }
-        let changes_collation = self.changes_collation();
         let started = Vec::from_iter(self.new_actions().filter(|key| !self.spares_old_release(key)));
         let is_replaced = |key: &Constraint| started.iter().any(|new| new.columns == key.columns);
         let stopped = new_constraints(new, old)
@@ -100,12 +100,20 @@ impl Redefinition<'_> {
                 action: on_delete.to_uppercase()
             }))
         };
+        let is_unique = |column: &&Column| {
+            let mut keys = definition::keys(new, ConstraintKind::PrimaryKey)
+                .chain(definition::keys(new, ConstraintKind::Unique));
+            keys.any(|key| text::includes(key, &column.name))
+                || new.indexes.values().any(|index| index.unique && text::uses(&index.definition, &column.name))
+        };
         (lost.iter().map(|name| hazard!(OnConflictFails { name })))
             .chain(stopped.map(|name| hazard!(KeyActionsStop { name })))
             .chain(started.iter().filter_map(start))
             .chain(self.values.iter().filter_map(|value| self.missed_rows(value)))
             .chain(
-                changes_collation.then(|| hazard!(DuplicatesFail { key: format!("a new key of {}", self.found) })),
+                self.recollated()
+                    .filter(is_unique)
+                    .map(|column| hazard!(DuplicatesFail { key: self.found.display_name(&column.name) })),
             )
             .chain(stays)
             .collect()
@@ -325,12 +333,14 @@ impl Redefinition<'_> {
     }
 
     fn changes_collation(&self) -> bool {
-        let collation = |column: &Column| {
-            column.options.iter().find(|option| option.starts_with("collate ")).map(|name| name.to_lowercase())
-        };
-        let is_other =
-            |old: &Column| column_of(self.becomes, &old.name).is_some_and(|new| collation(new) != collation(old));
-        self.found.table.columns.iter().any(is_other)
+        self.recollated().next().is_some()
+    }
+
+    fn recollated(&self) -> impl Iterator<Item = &Column> {
+        let collation = |column: &Column| Attributes::of(column).collation.map(str::to_lowercase);
+        self.found.table.columns.iter().filter(move |old| {
+            column_of(self.becomes, &old.name).is_some_and(|new| collation(new) != collation(old))
+        })
     }
 
     /// Asserts of each new check on columns that stay as they are that the stored rows pass it.

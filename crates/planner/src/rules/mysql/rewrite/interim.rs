@@ -1,0 +1,107 @@
+//! A MODIFY waits for the old release if it takes something away or copies the column. The new release needs the rest of it at once:
+//! NULL, a default, or more room. So the column first gets a definition that serves both releases.
+
+use super::alteration;
+use crate::catalog::Catalog;
+use crate::name::has_word;
+use crate::rules::mysql::column::change_column::is_widening;
+use crate::rules::mysql::column::{as_written, bytes_max, charset_of, in_catalog, types};
+use crate::rules::mysql::schema;
+use crate::rules::outline::Outline;
+use crate::script::Statement;
+use lockstep_core::Engine;
+use lockstep_core::schema::Table;
+use lockstep_sql::mysql;
+use lockstep_sql::mysql::clause::Clause;
+use lockstep_sql::mysql::column::NewColumn;
+use lockstep_sql::mysql::key::KeyKind;
+use lockstep_sql::mysql::text::{quote, same};
+
+/// The statements, with the interim definitions before each such one.
+pub(super) fn loosened_first(engine: Engine, mut statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+    let mut at = 0;
+    while at < statements.len() {
+        if let Some(next) = allows_null_next(engine, &statements[at..]) {
+            let optional = statements.remove(at + next);
+            statements[at] = statements[at].with_sql(engine, &optional.sql);
+        }
+        let first = loosening(engine, &statements[..=at], catalog).unwrap_or_default();
+        let next = at + first.len() + 1;
+        statements.splice(at..at, first);
+        at = next;
+    }
+    statements
+}
+
+/// The position of a statement that repeats the first one without its NOT NULL.
+fn allows_null_next(engine: Engine, statements: &[Statement]) -> Option<usize> {
+    let (table, new) = modified(&statements[0]).filter(|(_, new)| new.not_null && new.position.is_none())?;
+    let next = 1 + statements[1..].iter().position(|later| may_redefine(engine, later, table, &new.name))?;
+    (modified(&statements[next])? == (table, &NewColumn { not_null: false, ..new.clone() })).then_some(next)
+}
+
+/// The statements that come before the last one.
+fn loosening(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Option<Vec<Statement>> {
+    let (last, earlier) = statements.split_last().filter(|(last, _)| last.directives.is_empty())?;
+    let (name, clauses) = alteration(last)?;
+    let table = catalog.schema.tables.get(name)?;
+    let of_clause = |clause: &Clause| {
+        let Clause::Change { from, new, .. } = clause else { return None };
+        let is_known = *from == new.name && !earlier.iter().any(|one| may_redefine(engine, one, name, from));
+        let column = between(engine, table, new).filter(|_| is_known)?;
+        Some(last.with_sql(engine, &format!("ALTER TABLE {} {}", quote(name), column.modifying())))
+    };
+    Some(clauses.iter().filter_map(of_clause).collect())
+}
+
+/// `None` if the new definition need not wait, or the old one serves both releases.
+fn between(engine: Engine, table: &Table, new: &NewColumn) -> Option<NewColumn> {
+    let known = schema::column(table, &new.name)
+        .filter(|old| old.generated.is_none() && !schema::is_of_key(table, &old.name))?;
+    let old = NewColumn { comment: new.comment.clone(), ..as_written(known) };
+    let bytes = bytes_max(schema::collation(table, known).map_or("utf8mb4", charset_of));
+    let is_in_place = old.data_type == new.data_type || is_widening(&old.data_type, &new.data_type, bytes);
+    let takes_away = (new.not_null && !old.not_null)
+        || (old.default.is_some() && new.default.is_none())
+        || (old.on_update.is_some() && new.on_update.is_none());
+    let waits = if is_in_place { takes_away } else { types::are_of_one_family(&old.data_type, &new.data_type) };
+
+    // Every integer type holds these.
+    let is_small = |value: &str| {
+        types::is_integer(types::parts(&old.data_type).0)
+            && matches!(value.trim_matches('\'').parse::<i8>(), Ok(0..))
+    };
+    let is_other = in_catalog(new, engine, None).default != known.default;
+    let default = new.default.clone().filter(|value| is_other && (is_in_place || is_small(value)));
+    let interim = NewColumn {
+        data_type: if is_in_place { new } else { &old }.data_type.clone(),
+        not_null: old.not_null && new.not_null,
+        default: default.or(old.default.clone()),
+        ..old.clone()
+    };
+    (waits && interim != old).then_some(interim)
+}
+
+/// The table and the new definition, if the statement is one plain MODIFY.
+fn modified(statement: &Statement) -> Option<(&String, &NewColumn)> {
+    let (table, [Clause::Change { from, new, .. }]) = alteration(statement)? else { return None };
+    (*from == new.name && *new == new.without_keys() && statement.directives.is_empty()).then_some((table, new))
+}
+
+fn may_redefine(engine: Engine, statement: &Statement, table: &str, column: &str) -> bool {
+    let is_of_other_column = |clause: &Clause| match clause {
+        Clause::AddColumn { new, .. } => !same(&new.name, column),
+        Clause::Change { from: other, .. } | Clause::Default { column: other, .. } => !same(other, column),
+        Clause::AddForeignKey(_) | Clause::DropForeignKey { .. } | Clause::DropIndex { .. } => true,
+        Clause::AddKey(key) => key.kind != KeyKind::Primary,
+        _ => false,
+    };
+    has_word(&statement.sql, table)
+        && match alteration(statement) {
+            Some((_, clauses)) => !clauses.iter().all(is_of_other_column),
+            None if matches!(statement.mysql(), Some(mysql::Statement::CreateTable(_))) => {
+                has_word(&statement.sql, "like")
+            }
+            None => Outline::of(engine, statement).writes.is_empty(),
+        }
+}
