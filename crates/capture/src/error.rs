@@ -1,5 +1,6 @@
 //! Why a capture or a job has failed.
 
+use crate::job::WRITERS_STOPPED;
 use lockstep_rehearsal::local_server;
 use std::process::ExitStatus;
 
@@ -37,6 +38,30 @@ pub enum Error {
     /// The command has ended without running a job's migration.
     #[error("the command has not loaded the runner, which needs Django, Alembic or Rails on this machine")]
     NoRunner,
+    /// A job was about to overwrite a value that had changed since the job read it.
+    #[error(
+        "{column} changed after the migration read it, so the job stopped before overwriting the new value\n\
+         Its committed writes remain, and the next run starts from the beginning. If the conflict recurs, lock each batch \
+         with SELECT ... FOR UPDATE in a transaction, or stop the table's writers and set {WRITERS_STOPPED}={job}"
+    )]
+    WriteConflict {
+        /// With its table.
+        column: String,
+        /// Name of the job.
+        job: String,
+    },
+    /// A job was about to overwrite values that it had neither locked nor could compare.
+    #[error(
+        "the job stopped before updating {column}, because it cannot check that column for concurrent writes\n\
+         Its committed writes remain, and the next run starts from the beginning. Select the column with its primary key \
+         and use a plain UPDATE, or stop the table's writers and set {WRITERS_STOPPED}={job}"
+    )]
+    UncheckedWrite {
+        /// With its table.
+        column: String,
+        /// Name of the job.
+        job: String,
+    },
     /// On the copy, a job has not sent what its part of the migration did.
     #[error("its code that uses rows cannot run apart from the rest of it")]
     JobDiffers,

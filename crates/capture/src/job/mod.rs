@@ -1,9 +1,17 @@
 //! Runs the code of one captured migration on a database: the framework's own command, with a runner that leaves out all DDL and all
 //! other migrations.
 //!
-//! Code that reads a row and then updates it would overwrite what a client has written in between. Locking every read would block the
-//! writers of tables that the code only reads. So at the first UPDATE of a table that it has read without locks, the runner adds that
-//! table to a list and exits before it commits. The next run locks the rows that it reads of the listed tables.
+//! Code that reads a row and then updates it would overwrite what a client has written in between. So the runner sends an UPDATE of a
+//! column that it has read only in two cases, and otherwise ends the job:
+//!
+//! * **The rows have been locked since the read.** Locking every read would block the writers of tables that the code only reads. So at
+//!   the first UPDATE of a table that it has read without locks, the runner adds that table to a list and exits, unless something has
+//!   been committed. The next run locks the rows that it reads of the listed tables. This protects one transaction on one connection.
+//! * **The values are still those that were read.** The runner keeps a digest of each fetched value, by primary key. It locks the rows
+//!   of the UPDATE, compares them, and writes, all in one transaction.
+//!
+//! Both work on the SQL, not on models, so that saves, bulk updates and raw statements take the same path. A conflict is never retried:
+//! only the migration's author knows whether its committed part is safe to repeat.
 
 pub(crate) mod trial;
 
@@ -13,8 +21,17 @@ use crate::{Command, Error, folder};
 use lockstep_core::{Engine, Source};
 use lockstep_planner::source::Change;
 
-const RUNNERS: [(&str, &str); 2] =
-    [("sitecustomize.py", include_str!("runner.py")), ("runner.rb", include_str!("runner.rb"))];
+const RUNNERS: [(&str, &str); 6] = [
+    ("sitecustomize.py", include_str!("runner.py")),
+    ("lockstep_guard.py", include_str!("lockstep_guard.py")),
+    ("lockstep_statement.py", include_str!("lockstep_statement.py")),
+    ("runner.rb", include_str!("runner.rb")),
+    ("guard.rb", include_str!("guard.rb")),
+    ("statement.rb", include_str!("statement.rb")),
+];
+
+/// The operator sets it to the name of a job, to confirm that no client writes while that job runs.
+pub(crate) const WRITERS_STOPPED: &str = "LOCKSTEP_JOB_WRITERS_STOPPED";
 
 /// The command gets this name, and the runner puts the real one in its place. Without the runner, it would apply all migrations.
 const NO_DATABASE: &str = "lockstep_job_without_its_runner";
@@ -35,6 +52,13 @@ pub struct Job<'a> {
     migration: &'a str,
     /// Its SQL file.
     text: &'a str,
+}
+
+/// Whether clients may write to the database while a job runs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Writers {
+    Running,
+    Stopped,
 }
 
 /// The name of a migration's job.
@@ -73,8 +97,13 @@ impl<'a> Job<'a> {
     ///
     /// # Errors
     ///
-    /// [`Error::NotStarted`], [`Error::CommandFailed`], [`Error::NoRunner`].
+    /// [`Error::NotStarted`], [`Error::CommandFailed`], [`Error::NoRunner`], [`Error::WriteConflict`], [`Error::UncheckedWrite`].
     pub async fn run(self, command: Command<'_>, address: &Address) -> Result<(), Error> {
+        let is_confirmed = std::env::var(WRITERS_STOPPED).is_ok_and(|job| job == name(self.migration));
+        self.run_with(command, address, if is_confirmed { Writers::Stopped } else { Writers::Running }).await
+    }
+
+    async fn run_with(self, command: Command<'_>, address: &Address, writers: Writers) -> Result<(), Error> {
         let folder = tempfile::Builder::new().prefix("lockstep-job-").tempdir()?;
         for (name, text) in RUNNERS.into_iter().chain([("migration.sql", self.text), (LOCKED_TABLES, "")]) {
             std::fs::write(folder.path().join(name), text)?;
@@ -90,6 +119,7 @@ impl<'a> Job<'a> {
             // Rails's preloader would run the command in a process without the runner.
             ("DISABLE_SPRING", "1".into()),
             ("LOCKSTEP_JOB_MIGRATION", self.migration.into()),
+            ("LOCKSTEP_JOB_GUARD", if writers == Writers::Stopped { "off" } else { "on" }.into()),
             ("LOCKSTEP_JOB_KEYWORDS", Vec::from_iter(keywords_of_data()).join(" ").into()),
             ("LOCKSTEP_JOB_DATABASE", address.database.clone().into()),
             ("LOCKSTEP_JOB_NO_DATABASE", no_database.into()),
@@ -101,6 +131,12 @@ impl<'a> Job<'a> {
                 break outcome;
             }
         };
+        if let Ok(column) = std::fs::read_to_string(folder.path().join("conflict")) {
+            return Err(Error::WriteConflict { column, job: name(self.migration) });
+        }
+        if let Ok(column) = std::fs::read_to_string(folder.path().join("unchecked")) {
+            return Err(Error::UncheckedWrite { column, job: name(self.migration) });
+        }
         match outcome {
             Ok(()) if !folder.path().join("ran").exists() => Err(Error::NoRunner),
             Err(Error::CommandFailed { output, .. }) if output.contains(NO_DATABASE) => Err(Error::NoRunner),

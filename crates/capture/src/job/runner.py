@@ -4,7 +4,8 @@ import os
 import re
 import sys
 from collections.abc import Callable, Sequence
-from contextlib import nullcontext, suppress
+from contextlib import nullcontext
+from functools import partial
 from importlib import import_module
 from importlib.machinery import ModuleSpec, PathFinder
 from importlib.util import module_from_spec
@@ -13,18 +14,11 @@ from types import ModuleType
 from typing import Any
 from urllib.parse import quote
 
-FOLDER = Path(__file__).resolve().parent
+from lockstep_guard import FOLDER, Connection, Guard
+from lockstep_statement import bare, words
+
 MIGRATION = os.environ["LOCKSTEP_JOB_MIGRATION"]
 KEYWORDS = os.environ["LOCKSTEP_JOB_KEYWORDS"].split()
-# A query that may take no locking clause, or would lock other tables too.
-UNLOCKABLE = r"\(.*\bfrom\b|;\s*\S|\b(distinct|except|for|group|intersect|join|lock|union)\b"
-NOT_TRANSACTIONAL = "SELECT 1 FROM information_schema.tables WHERE table_schema = database() AND engine <> 'InnoDB'"
-
-
-def words(sql: str) -> list[str]:
-    return re.findall(r"\w+", sql.lower())
-
-
 FILE_WORDS = set(words((FOLDER / "migration.sql").read_text(encoding="utf-8")))
 
 
@@ -40,79 +34,6 @@ def is_skipped(sql: str) -> bool:
     if not FILE_WORDS.issuperset(own):
         sys.exit(f"the migration sends DDL that its file lacks: {sql}")
     return True
-
-
-def tables_behind(keywords: str, sql: str) -> dict[str, str]:
-    """Each name as written, by its last part in lower case."""
-    names = re.findall(rf'(?:{keywords})\s+([\w."`]*\w["`]?)', sql, flags=re.IGNORECASE)
-    return {words(name)[-1]: name for name in names}
-
-
-class ReadLocks:
-    """Keeps a migration from overwriting a client's write with values that it has read before. `mod.rs` says how."""
-
-    def __init__(self, vendor: str, driver: Any, *, is_atomic: bool) -> None:
-        self.vendor, self.driver = vendor, driver
-        self.is_mysql = vendor in ("mariadb", "mysql")
-        self.locked = set((FOLDER / "locked").read_text(encoding="utf-8").split())
-        self.wholly_locked: set[str] = set()
-        self.read: set[str] = set()
-        # Any commit removes the savepoint.
-        self.can_start_over = is_atomic and self.succeeds("SAVEPOINT lockstep_start")
-        self.keeps_writes = self.is_mysql and bool(self.send(NOT_TRANSACTIONAL).fetchall())
-
-    def send(self, sql: str) -> Any:
-        cursor = self.driver.cursor()
-        cursor.execute(sql)
-        return cursor
-
-    def succeeds(self, sql: str) -> bool:
-        with suppress(Exception):
-            self.send(sql)
-            return True
-        return False
-
-    def note_lasting(self, sql: str) -> None:
-        """Takes a statement that the rollback would not undo."""
-        self.can_start_over &= words(without_leading_comments(sql))[:1] in (["select"], ["show"])
-
-    def start_over(self, tables: set[str]) -> None:
-        """Returns only if something has been committed."""
-        if self.succeeds("SAVEPOINT lockstep_now") and self.succeeds("ROLLBACK TO SAVEPOINT lockstep_start"):
-            (FOLDER / "locked").write_text("\n".join(self.locked | tables), encoding="utf-8")
-            # No handler of the application may go on.
-            os._exit(1)
-        self.succeeds("ROLLBACK TO SAVEPOINT lockstep_now")
-        self.succeeds("RELEASE SAVEPOINT lockstep_now")
-        self.can_start_over = False
-
-    def protect(self, sql: str) -> str:
-        """The statement to send in the place of this one."""
-        bare = without_leading_comments(sql)
-        unprotected = self.read.intersection(tables_behind("^update", bare)) - self.locked
-        if unprotected and self.can_start_over:
-            self.start_over(unprotected)
-        if self.keeps_writes:
-            self.note_lasting(sql)
-        if not re.match(r"with\b|select\b(?!\s+(count\(|1 as\b))", bare, flags=re.IGNORECASE):
-            return sql
-
-        tables = tables_behind(r"\bfrom|\bjoin", bare)
-        self.read.update(tables)
-        lock = "FOR UPDATE" if self.is_mysql else "FOR NO KEY UPDATE"
-        # On MySQL, only a locking query reads what was committed after the transaction began.
-        unlockable = r"^with|;\s*\S|\b(for|lock|union)\b" if self.is_mysql else UNLOCKABLE
-        for table in self.locked.intersection(tables):
-            if self.vendor != "sqlite" and not re.search(unlockable, bare, flags=re.IGNORECASE | re.DOTALL):
-                return f"{sql.rstrip().rstrip(';')}\n{lock}"
-            if table in self.wholly_locked:
-                continue
-            if self.vendor == "sqlite":
-                self.send(f"DELETE FROM {tables[table]} WHERE 0")
-            else:
-                self.send(f"SELECT count(*) FROM (SELECT 1 FROM {tables[table]} {lock}) AS locked_rows").fetchall()
-            self.wholly_locked.add(table)
-        return sql
 
 
 def django_state(executor: Any, key: tuple[str, ...]) -> Any:
@@ -142,15 +63,41 @@ def commits_by_itself(operation: Any) -> bool:
     return is_django_code(operation) and not hasattr(operation, "sql") and operation.atomic is False
 
 
-def run_django(executor: Any, *_arguments: Any, **_options: Any) -> None:
-    def intercept(execute: Callable[..., Any], sql: Any, *rest: Any) -> Any:
-        if is_skipped(str(sql)):
-            return None
-        return execute(locks.protect(sql) if isinstance(sql, str) else sql, *rest)
+def django_timestamps(state: Any) -> dict[str, set[str]]:
+    return {
+        bare(meta.db_table): {bare(field.column) for field in meta.concrete_fields if getattr(field, "auto_now", False)}
+        for meta in (model._meta for model in state.apps.get_models())
+    }
 
-    def watch(execute: Callable[..., Any], sql: Any, *rest: Any) -> Any:
-        locks.note_lasting(str(sql))
-        return execute(sql, *rest)
+
+def guard_django(own: Any, *, is_atomic: bool) -> Guard:
+    def plain(connection: Any) -> Connection:
+        return Connection(connection.vendor, connection.connection, connection.create_cursor)
+
+    def intercept(execute: Callable[..., Any], sql: Any, parameters: Any, many: bool, context: Any) -> Any:
+        def send(text: str) -> Any:
+            result, cursor = execute(text, parameters, many, context), context["cursor"].cursor
+            # Some drivers return their cursor, from which the migration can fetch too.
+            return cursor if hasattr(result, "fetchall") else result
+
+        parameters = list(parameters) if many else parameters
+        sql = sql.as_string(context["connection"].connection) if hasattr(sql, "as_string") else str(sql)
+        return guard.execute(plain(context["connection"]), context["cursor"], sql, parameters if many else [parameters], send)
+
+    def install(connection: Any, **_signal: Any) -> None:
+        if intercept not in connection.execute_wrappers:
+            connection.execute_wrappers.append(intercept)
+
+    guard = Guard(plain(own), is_atomic=is_atomic)
+    for connection in import_module("django.db").connections.all():
+        install(connection)
+    import_module("django.db.backends.signals").connection_created.connect(install, weak=False)
+    return guard
+
+
+def run_django(executor: Any, *_arguments: Any, **_options: Any) -> None:
+    def skip_ddl(execute: Callable[..., Any], sql: Any, *rest: Any) -> Any:
+        return None if is_skipped(str(sql)) else execute(sql, *rest)
 
     key = tuple(MIGRATION.split(".", 1))
     migration, state = executor.loader.graph.nodes[key], django_state(executor, key)
@@ -160,18 +107,18 @@ def run_django(executor: Any, *_arguments: Any, **_options: Any) -> None:
         connection.features.can_rollback_ddl or not any(map(commits_by_itself, migration.operations))
     )
     atomic = db.transaction.atomic(connection.alias, savepoint=False) if is_atomic else nullcontext()
-    with connection.schema_editor(atomic=migration.atomic) as editor, atomic, connection.execute_wrapper(intercept):
+    with connection.schema_editor(atomic=migration.atomic) as editor, atomic:
         # The editor would refuse all statements in that transaction, although no DDL is sent.
         connection.features.can_rollback_ddl = True
-        locks = ReadLocks(connection.vendor, connection.connection, is_atomic=is_atomic)
-        for other in db.connections.all():
-            if other.alias != connection.alias:
-                other.execute_wrappers.append(watch)
+        connection.execute_wrappers.append(skip_ddl)
+        guard = guard_django(connection, is_atomic=is_atomic)
         for operation in migration.operations:
             before = state.clone()
             operation.state_forwards(migration.app_label, state)
             if is_django_code(operation):
+                guard.timestamps = django_timestamps(before)
                 operation.database_forwards(migration.app_label, editor, before, state)
+        connection.execute_wrappers.clear()
     (FOLDER / "ran").touch()
     # The hooks that follow would take all migrations for applied.
     sys.exit(0)
@@ -191,23 +138,37 @@ def exit_after_environment(context: Any) -> None:
     environment._remove_proxy = leave_and_exit
 
 
-def run_alembic(context: Any, **options: Any) -> None:
-    def intercept(_connection: Any, _cursor: Any, sql: str, parameters: Any, *_rest: Any) -> tuple[str, Any]:
-        return ("SELECT 1", type(parameters)()) if is_skipped(sql) else (locks.protect(sql), parameters)
+def guard_sqlalchemy(own: Any) -> None:
+    def plain(connection: Any) -> Connection:
+        pooled, dialect = connection.connection, connection.dialect
+        driver = pooled.driver_connection if hasattr(pooled, "driver_connection") else pooled.connection
+        return Connection(dialect.name, driver, pooled.cursor, dialect.paramstyle)
 
-    def watch(connection: Any, _cursor: Any, sql: str, *_rest: Any) -> None:
-        if connection.connection is not driver:
-            locks.note_lasting(sql)
+    def intercept(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
+        def send(text: str) -> None:
+            getattr(context.dialect, method)(cursor, text, *rest)
+
+        *parameters, context = rest
+        if context is None:
+            return False
+        parameter_sets = parameters[0] if method == "do_executemany" else parameters or [None]
+        guard.execute(plain(context.root_connection), context, sql, parameter_sets, send)
+        return True
+
+    guard = Guard(plain(own), is_atomic=not plain(own).autocommits())
+    for method in ("do_execute", "do_execute_no_params", "do_executemany"):
+        import_module("sqlalchemy.event").listen(import_module("sqlalchemy.engine").Engine, method, partial(intercept, method))
+
+
+def run_alembic(context: Any, **options: Any) -> None:
+    def skip_ddl(_connection: Any, _cursor: Any, sql: str, parameters: Any, *_rest: Any) -> tuple[str, Any]:
+        return ("SELECT 1", type(parameters)()) if is_skipped(sql) else (sql, parameters)
 
     batch = import_module("alembic.operations.batch").BatchOperationsImpl
     batch.flush = lambda _self: None
-    driver, vendor, listen = context.connection.connection, context.dialect.name, import_module("sqlalchemy.event").listen
     with context.begin_transaction(_per_migration=True):
-        # On SQLite, a savepoint would open a transaction that nobody commits.
-        autocommits = vendor == "sqlite" and driver.isolation_level is None and not driver.in_transaction
-        locks = ReadLocks(vendor, driver, is_atomic=not autocommits)
-        listen(context.connection, "before_cursor_execute", intercept, retval=True)
-        listen(import_module("sqlalchemy.engine").Engine, "before_cursor_execute", watch)
+        import_module("sqlalchemy.event").listen(context.connection, "before_cursor_execute", skip_ddl, retval=True)
+        guard_sqlalchemy(context.connection)
         context.get_current_heads()
         context.script.get_revision(MIGRATION).module.upgrade(**options)
     (FOLDER / "ran").touch()

@@ -1,4 +1,6 @@
 # Makes a Rails command run one migration without its DDL. Ruby loads it through RUBYOPT.
+require_relative "guard"
+
 module LockstepJob
   MIGRATION = ENV.fetch("LOCKSTEP_JOB_MIGRATION")
   KEYWORDS = ENV.fetch("LOCKSTEP_JOB_KEYWORDS").split
@@ -24,75 +26,6 @@ module LockstepJob
     end
   end
 
-  # Keeps a migration from overwriting a client's write with values that it has read before. `mod.rs` says how. A transaction of SQLite
-  # needs no help, and on MySQL Rails opens none.
-  class ReadLocks
-    LIST = File.join(__dir__, "locked")
-    # A query that may take no locking clause, or would lock other tables too.
-    UNLOCKABLE = /\(.*\bfrom\b|;\s*\S|\b(distinct|except|for|group|intersect|join|union)\b/im
-
-    def self.install(connection)
-      return unless connection.transaction_open? && connection.adapter_name.start_with?("Post")
-
-      locks = new(connection)
-      ActiveSupport::Notifications.subscribe("sql.active_record") do |*, payload|
-        locks.note(payload[:sql], payload[:connection]) unless payload[:exception]
-      end
-      %i[select exec_query execute].each do |name|
-        plain = connection.method(name)
-        connection.define_singleton_method(name) { |sql, *rest, **options| plain.call(locks.protect(sql), *rest, **options) }
-      end
-    end
-
-    def initialize(connection)
-      @connection = connection
-      @execute = connection.method(:execute)
-      @locked = File.read(LIST).split
-      @wholly_locked = []
-      @read = []
-      @transaction = transaction
-    end
-
-    def note(sql, connection)
-      bare = sql.scrub.sub(LEADING_COMMENTS, "")
-      # No rollback would undo it.
-      @transaction = nil unless connection.equal?(@connection) || bare.match?(/\A(select|set|show)\b/i)
-      unprotected = (tables_behind(/\Aupdate/i, bare).keys & @read) - @locked
-      return unless @transaction && unprotected.any?
-      return @transaction = nil unless transaction == @transaction
-
-      File.write(LIST, (@locked + unprotected).join("\n"))
-      # No handler of the application may commit.
-      exit!(1)
-    end
-
-    # The statement to send in the place of this one.
-    def protect(sql)
-      bare = sql.scrub.sub(LEADING_COMMENTS, "")
-      return sql unless bare.match?(/\A(with\b|select\b(?!\s+(count\(|1 as\b)))/i) && !sql.end_with?("KEY UPDATE")
-
-      tables = tables_behind(/\bfrom|\bjoin/i, bare)
-      @read |= tables.keys
-      unlocked = tables.slice(*(@locked - @wholly_locked))
-      return "#{sql.rstrip.chomp(';')}\nFOR NO KEY UPDATE" unless unlocked.empty? || bare.match?(UNLOCKABLE)
-
-      @wholly_locked |= unlocked.keys
-      unlocked.each_value { |name| @execute.call("SELECT count(*) FROM (SELECT 1 FROM #{name} FOR NO KEY UPDATE) AS locked_rows") }
-      sql
-    end
-
-    private
-
-    def transaction
-      @execute.call("SELECT txid_current()").getvalue(0, 0)
-    end
-
-    # Each name as written, by its last part in lower case.
-    def tables_behind(keywords, sql)
-      sql.scan(/#{keywords}\s+([\w."]*\w"?)/).flatten.to_h { |name| [name.downcase.scan(/\w+/).last, name] }
-    end
-  end
-
   # Takes the place of the methods through which all migrations are applied.
   module Migrator
     def migrate
@@ -102,7 +35,7 @@ module LockstepJob
       own = respond_to?(:connection, true) ? connection : ActiveRecord::Base.connection
       LockstepJob.skip_ddl(own)
       ddl_transaction(migration) do
-        ReadLocks.install(own)
+        Guard.install(own) unless ENV.fetch("LOCKSTEP_JOB_GUARD") == "off"
         migration.migrate(:up)
       end
       File.write(File.join(__dir__, "ran"), "")

@@ -1,6 +1,6 @@
 //! Tries each job on a copy. It must send what the migration's undecided part has sent, and nothing else.
 
-use super::Job;
+use super::{Job, Writers};
 use crate::draft::Draft;
 use crate::effect::Effect;
 use crate::migration::{is_of_tool, names_recording_table};
@@ -58,7 +58,9 @@ async fn try_one(
     candidate: &Candidate,
 ) -> Result<(), Error> {
     let (engine, text) = (sandbox.address.engine, candidate.body());
-    let log = sandbox.log_of(Job { migration, text: &text }.run(command, &sandbox.address)).await?;
+    // The queries that guard against other writers would count as a difference.
+    let run = Job { migration, text: &text }.run_with(command, &sandbox.address, Writers::Stopped);
+    let log = sandbox.log_of(run).await?;
     let sent = recording::read(engine, &log, sandbox.names().await?)?;
     let changes_schema = sent.iter().any(|statement| statement.effect == Effect::Definition);
     let own = sent.iter().skip_while(|statement| !names_recording_table(engine, statement));

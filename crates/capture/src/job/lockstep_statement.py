@@ -1,0 +1,123 @@
+"""Finds the columns that a statement reads or overwrites. Only plain statements are understood; others count with all their words."""
+
+import re
+from collections import defaultdict
+from typing import NamedTuple
+
+NAME = r'(?:(?:\w+|"[^"]+"|`[^`]+`)\.)*(?:\w+|"[^"]+"|`[^`]+`)'
+SOURCE = rf"({NAME})(?:\s+(?:as\s+)?({NAME}))?"
+PLACEHOLDER = r"%s|%\([^)]+\)s|\?|\$\d+"
+FLAGS = re.IGNORECASE | re.DOTALL
+ALL_COLUMNS = "*"
+
+
+def words(sql: str) -> list[str]:
+    return re.findall(r"\w+", sql.lower())
+
+
+def bare(name: str) -> str:
+    """The last part of a name, in lower case and without quotes."""
+    return name.rsplit(".", 1)[-1].strip('"`').lower()
+
+
+def names_in(code: str) -> set[str]:
+    has_star = re.search(r"(^|\bselect|\bdistinct|[,.])\s*\*", code, FLAGS)
+    return {bare(name) for name in re.findall(NAME, code)} | ({ALL_COLUMNS} if has_star else set())
+
+
+class Source(NamedTuple):
+    """A table in a query."""
+
+    name: str
+    alias: str
+
+
+class Update(NamedTuple):
+    """An UPDATE of one table."""
+
+    table: str
+    # For each column, the position of its new value in the statement.
+    values: dict[str, slice]
+    # Each column as written.
+    names: dict[str, str]
+    condition: slice
+
+
+class Statement:
+    """`code` is the text with its strings and comments blanked out. `outline` also lacks the contents of parentheses."""
+
+    def __init__(self, text: str, *, is_mysql: bool) -> None:
+        escaped = r"'(?:[^'\\]|\\.)*'"
+        string = escaped if is_mysql else rf"\be{escaped}|'[^']*'"
+        self.text = text
+        self.code = re.sub(rf"{string}|--[^\n]*|/\*.*?\*/", lambda found: " " * len(found[0]), text, flags=FLAGS)
+        depth, parts = 0, []
+        for part in re.split(r"([()])", self.code):
+            depth -= part == ")"
+            parts.append(" " * len(part) if depth else part)
+            depth += part == "("
+        self.outline = "".join(parts)
+
+    def has(self, pattern: str) -> bool:
+        return bool(re.search(pattern, self.code, FLAGS))
+
+    def items(self, start: int, end: int) -> list[slice]:
+        """The parts of a list with commas."""
+        return [slice(*item.span()) for item in re.compile("[^,]+").finditer(self.outline, start, end)]
+
+    def sources(self, *, nested: bool = True) -> list[Source]:
+        """The tables of a query that returns values of rows."""
+        if not self.has(r"^[\s(]*(with|select)\b(?!\s+(count\(\*\)|1)(\s+as\s+\S+)?\s+from\b)"):
+            return []
+        pattern = rf"\b(?:from|join)\b[\s(]*(?:only\s+)?(?=({SOURCE}(?:\s*,\s*{SOURCE})*))"
+        lists = re.finditer(pattern, self.code if nested else self.outline, FLAGS)
+        return [Source(name, bare(alias)) for found in lists for name, alias in re.findall(SOURCE, found[1], FLAGS)]
+
+    def selected(self, headings: tuple[str, ...]) -> tuple[dict[Source, dict[str, int]], set[str]]:
+        """The position of each plain column in the result, and the names in all other parts of the result."""
+        found = re.match(r"\s*select\s+(?:distinct\s+)?(.*?)\bfrom\b", self.outline, FLAGS)
+        if not found or re.search(r"\b(union|intersect|except)\b|\b(from|join)\s*\(|;\s*\S", self.outline, FLAGS):
+            return {}, names_in(self.code)
+
+        sources, items = self.sources(nested=False), self.items(*found.span(1))
+        plain: dict[Source, dict[str, int]] = defaultdict(dict)
+        others: set[str] = set()
+        for position, item in enumerate(items):
+            column = re.fullmatch(rf"\s*(?:({NAME})\.)?({NAME}|\*)(?:\s+as\s+{NAME})?\s*", self.code[item], FLAGS)
+            owners = sources
+            if column and column[1]:
+                owners = [source for source in sources if bare(column[1]) in (source.alias, bare(source.name))][:1]
+            if column and len(owners) == 1 and column[2] == ALL_COLUMNS and len(items) == 1:
+                plain[owners[0]] = {heading.lower(): index for index, heading in enumerate(headings)}
+            elif column and len(owners) == 1 and len(items) == len(headings):
+                plain[owners[0]][bare(column[2])] = position
+            else:
+                others |= names_in(self.code[item])
+        return plain, others
+
+    def update(self) -> "Update | None":
+        pattern = rf"\s*update\s+({NAME})\s+set\b(.*?)(\b(?:where|order|limit)\b[^;]*|)(?:;\s*)?"
+        found = re.fullmatch(pattern, self.outline, FLAGS)
+        if not found or re.search(r"(?<!distinct )\bfrom\s|\breturning\s|;\s*\S", self.outline, FLAGS):
+            return None
+        update = Update(found[1], values={}, names={}, condition=slice(*found.span(3)))
+        for item in self.items(*found.span(2)):
+            target = re.match(rf"\s*({NAME})\s*=", self.outline[item])
+            if not target:
+                return None
+            update.values[bare(target[1])] = slice(item.start + target.end(), item.stop)
+            update.names[bare(target[1])] = target[1]
+        return update
+
+    def overwritten(self) -> tuple[set[str], set[str]]:
+        """The tables and the columns that any kind of UPDATE or upsert may overwrite."""
+        inserted = {bare(name) for name in re.findall(rf"\binto\s+({NAME})", self.code, FLAGS)}
+        if self.has(r"\breplace\s+into\b"):
+            return inserted, {ALL_COLUMNS}
+        tables = inserted if self.has(r"\b(do|duplicate\s+key|then)\s+update\b") else set()
+        for targets in re.findall(r"(?:^|[;()])\s*update\s(.*?)\bset\b", self.code, FLAGS):
+            tables |= names_in(targets)
+        if not tables:
+            return set(), set()
+        assigned = re.findall(rf"(?:\bset|\bupdate|,)\s*({NAME}|\([^()]*\))\s*=", self.code, FLAGS)
+        return tables, names_in(" ".join(assigned))

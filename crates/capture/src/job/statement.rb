@@ -1,0 +1,117 @@
+module LockstepJob
+  # Finds the columns that a statement reads or overwrites. Only plain statements are understood; others count with all their words.
+  class Statement
+    PART = /[[:word:]]+|"[^"]+"|`[^`]+`/
+    NAME = /(?:#{PART}\.)*#{PART}/
+    SOURCE = /(#{NAME})(?:\s+(?:as\s+)?(#{NAME}))?/i
+    ESCAPED_STRING = /'(?:[^'\\]|\\.)*'/m
+    ALL_COLUMNS = "*".freeze
+
+    # A table in a query.
+    Source = Struct.new(:name, :alias)
+    # An UPDATE of one table. `names` has each column as written.
+    Update = Struct.new(:table, :names, :condition)
+
+    # The last part of a name, in lower case and without quotes.
+    def self.bare(name)
+      name.to_s.split(".").last.to_s.delete('"`').downcase
+    end
+
+    attr_reader :text
+
+    # `@code` is the text with its strings and comments blanked out. `@outline` also lacks the contents of parentheses.
+    def initialize(text, is_mysql:)
+      string = is_mysql ? ESCAPED_STRING : /\be#{ESCAPED_STRING}|'[^']*'/i
+      @text = text
+      @placeholder = is_mysql ? /\?/ : /\$(\d+)/
+      @code = text.scrub { |bytes| " " * bytes.size }.gsub(%r{#{string}|--[^\n]*|/\*.*?\*/}m) { |found| " " * found.size }
+      depth = 0
+      @outline = @code.gsub(/[()]|[^()]+/) do |part|
+        depth -= 1 if part == ")"
+        shown = depth.zero? ? part : " " * part.size
+        depth += 1 if part == "("
+        shown
+      end
+    end
+
+    def match?(pattern)
+      @code.match?(pattern)
+    end
+
+    # The tables of a query that returns values of rows.
+    def sources(code = @code)
+      return [] unless match?(/\A[\s(]*(with|select)\b(?!\s+(count\(\*\)|1)(\s+as\s+\S+)?\s+from\b)/i)
+
+      lists = code.scan(/\b(?:from|join)\b[\s(]*(?:only\s+)?(?=(#{SOURCE}(?:\s*,\s*#{SOURCE})*))/io).map(&:first)
+      lists.flat_map { |list| list.scan(SOURCE) }.map { |name, other_name| Source.new(name, bare(other_name)) }
+    end
+
+    # The position of each plain column in the result, and the names in all other parts of the result.
+    def selected(headings)
+      found = @outline.match(/\A\s*select\s+(?:distinct\s+)?(.*?)\bfrom\b/im)
+      return [{}, names_in(@code)] if !found || @outline.match?(/\b(union|intersect|except)\b|\b(from|join)\s*\(|;\s*\S/i)
+
+      outer = sources(@outline)
+      list = items(*found.offset(1))
+      plain = {}
+      others = []
+      list.each_with_index do |item, position|
+        table, column = item.match(/\A\s*(?:(#{NAME})\.)?(#{PART}|\*)(?:\s+as\s+#{NAME})?\s*\z/io)&.captures
+        owners = table ? outer.select { |source| [source.alias, bare(source.name)].include?(bare(table)) }.take(1) : outer
+        if column == ALL_COLUMNS && owners.one? && list.one? && headings.any?
+          plain[owners.first] = headings.map(&:downcase).each_with_index.to_h
+        elsif column && owners.one? && list.size == headings.size
+          (plain[owners.first] ||= {})[bare(column)] = position
+        else
+          others |= names_in(item)
+        end
+      end
+      [plain, others]
+    end
+
+    # The block gives the literal for the parameter with an index.
+    def update
+      found = @outline.match(/\A\s*update\s+(#{NAME})\s+set\b(.*?)(\b(?:where|order|limit)\b[^;]*|)(?:;\s*)?\z/imo)
+      return if !found || @outline.gsub(/distinct\s+from/i, "").match?(/\b(from|returning)\s|;\s*\S/i)
+
+      names = items(*found.offset(2)).map { |item| item[/\A\s*(#{NAME})\s*=/, 1] }
+      return unless names.all?
+
+      start, stop = found.offset(3)
+      condition = @text[start...stop]
+      @code.to_enum(:scan, @placeholder).map { Regexp.last_match }.each_with_index.reverse_each do |placeholder, index|
+        break if placeholder.begin(0) < start
+
+        condition[placeholder.begin(0) - start, placeholder[0].size] = yield(placeholder[1] ? placeholder[1].to_i - 1 : index)
+      end
+      Update.new(found[1], names.to_h { |name| [bare(name), name] }, condition)
+    end
+
+    # The tables and the columns that any kind of UPDATE or upsert may overwrite.
+    def overwritten
+      inserted = @code.scan(/\binto\s+(#{NAME})/io).flatten.map { |name| bare(name) }
+      return [inserted, [ALL_COLUMNS]] if match?(/\breplace\s+into\b/i)
+
+      tables = names_in(@code.scan(/(?:\A|[;()])\s*update\s(.*?)\bset\b/im).join(" "))
+      tables |= inserted if match?(/\b(do|duplicate\s+key|then)\s+update\b/i)
+      # On MySQL, `insert_all` skips duplicates by assigning a column to itself.
+      code = @code.sub(/\bupdate\s+(#{PART})=(?:`#{Regexp.escape(inserted.first.to_s)}`\.)?\1\s*\z/i, "")
+      [tables, names_in(code.scan(/(?:\bset|\bupdate|,)\s*(#{NAME}|\([^()]*\))\s*=/io).join(" "))]
+    end
+
+    private
+
+    def bare(name)
+      Statement.bare(name)
+    end
+
+    def names_in(code)
+      code.scan(NAME).map { |name| bare(name) } | (code.match?(/(\A|\bselect|\bdistinct|[,.])\s*\*/i) ? [ALL_COLUMNS] : [])
+    end
+
+    # The parts of a list with commas.
+    def items(start, stop)
+      @outline[start...stop].split(",").map { |item| @code[start, item.size].tap { start += item.size + 1 } }
+    end
+  end
+end
