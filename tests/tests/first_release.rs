@@ -24,7 +24,11 @@ fn url(engine: Engine, dsn: &str) -> String {
 }
 
 async fn project(engine: Engine) -> Shop {
-    let mut shop = Shop::new(engine, &NODES).await;
+    project_with(engine, &NODES).await
+}
+
+pub(crate) async fn project_with(engine: Engine, nodes: &[&str]) -> Shop {
+    let mut shop = Shop::new(engine, nodes).await;
     shop.urls = shop.urls.iter().map(|dsn| url(engine, dsn)).collect();
     let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/tools/python-frameworks/bin");
     shop.variables.push(("PATH", format!("{}:{}", tools.display(), std::env::var("PATH").unwrap())));
@@ -32,13 +36,13 @@ async fn project(engine: Engine) -> Shop {
 }
 
 /// The last line of a refused `release prepare` names the flag.
-fn prepare_with_all_accepted(shop: &Shop, code: i32, expected: &str) -> String {
+pub(crate) fn prepare_with_all_accepted(shop: &Shop, code: i32, expected: &str) -> String {
     let said = shop.run("release prepare 2", 8, "to accept it, add: ");
     let flag = said.lines().find_map(|line| line.split_once("to accept it, add: ")).unwrap().1;
     shop.run(&format!("release prepare 2 {flag}"), code, expected)
 }
 
-async fn texts(shop: &Shop, node: &str, query: &str) -> Vec<String> {
+pub(crate) async fn texts(shop: &Shop, node: &str, query: &str) -> Vec<String> {
     let rows = shop.shards.connect(node).await.query(query, &[]).await.unwrap();
     rows.concat().iter().filter_map(Value::as_text).map(str::to_owned).collect()
 }
@@ -153,7 +157,7 @@ async fn a_finished_release_is_shown_as_approved_during_its_retention() {
 }
 
 /// Runs the framework's own command on every node, as the owner of the tables.
-fn migrate(shop: &Shop, line: &str) {
+pub(crate) fn migrate(shop: &Shop, line: &str) {
     let words = Vec::from_iter(line.split(' '));
     for url in &shop.urls {
         let url = if shop.shards.engine == Engine::Postgres {
@@ -167,7 +171,7 @@ fn migrate(shop: &Shop, line: &str) {
     }
 }
 
-fn copy_project(shop: &Shop, name: &str) {
+pub(crate) fn copy_project(shop: &Shop, name: &str) {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("capture").join(name).join(".");
     check(Command::new("cp").arg("-r").arg(source).arg(&shop.root), 0, "");
 }

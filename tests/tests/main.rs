@@ -7,6 +7,7 @@ mod cascades;
 mod cases;
 mod clients;
 mod cluster;
+mod concurrent_jobs;
 mod copy_under_writes;
 mod dashboard;
 mod decisions;

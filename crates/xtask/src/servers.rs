@@ -79,9 +79,11 @@ const SERVERS: [Server; 10] = [
     PYTHON,
     Server {
         name: "Rails",
-        packages: "ruby ruby-activerecord ruby-railties ruby-pg",
-        remedy: "install the gems activerecord, railties and pg for /usr/bin/ruby",
-        is_there: || succeeds("/usr/bin/ruby", ["-e", "require 'active_record/railtie'; require 'pg'"]),
+        packages: "ruby ruby-activerecord ruby-railties ruby-pg ruby-mysql2",
+        remedy: "install the gems activerecord, railties, pg and mysql2 for /usr/bin/ruby",
+        is_there: || {
+            succeeds("/usr/bin/ruby", ["-e", "require 'active_record/railtie'; require 'pg'; require 'mysql2'"])
+        },
     },
 ];
 

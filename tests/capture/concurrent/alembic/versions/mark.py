@@ -1,0 +1,146 @@
+"""Each case appends "!" to the names, and pauses after its first UPDATE."""
+
+from contextlib import nullcontext
+from pathlib import Path
+
+import sqlalchemy as sa
+from alembic import op
+from pause import CASE, pause
+from sqlalchemy import orm
+
+revision, down_revision = "mark", None
+
+UPDATE = sa.text("UPDATE users SET name = :name WHERE id = :key")
+UNION = "SELECT id, name FROM users WHERE id = 1 UNION SELECT id, name FROM users WHERE id > 1 ORDER BY id"
+
+
+class User(orm.declarative_base()):
+    __tablename__ = "users"
+    id = sa.Column(sa.BigInteger, primary_key=True)
+    name = sa.Column(sa.Text)
+
+
+def read(connection, query="SELECT id, name FROM users ORDER BY id"):
+    return [{"key": key, "name": f"{name}!"} for key, name in connection.execute(sa.text(query))]
+
+
+def write(connection, rows):
+    for row in rows:
+        connection.execute(UPDATE, row)
+        pause()
+
+
+def save(connection):
+    write(connection, read(connection))
+
+
+def atomic(connection):
+    save(connection)
+
+
+def atomic_with_join(connection):
+    write(connection, read(connection, "SELECT a.id, a.name FROM users a LEFT JOIN users b ON b.id = -a.id ORDER BY 1"))
+
+
+def atomic_with_expression(connection):
+    write(connection, read(connection, UNION))
+
+
+def atomic_reading_late(connection):
+    """It pauses in its second run, between the start of the transaction and the lock."""
+    if Path("started").exists():
+        pause()
+    Path("started").touch()
+    atomic_with_expression(connection)
+
+
+def atomic_with_commit(connection):
+    for row in read(connection):
+        connection.execute(UPDATE, row)
+        connection.connection.commit()
+        pause()
+
+
+def atomic_in_two_passes(connection):
+    connection.execute(UPDATE, read(connection))
+    connection.connection.commit()
+    save(connection)
+
+
+def atomic_reading_elsewhere(connection):
+    with connection.engine.connect() as other:
+        rows = read(other)
+    write(connection, rows)
+
+
+def atomic_writing_elsewhere(connection):
+    with connection.engine.connect().execution_options(isolation_level="AUTOCOMMIT") as other:
+        write(other, read(connection))
+
+
+def join(connection):
+    atomic_with_join(connection)
+
+
+def save_twice(connection):
+    with orm.Session(connection) as session:
+        for user in session.query(User).order_by(User.id).all() * 2:
+            user.name += "!"
+            session.flush()
+            pause()
+
+
+def read_twice(connection):
+    stale = read(connection)
+    write(connection, stale[:1])
+    read(connection)
+    write(connection, stale[1:])
+
+
+def lock_each(connection):
+    for row in read(connection):
+        connection.execute(sa.text("BEGIN"))
+        connection.execute(UPDATE, read(connection, f"SELECT id, name FROM users WHERE id = {row['key']} FOR UPDATE"))
+        connection.execute(sa.text("COMMIT"))
+        pause()
+
+
+def bulk(connection):
+    rows = read(connection)
+    write(connection, [rows[:1], rows[1:]])
+
+
+def keys_only(connection):
+    for key in connection.scalars(sa.select(User.id).order_by(User.id)).all():
+        connection.execute(sa.update(User).where(User.id == key).values(name=User.name + "!"))
+        pause()
+
+
+def expression(connection):
+    write(connection, read(connection, UNION))
+
+
+def upsert(connection):
+    sql = "REPLACE INTO users (id, name) VALUES (:key, :name)"
+    if connection.dialect.name == "postgresql":
+        sql = "INSERT INTO users (id, name) VALUES (:key, :name) ON CONFLICT (id) DO UPDATE SET name = excluded.name"
+    connection.execute(sa.text(sql), read(connection))
+
+
+def gap(connection):
+    """It pauses between the runner's check of the last row and the UPDATE."""
+    execute = connection.dialect.do_execute
+
+    def pause_and_execute(cursor, sql, parameters, context):
+        if "c!" in str(parameters):
+            pause()
+        execute(cursor, sql, parameters, context)
+
+    connection.dialect.do_execute = pause_and_execute
+    for row in read(connection):
+        connection.execute(UPDATE, row)
+
+
+def upgrade():
+    with nullcontext() if CASE.startswith("atomic") else op.get_context().autocommit_block():
+        globals()[CASE](op.get_bind())
