@@ -30,6 +30,7 @@ mod node_partitions;
 #[path = "../../crates/database/tests/postgres/pgbouncer.rs"]
 mod pgbouncer;
 mod project;
+mod prompts;
 mod recognition;
 mod rehearsal;
 mod released;

@@ -1,0 +1,61 @@
+//! The questions of `init`, `release prepare` and `release finish`, answered in a pseudo-terminal.
+
+use crate::project::Shop;
+use lockstep_core::Engine;
+use lockstep_database::plain;
+use lockstep_tests::wait;
+use std::process::Stdio;
+use tokio::io::AsyncWriteExt as _;
+use tokio::process::Command;
+
+/// Types each answer once its question is shown. Returns all output.
+async fn converse(shop: &Shop, line: &str, answers: &[(&str, &str)], code: i32) -> String {
+    let (lockstep, output) = (shop.command(), tempfile::NamedTempFile::new().unwrap());
+    let mut script = Command::new("script");
+    script.args(["--quiet", "--flush", "--return", "--command", &format!("\"$PROGRAM\" {line}"), "/dev/null"]);
+    script.envs(lockstep.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    script.env("PROGRAM", lockstep.get_program()).envs([("SHELL", "/bin/sh"), ("NO_COLOR", "1")]);
+    script.current_dir(&shop.root).stdin(Stdio::piped()).stdout(output.reopen().unwrap());
+    let mut script = script.kill_on_drop(true).spawn().unwrap();
+    let mut keyboard = script.stdin.take().unwrap();
+
+    let screen = || String::from_utf8_lossy(&std::fs::read(&output).unwrap()).into_owned();
+    for (question, answer) in answers {
+        wait::until(question, async || screen().contains(question).then_some(()).ok_or_else(screen)).await;
+        keyboard.write_all(format!("{answer}\n").as_bytes()).await.unwrap();
+    }
+    let ended = tokio::time::timeout(wait::PATIENCE, script.wait()).await;
+    assert_eq!(ended.ok().and_then(|status| status.unwrap().code()), Some(code), "{}", screen());
+    screen()
+}
+
+#[tokio::test]
+async fn a_release_follows_the_answers() {
+    let shop = Shop::new(Engine::Postgres, &["eu"]).await;
+    let pool = plain::connect(Engine::Postgres, &shop.shards.application_dsn("eu")).await.unwrap();
+    let has_column = async |column: &str| pool.query(&format!("SELECT {column} FROM users"), &[]).await.is_ok();
+
+    let answers =
+        [("which database user", "shop_app"), ("name its columns", "n"), ("keep prepared statements", "y")];
+    converse(&shop, &format!("init '{}' --release 1", shop.urls[0]), &answers, 0).await;
+    let project = shop.read("lockstep.toml");
+    for line in ["\nnames_columns = false", "\nprepares_statements = true", "\nusers = [\"shop_app\"]"] {
+        assert!(project.contains(line), "{project}");
+    }
+    let is_seen = async || shop.run("release list", 0, "").contains(" eu ").then_some(()).ok_or("no connection");
+    wait::until("the release is seen", is_seen).await;
+
+    shop.write("migrations/0001_email.sql", "ALTER TABLE users RENAME COLUMN mail TO email;");
+    shop.run("release prepare 2", 8, "needs a decision");
+    let said = converse(&shop, "release prepare 2", &[("prepare shop 2? [y/N]", "n")], 1).await;
+    assert!(said.contains("SELECT *") && !has_column("email").await, "{said}");
+    let said = converse(&shop, "release prepare 2", &[("prepare shop 2? [y/N]", "y")], 0).await;
+    assert!(has_column("email").await, "{said}");
+
+    shop.run("release deployed 2", 0, "");
+    for (answer, keeps_old_column) in [("n", true), ("y", false)] {
+        let answers = [("has shop 1 stopped everywhere? [y/N]", answer)];
+        let said = converse(&shop, "release finish 2 --now --reason done", &answers, 0).await;
+        assert_eq!(has_column("mail").await, keeps_old_column, "{said}");
+    }
+}
