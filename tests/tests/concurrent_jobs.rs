@@ -47,6 +47,8 @@ const WITHOUT_TRANSACTION: &[Case] = &[
     ("bulk", Merges, "a! b! c!"),
     ("keys_only", Recomputes, "a! b! late!"),
     ("expression", Unchecked, "a b c"),
+    ("copy", Conflict, "a b late"),
+    ("copy_expression", Unchecked, "a b c"),
     ("upsert", Unchecked, "a b c"),
 ];
 
@@ -70,8 +72,15 @@ impl Scene {
     async fn start(framework: Framework, engine: Engine, setup: &[&str]) -> Self {
         let mut shop = project_with(engine, &[NODE]).await;
         let (json, time) = if engine == Postgres { ("jsonb", "timestamptz") } else { ("json", "datetime") };
-        let types = ["boolean", json, time, time, "integer"];
-        for (column, kind) in ["is_active", "settings", "seen_at", "updated_at", "group_id"].iter().zip(types) {
+        let keyword = if engine == Postgres { "\"order\"" } else { "`order`" };
+        for (column, kind) in [
+            ("is_active", "boolean"),
+            ("settings", json),
+            ("seen_at", time),
+            ("updated_at", time),
+            ("group_id", "integer"),
+            (keyword, "integer"),
+        ] {
             shop.sql(&[NODE], &format!("ALTER TABLE users ADD COLUMN {column} {kind}")).await;
         }
         for sql in setup {
@@ -101,8 +110,9 @@ impl Scene {
 
         shop.init(&Vec::from_iter(["--release", "1", "--"].into_iter().chain(command.split(' '))), 0, "");
         shop.run("change capture", 0, "runs the migration's code as a job");
-        shop.variables.push(("CASE", "keys_only".to_owned()));
+        shop.variables.push(("LOCKSTEP_JOB_WRITERS_STOPPED", job.to_owned()));
         prepare_with_all_accepted(&shop, 0, "shop 2 may start");
+        shop.variables.pop();
         Self { shop, job }
     }
 

@@ -2,6 +2,9 @@ require_relative "statement"
 
 # Keeps a migration from overwriting a client's write with values that it has read before. `mod.rs` says how.
 module LockstepJob
+  # Rails sets them to the current time.
+  TIMESTAMPS = %w[updated_at updated_on].freeze
+
   # Leaves a message for `mod.rs`. No handler of the application may go on, or commit.
   def self.end_run(file, text)
     File.write(File.join(__dir__, file), text)
@@ -74,6 +77,8 @@ module LockstepJob
   class ReadValues
     # The quoted columns of the primary key. Empty if the table has none, or if its rows cannot be locked.
     attr_reader :key
+    # Each column as a query has written it.
+    attr_reader :names
     # Columns that were read in an expression, or without the key of their row.
     attr_accessor :untraced
     # Columns that the migration has written under locks, so that their digests may be outdated.
@@ -81,18 +86,34 @@ module LockstepJob
 
     def initialize(connection, table)
       @key = connection.exec_query(key_query(connection, table)).rows.map { |name,| connection.quote_column_name(name) }
+      @names = {}
+      @selections = []
       @positions = {}
       @rows = {}
       @untraced = []
       @rewritten = []
     end
 
-    def traced
-      @positions.keys
+    def note_selection(names)
+      selection = names.to_h { |name| [Statement.bare(name), name] }
+      @names.update(selection)
+      @selections |= [selection.keys]
     end
 
-    def changed?(key, column, value)
-      ![nil, value.hash].include?(@rows.dig(key.map(&:to_s).hash, @positions[column]))
+    # The traced and the untraced columns on which a write depends. An unread column may be computed from any other.
+    def at_risk(written)
+      key = @key.map { |name| Statement.bare(name) }
+      traced, untraced = [@names.keys, @untraced].map { |read| overlap(written, read) }
+      traced |= @names.keys - key if @selections.any? { |selection| (written - selection).any? }
+      untraced |= @untraced - key if (written - @names.keys).any?
+      [traced, untraced]
+    end
+
+    # The first column whose current value makes the write of a row unsafe.
+    def conflict(key, values, written)
+      earlier = @positions.keys.zip(@rows.fetch(key.map(&:to_s).hash, [])).to_h.compact
+      is_blind = (written - earlier.keys).any?
+      (is_blind ? values.keys & earlier.keys : written).find { |column| earlier[column] != values[column].hash }
     end
 
     # By default the first read counts: the migration may still hold that value.
@@ -105,6 +126,12 @@ module LockstepJob
     end
 
     private
+
+    def overlap(written, read)
+      return read if written.include?(Statement::ALL_COLUMNS)
+
+      read.include?(Statement::ALL_COLUMNS) ? written : written & read
+    end
 
     def key_query(connection, table)
       return <<~SQL unless LockstepJob.mysql?(connection)
@@ -128,14 +155,15 @@ module LockstepJob
       @connection = connection
       @update = update
       @read = read
-      @columns = columns & update.names.keys
+      @columns = columns - TIMESTAMPS
+      @written = update.columns - TIMESTAMPS
     end
 
     def run
       transaction do
         rows = select(@update.condition)
         rows.each do |key, values|
-          changed, = values.find { |column, value| @read.changed?(key, column, value) }
+          changed = @read.conflict(key, values, @written)
           LockstepJob.end_run("conflict", "#{Statement.bare(@update.table)}.#{changed}") if changed
         end
         yield.tap { remember(rows.keys) }
@@ -172,7 +200,7 @@ module LockstepJob
 
     # Locks rows, and returns their values by key.
     def select(condition)
-      names = @read.key + @update.names.values_at(*@columns)
+      names = @read.key + @read.names.values_at(*@columns)
       lock = LockstepJob.mysql?(@connection) ? "FOR UPDATE" : "FOR NO KEY UPDATE"
       rows = @connection.exec_query("SELECT #{names.join(', ')} FROM #{@update.table} #{condition}\n#{lock}").rows
       rows.to_h { |row| [row.take(@read.key.size), @columns.zip(row.drop(@read.key.size)).to_h] }
@@ -182,7 +210,7 @@ module LockstepJob
     def remember(keys)
       keys.each_slice(KEYS_PER_QUERY) do |batch|
         of_rows = batch.map { |key| @read.key.zip(key).map { |name, value| "#{name} = #{literal(value)}" }.join(" AND ") }
-        select("WHERE #{of_rows.join(' OR ')}").each { |key, values| @read.add(key, values, replaces: true) }
+        select("WHERE #{of_rows.join(' OR ')}").each { |key, values| @read.add(key, values.slice(*@written), replaces: true) }
       end
     end
 
@@ -196,8 +224,6 @@ module LockstepJob
   class Guard
     # The adapter's methods that take SQL. Some call others, depending on the version of Rails.
     METHODS = %i[select query execute exec_query exec_insert exec_insert_all exec_update exec_delete].freeze
-    # Rails sets them to the current time.
-    TIMESTAMPS = %w[updated_at updated_on].freeze
 
     def self.install(own)
       guard = new(own)
@@ -243,12 +269,12 @@ module LockstepJob
       tables, columns = statement.overwritten
       sql = @locks.protect(connection, statement, tables)
       @tables.slice(*tables).each do |table, read|
-        traced, untraced = [read.traced, read.untraced].map { |names| overlap(columns - TIMESTAMPS, names) }
+        traced, untraced = read.at_risk(columns - TIMESTAMPS)
         next if traced.empty? && untraced.empty?
-        next read.rewritten |= traced if @locks.hold?(table)
+        next read.rewritten |= columns if @locks.hold?(table)
 
         update = statement.update { |index| literal(connection, binds[index]) }
-        LockstepJob.end_run("unchecked", "#{table}.#{untraced.min || traced.min}") if untraced.any? || update.nil?
+        LockstepJob.end_run("unchecked", "#{table}.#{(columns - TIMESTAMPS).min}") if untraced.any? || update.nil?
         return CheckedUpdate.new(connection, update, read, traced).run { yield sql }
       end
       yield sql
@@ -282,23 +308,18 @@ module LockstepJob
       is_locking = statement.match?(/\bfor\s+(no\s+key\s+)?update\b/i)
       statement.sources.each do |source|
         read = @tables.fetch(Statement.bare(source.name))
-        positions = plain.fetch(source, {})
+        positions = plain.fetch(source, {}).transform_keys { |name| Statement.bare(name) }
         key = positions.values_at(*read.key.map { |name| Statement.bare(name) })
         read.untraced |= others
         next read.untraced |= positions.keys if key.empty? || !key.all?
 
+        read.note_selection(plain[source].keys)
         rows.each { |row| read.add(row.values_at(*key), positions.transform_values { |at| row[at] }, replaces: is_locking) }
       end
     end
 
     def literal(connection, bind)
       connection.quote(bind.respond_to?(:value_for_database) ? bind.value_for_database : bind)
-    end
-
-    def overlap(written, read)
-      return read if written.include?(Statement::ALL_COLUMNS)
-
-      read.include?(Statement::ALL_COLUMNS) ? written : written & read
     end
   end
 end

@@ -186,6 +186,10 @@ class ReadValues:
 
     def __init__(self, key: list[str]) -> None:
         self.key = key
+        # Each column as a query has written it.
+        self.names: dict[str, str] = {}
+        # The columns of each query.
+        self.selections: set[frozenset[str]] = set()
         self.positions: dict[str, int] = {}
         self.rows: dict[int, array[int]] = defaultdict(lambda: array("q"))
         # Columns that were read in an expression, or without the key of their row.
@@ -193,9 +197,16 @@ class ReadValues:
         # Columns that the migration has written under locks, so that their digests may be outdated.
         self.rewritten: set[str] = set()
 
+    def at_risk(self, written: set[str]) -> tuple[set[str], set[str]]:
+        """The traced and the untraced columns on which a write depends. An unread column may be computed from any other."""
+        traced, key = set(self.names), set(map(bare, self.key))
+        was_always_read = all(written <= selection for selection in self.selections)
+        untraced = overlap(written, self.untraced) | (set() if written <= traced else self.untraced - key)
+        return overlap(written, traced) | (set() if was_always_read else traced - key), untraced
+
     def get(self, key: Sequence[Any], column: str) -> int:
-        row, position = self.rows.get(hash(tuple(map(digest, key))), array("q")), self.positions[column]
-        return row[position] if position < len(row) else UNREAD
+        row, position = self.rows.get(hash(tuple(map(digest, key))), array("q")), self.positions.get(column, -1)
+        return row[position] if 0 <= position < len(row) else UNREAD
 
     def add(self, key: Sequence[Any], values: Mapping[str, Any], *, replaces: bool) -> None:
         """By default the first read counts: the migration may still hold that value."""
@@ -258,7 +269,7 @@ class CheckedUpdate:
 
     def select(self, columns: list[str], condition: str, parameters: Any) -> list[tuple[Any, dict[str, Any]]]:
         """Locks rows, and returns the key and the values of each."""
-        names, width = [*self.read.key, *(self.update.names[column] for column in columns)], len(self.read.key)
+        names, width = [*self.read.key, *(self.read.names[column] for column in columns)], len(self.read.key)
         query = f"SELECT {', '.join(names)} FROM {self.update.table} {condition}\n{self.connection.lock_clause}"
         return [(row[:width], dict(zip(columns, row[width:]))) for row in self.connection.send(query, parameters)]
 
@@ -281,7 +292,7 @@ class CheckedUpdate:
 
     def remember(self, columns: list[str], keys: list[Any]) -> None:
         """The migration's own write is no conflict for its next UPDATE."""
-        for start in range(0, len(keys), KEYS_PER_QUERY):
+        for start in range(0, len(keys) if columns else 0, KEYS_PER_QUERY):
             batch = keys[start : start + KEYS_PER_QUERY]
             of_row = " AND ".join(f"{name} = {self.connection.placeholder}" for name in self.read.key)
             parameters = tuple(value for key in batch for value in key)
@@ -289,7 +300,7 @@ class CheckedUpdate:
             for key, values in self.select(columns, f"WHERE {condition}", parameters):
                 self.read.add(key, values, replaces=True)
 
-    def run(self, columns: list[str], parameter_sets: Sequence[Any], send: Callable[[str], Any]) -> Any:
+    def run(self, written: set[str], columns: list[str], parameter_sets: Sequence[Any], send: Callable[[str], Any]) -> Any:
         if self.connection.is_sqlite:
             self.connection.lock_table(self.update.table)
         rows, kept = [], set()
@@ -297,17 +308,18 @@ class CheckedUpdate:
             condition = part_of(self.statement, self.update.condition, parameters, self.connection.placeholder)
             rows += self.select(columns, *condition)
         for key, values in rows:
-            for column, value in values.items():
-                earlier, current = self.read.get(key, column), digest(value)
+            is_blind = any(self.read.get(key, column) == UNREAD for column in written)
+            for column in columns if is_blind else written:
+                earlier, current = self.read.get(key, column), digest(values[column])
                 if earlier in (UNREAD, current):
                     continue
                 is_single = len(rows) == len(parameter_sets) == 1
-                if not is_single or self.new_digests(column, parameter_sets[0]).isdisjoint((earlier, current)):
+                if is_blind or not is_single or self.new_digests(column, parameter_sets[0]).isdisjoint((earlier, current)):
                     end_run("conflict", f"{bare(self.update.table)}.{column}")
                 # Django's `save` writes every column, even those that the migration has not changed.
                 kept.add(column)
         result = send(self.keeping(kept))
-        self.remember([column for column in columns if column not in kept], [key for key, _ in rows])
+        self.remember(sorted(written.intersection(columns) - kept), [key for key, _ in rows])
         return result
 
 
@@ -332,19 +344,19 @@ class Guard:
         self.watch(connection, holder, statement)
 
         for table in tables.intersection(self.tables):
-            read, written = self.tables[table], columns - self.timestamps.get(table, set())
-            traced, untraced = overlap(written, set(read.positions)), overlap(written, read.untraced)
+            read, timestamps = self.tables[table], self.timestamps.get(table, set())
+            traced, untraced = read.at_risk(columns - timestamps)
             if not traced and not untraced:
                 continue
             if self.locks.hold(table):
-                read.rewritten.update(traced)
+                read.rewritten |= overlap(columns, traced)
                 continue
             update = statement.update()
             if untraced or update is None:
-                end_run("unchecked", f"{table}.{min(untraced or traced)}")
+                end_run("unchecked", f"{table}.{min(columns - timestamps)}")
             with connection.transaction():
                 checked = CheckedUpdate(connection, statement, update, read)
-                return checked.run(sorted(traced.intersection(update.values)), parameter_sets, send)
+                return checked.run(set(update.values) - timestamps, sorted(traced - timestamps), parameter_sets, send)
         return send(sql)
 
     def watch(self, connection: Connection, holder: Any, statement: Statement) -> None:
@@ -359,12 +371,15 @@ class Guard:
         def remember(description: Any, rows: Sequence[Any]) -> None:
             plain, others = selected(tuple(column[0] for column in description))
             for source in sources:
-                read, positions = self.tables[bare(source.name)], plain.get(source, {})
+                read = self.tables[bare(source.name)]
+                positions = {bare(name): position for name, position in plain.get(source, {}).items()}
                 read.untraced |= others
                 key = [bare(name) for name in read.key]
                 if not key or not all(name in positions for name in key):
                     read.untraced.update(positions)
                     continue
+                read.names.update({bare(name): name for name in plain[source]})
+                read.selections.add(frozenset(positions))
                 for row in rows:
                     values = {column: row[position] for column, position in positions.items()}
                     read.add([values[name] for name in key], values, replaces=is_locking)

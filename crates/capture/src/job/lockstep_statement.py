@@ -6,6 +6,8 @@ from typing import NamedTuple
 
 NAME = r'(?:(?:\w+|"[^"]+"|`[^`]+`)\.)*(?:\w+|"[^"]+"|`[^`]+`)'
 SOURCE = rf"({NAME})(?:\s+(?:as\s+)?({NAME}))?"
+# Begins a word that is not a quoted or qualified name, such as that of a column "order".
+KEYWORD = r'(?<![\w."`])'
 PLACEHOLDER = r"%s|%\([^)]+\)s|\?|\$\d+"
 FLAGS = re.IGNORECASE | re.DOTALL
 ALL_COLUMNS = "*"
@@ -48,8 +50,8 @@ class Statement:
 
     def __init__(self, text: str, *, is_mysql: bool) -> None:
         escaped = r"'(?:[^'\\]|\\.)*'"
-        string = escaped if is_mysql else rf"\be{escaped}|'[^']*'"
-        self.text = text
+        string = escaped if is_mysql else rf"\be{escaped}|'[^']*'|(\$(?:[a-z_]\w*)?\$).*?\1"
+        self.text, self.quote = text, "`" if is_mysql else '"'
         self.code = re.sub(rf"{string}|--[^\n]*|/\*.*?\*/", lambda found: " " * len(found[0]), text, flags=FLAGS)
         depth, parts = 0, []
         for part in re.split(r"([()])", self.code):
@@ -69,14 +71,23 @@ class Statement:
         """The tables of a query that returns values of rows."""
         if not self.has(r"^[\s(]*(with|select)\b(?!\s+(count\(\*\)|1)(\s+as\s+\S+)?\s+from\b)"):
             return []
-        pattern = rf"\b(?:from|join)\b[\s(]*(?:only\s+)?(?=({SOURCE}(?:\s*,\s*{SOURCE})*))"
-        lists = re.finditer(pattern, self.code if nested else self.outline, FLAGS)
-        return [Source(name, bare(alias)) for found in lists for name, alias in re.findall(SOURCE, found[1], FLAGS)]
+        pattern = rf"{KEYWORD}(?:from|join)\b[\s(]*(?:only\s+)?(?=({SOURCE}(?:\s*,\s*{SOURCE})*))"
+        lists = [found[1] for found in re.finditer(pattern, self.code if nested else self.outline, FLAGS)]
+        # A comma can also follow a join or a subquery.
+        for clause in re.findall(rf"{KEYWORD}from\b(.*?)(?:{KEYWORD}(?:where|group|order|limit|select)\b|$)", self.outline, FLAGS):
+            lists += [found[1] for found in re.finditer(rf",\s*({SOURCE})", clause, FLAGS)]
+        found_sources = (Source(name, bare(alias)) for text in lists for name, alias in re.findall(SOURCE, text, FLAGS))
+        return list(dict.fromkeys(found_sources))
 
     def selected(self, headings: tuple[str, ...]) -> tuple[dict[Source, dict[str, int]], set[str]]:
         """The position of each plain column in the result, and the names in all other parts of the result."""
-        found = re.match(r"\s*select\s+(?:distinct\s+)?(.*?)\bfrom\b", self.outline, FLAGS)
-        if not found or re.search(r"\b(union|intersect|except)\b|\b(from|join)\s*\(|;\s*\S", self.outline, FLAGS):
+        found = re.match(rf"\s*select\s+(?:distinct\s+)?(.*?){KEYWORD}from\b", self.outline, FLAGS)
+        # The bounds of batches are not the values of any one row.
+        results = self.code[slice(*found.span(1))] if found else ""
+        is_total = re.match(r"(?!.*\bselect\b).*\b(count|min|max)\([^,()]*\)", results, FLAGS)
+        if is_total and not self.has(rf"{KEYWORD}(group|over|union)\b"):
+            return {}, set()
+        if not found or re.search(rf"{KEYWORD}(union|intersect|except)\b|{KEYWORD}(from|join)\s*\(|;\s*\S", self.outline, FLAGS):
             return {}, names_in(self.code)
 
         sources, items = self.sources(nested=False), self.items(*found.span(1))
@@ -88,17 +99,17 @@ class Statement:
             if column and column[1]:
                 owners = [source for source in sources if bare(column[1]) in (source.alias, bare(source.name))][:1]
             if column and len(owners) == 1 and column[2] == ALL_COLUMNS and len(items) == 1:
-                plain[owners[0]] = {heading.lower(): index for index, heading in enumerate(headings)}
+                plain[owners[0]] = {self.quote + heading + self.quote: index for index, heading in enumerate(headings)}
             elif column and len(owners) == 1 and len(items) == len(headings):
-                plain[owners[0]][bare(column[2])] = position
+                plain[owners[0]][column[2]] = position
             else:
                 others |= names_in(self.code[item])
         return plain, others
 
     def update(self) -> "Update | None":
-        pattern = rf"\s*update\s+({NAME})\s+set\b(.*?)(\b(?:where|order|limit)\b[^;]*|)(?:;\s*)?"
+        pattern = rf"\s*update\s+({NAME})\s+set\b(.*?)({KEYWORD}(?:where|order|limit)\b[^;]*|)(?:;\s*)?"
         found = re.fullmatch(pattern, self.outline, FLAGS)
-        if not found or re.search(r"(?<!distinct )\bfrom\s|\breturning\s|;\s*\S", self.outline, FLAGS):
+        if not found or re.search(rf"(?<!distinct ){KEYWORD}from\s|\breturning\s|;\s*\S", self.outline, FLAGS):
             return None
         update = Update(found[1], values={}, names={}, condition=slice(*found.span(3)))
         for item in self.items(*found.span(2)):
@@ -111,13 +122,13 @@ class Statement:
 
     def overwritten(self) -> tuple[set[str], set[str]]:
         """The tables and the columns that any kind of UPDATE or upsert may overwrite."""
-        inserted = {bare(name) for name in re.findall(rf"\binto\s+({NAME})", self.code, FLAGS)}
-        if self.has(r"\breplace\s+into\b"):
+        inserted = {bare(name) for name in re.findall(rf"(?:\binto|^\s*replace(?!\s+into\b))\s+({NAME})", self.code, FLAGS)}
+        if self.has(r"^\s*(insert\s+or\s+)?replace\b"):
             return inserted, {ALL_COLUMNS}
         tables = inserted if self.has(r"\b(do|duplicate\s+key|then)\s+update\b") else set()
-        for targets in re.findall(r"(?:^|[;()])\s*update\s(.*?)\bset\b", self.code, FLAGS):
+        for targets in re.findall(rf"(?:^|[;()])\s*update\b(.*?){KEYWORD}set\b", self.code, FLAGS):
             tables |= names_in(targets)
         if not tables:
             return set(), set()
-        assigned = re.findall(rf"(?:\bset|\bupdate|,)\s*({NAME}|\([^()]*\))\s*=", self.code, FLAGS)
+        assigned = re.findall(rf"(?:{KEYWORD}set|\bupdate|,)\s*({NAME}|\([^()]*\))\s*[=\[]", self.code, FLAGS)
         return tables, names_in(" ".join(assigned))

@@ -2,13 +2,14 @@
 //! other migrations.
 //!
 //! Code that reads a row and then updates it would overwrite what a client has written in between. So the runner sends an UPDATE of a
-//! column that it has read only in two cases, and otherwise ends the job:
+//! table whose values it has read only in two cases, and otherwise ends the job:
 //!
 //! * **The rows have been locked since the read.** Locking every read would block the writers of tables that the code only reads. So at
 //!   the first UPDATE of a table that it has read without locks, the runner adds that table to a list and exits, unless something has
 //!   been committed. The next run locks the rows that it reads of the listed tables. This protects one transaction on one connection.
 //! * **The values are still those that were read.** The runner keeps a digest of each fetched value, by primary key. It locks the rows
-//!   of the UPDATE, compares them, and writes, all in one transaction.
+//!   of the UPDATE, compares them, and writes, all in one transaction. It compares the written columns, or, if one of those was not
+//!   read, all columns that were.
 //!
 //! Both work on the SQL, not on models, so that saves, bulk updates and raw statements take the same path. A conflict is never retried:
 //! only the migration's author knows whether its committed part is safe to repeat.

@@ -4,13 +4,15 @@ module LockstepJob
     PART = /[[:word:]]+|"[^"]+"|`[^`]+`/
     NAME = /(?:#{PART}\.)*#{PART}/
     SOURCE = /(#{NAME})(?:\s+(?:as\s+)?(#{NAME}))?/i
+    # Begins a word that is not a quoted or qualified name, such as that of a column "order".
+    KEYWORD = /(?<![\w."`])/
     ESCAPED_STRING = /'(?:[^'\\]|\\.)*'/m
     ALL_COLUMNS = "*".freeze
 
     # A table in a query.
     Source = Struct.new(:name, :alias)
-    # An UPDATE of one table. `names` has each column as written.
-    Update = Struct.new(:table, :names, :condition)
+    # An UPDATE of one table.
+    Update = Struct.new(:table, :columns, :condition)
 
     # The last part of a name, in lower case and without quotes.
     def self.bare(name)
@@ -21,8 +23,9 @@ module LockstepJob
 
     # `@code` is the text with its strings and comments blanked out. `@outline` also lacks the contents of parentheses.
     def initialize(text, is_mysql:)
-      string = is_mysql ? ESCAPED_STRING : /\be#{ESCAPED_STRING}|'[^']*'/i
+      string = is_mysql ? ESCAPED_STRING : /\be#{ESCAPED_STRING}|'[^']*'|(\$(?:[a-z_]\w*)?\$).*?\1/im
       @text = text
+      @quote = is_mysql ? "`" : '"'
       @placeholder = is_mysql ? /\?/ : /\$(\d+)/
       @code = text.scrub { |bytes| " " * bytes.size }.gsub(%r{#{string}|--[^\n]*|/\*.*?\*/}m) { |found| " " * found.size }
       depth = 0
@@ -42,14 +45,20 @@ module LockstepJob
     def sources(code = @code)
       return [] unless match?(/\A[\s(]*(with|select)\b(?!\s+(count\(\*\)|1)(\s+as\s+\S+)?\s+from\b)/i)
 
-      lists = code.scan(/\b(?:from|join)\b[\s(]*(?:only\s+)?(?=(#{SOURCE}(?:\s*,\s*#{SOURCE})*))/io).map(&:first)
-      lists.flat_map { |list| list.scan(SOURCE) }.map { |name, other_name| Source.new(name, bare(other_name)) }
+      lists = code.scan(/#{KEYWORD}(?:from|join)\b[\s(]*(?:only\s+)?(?=(#{SOURCE}(?:\s*,\s*#{SOURCE})*))/io).map(&:first)
+      # A comma can also follow a join or a subquery.
+      clauses = @outline.scan(/#{KEYWORD}from\b(.*?)(?:#{KEYWORD}(?:where|group|order|limit|select)\b|\z)/imo)
+      lists += clauses.join(";").scan(/,\s*(#{SOURCE})/o).map(&:first)
+      lists.flat_map { |list| list.scan(SOURCE) }.map { |name, other_name| Source.new(name, bare(other_name)) }.uniq
     end
 
     # The position of each plain column in the result, and the names in all other parts of the result.
     def selected(headings)
-      found = @outline.match(/\A\s*select\s+(?:distinct\s+)?(.*?)\bfrom\b/im)
-      return [{}, names_in(@code)] if !found || @outline.match?(/\b(union|intersect|except)\b|\b(from|join)\s*\(|;\s*\S/i)
+      found = @outline.match(/\A\s*select\s+(?:distinct\s+)?(.*?)#{KEYWORD}from\b/imo)
+      # The bounds of batches are not the values of any one row.
+      is_total = found && @code[found.begin(1)...found.end(1)].match?(/\A(?!.*\bselect\b).*\b(count|min|max)\(/im)
+      return [{}, []] if is_total && !match?(/#{KEYWORD}(group|over|union)\b/io)
+      return [{}, names_in(@code)] if !found || @outline.match?(/#{KEYWORD}(union|intersect|except)\b|#{KEYWORD}(from|join)\s*\(|;\s*\S/io)
 
       outer = sources(@outline)
       list = items(*found.offset(1))
@@ -59,9 +68,9 @@ module LockstepJob
         table, column = item.match(/\A\s*(?:(#{NAME})\.)?(#{PART}|\*)(?:\s+as\s+#{NAME})?\s*\z/io)&.captures
         owners = table ? outer.select { |source| [source.alias, bare(source.name)].include?(bare(table)) }.take(1) : outer
         if column == ALL_COLUMNS && owners.one? && list.one? && headings.any?
-          plain[owners.first] = headings.map(&:downcase).each_with_index.to_h
+          plain[owners.first] = headings.map { |heading| @quote + heading + @quote }.each_with_index.to_h
         elsif column && owners.one? && list.size == headings.size
-          (plain[owners.first] ||= {})[bare(column)] = position
+          (plain[owners.first] ||= {})[column] = position
         else
           others |= names_in(item)
         end
@@ -71,8 +80,8 @@ module LockstepJob
 
     # The block gives the literal for the parameter with an index.
     def update
-      found = @outline.match(/\A\s*update\s+(#{NAME})\s+set\b(.*?)(\b(?:where|order|limit)\b[^;]*|)(?:;\s*)?\z/imo)
-      return if !found || @outline.gsub(/distinct\s+from/i, "").match?(/\b(from|returning)\s|;\s*\S/i)
+      found = @outline.match(/\A\s*update\s+(#{NAME})\s+set\b(.*?)(#{KEYWORD}(?:where|order|limit)\b[^;]*|)(?:;\s*)?\z/imo)
+      return if !found || @outline.gsub(/distinct\s+from/i, "").match?(/#{KEYWORD}(from|returning)\s|;\s*\S/io)
 
       names = items(*found.offset(2)).map { |item| item[/\A\s*(#{NAME})\s*=/, 1] }
       return unless names.all?
@@ -84,19 +93,19 @@ module LockstepJob
 
         condition[placeholder.begin(0) - start, placeholder[0].size] = yield(placeholder[1] ? placeholder[1].to_i - 1 : index)
       end
-      Update.new(found[1], names.to_h { |name| [bare(name), name] }, condition)
+      Update.new(found[1], names.map { |name| bare(name) }, condition)
     end
 
     # The tables and the columns that any kind of UPDATE or upsert may overwrite.
     def overwritten
-      inserted = @code.scan(/\binto\s+(#{NAME})/io).flatten.map { |name| bare(name) }
-      return [inserted, [ALL_COLUMNS]] if match?(/\breplace\s+into\b/i)
+      inserted = @code.scan(/(?:\binto|\A\s*replace(?!\s+into\b))\s+(#{NAME})/io).flatten.map { |name| bare(name) }
+      return [inserted, [ALL_COLUMNS]] if match?(/\A\s*replace\b/i)
 
-      tables = names_in(@code.scan(/(?:\A|[;()])\s*update\s(.*?)\bset\b/im).join(" "))
+      tables = names_in(@code.scan(/(?:\A|[;()])\s*update\b(.*?)#{KEYWORD}set\b/imo).join(" "))
       tables |= inserted if match?(/\b(do|duplicate\s+key|then)\s+update\b/i)
       # On MySQL, `insert_all` skips duplicates by assigning a column to itself.
       code = @code.sub(/\bupdate\s+(#{PART})=(?:`#{Regexp.escape(inserted.first.to_s)}`\.)?\1\s*\z/i, "")
-      [tables, names_in(code.scan(/(?:\bset|\bupdate|,)\s*(#{NAME}|\([^()]*\))\s*=/io).join(" "))]
+      [tables, names_in(code.scan(/(?:#{KEYWORD}set|\bupdate|,)\s*(#{NAME}|\([^()]*\))\s*[=\[]/io).join(" "))]
     end
 
     private

@@ -120,6 +120,16 @@ def expression(connection):
     write(connection, read(connection, UNION))
 
 
+def copy(connection, source="name"):
+    for row in read(connection, f"SELECT id, {source} FROM users ORDER BY id"):
+        connection.execute(sa.text("UPDATE users SET mail = :name WHERE id = :key"), row)
+        pause()
+
+
+def copy_expression(connection):
+    copy(connection, "lower(name)")
+
+
 def upsert(connection):
     sql = "REPLACE INTO users (id, name) VALUES (:key, :name)"
     if connection.dialect.name == "postgresql":

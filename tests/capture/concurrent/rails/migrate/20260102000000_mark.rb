@@ -20,7 +20,7 @@ class Mark < ActiveRecord::Migration[6.1]
 
   def save(users = User.find_each)
     users.each do |user|
-      user.update!(name: "#{user.name}!")
+      user.update!(name: "#{user.name}!", order: user.order.to_i + 1)
       yield if block_given?
       pause
     end
@@ -95,10 +95,21 @@ class Mark < ActiveRecord::Migration[6.1]
   end
 
   def keys_only
-    User.in_batches(of: 1) do |batch|
+    User.in_batches(of: 1, finish: User.maximum(:id)) do |batch|
       batch.update_all("name = concat(name, '!')")
       pause
     end
+  end
+
+  def copy(source = :name)
+    User.order(:id).pluck(:id, source).each do |id, name|
+      User.where(id: id).update_all(mail: name)
+      pause
+    end
+  end
+
+  def copy_expression
+    copy(Arel.sql("lower(name)"))
   end
 
   def upsert

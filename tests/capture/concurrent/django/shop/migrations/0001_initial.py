@@ -11,6 +11,7 @@ USER = migrations.CreateModel(
         ("settings", models.JSONField(null=True)),
         ("seen_at", models.DateTimeField(null=True)),
         ("updated_at", models.DateTimeField(auto_now=True, null=True)),
+        ("order", models.IntegerField(null=True)),
         ("group", models.ForeignKey("auth.Group", models.CASCADE, null=True)),
     ],
     options={"db_table": "users", "ordering": ["id"]},

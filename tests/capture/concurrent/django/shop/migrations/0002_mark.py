@@ -1,7 +1,7 @@
 """Each case appends "!" to the names, and pauses after its first UPDATE."""
 
 from django.db import connection, connections, migrations, transaction
-from django.db.models import F, Value
+from django.db.models import F, Max, Value
 from django.db.models.functions import Concat, Lower
 from pause import CASE, pause
 
@@ -92,6 +92,7 @@ def bulk(users):
 
 
 def keys_only(users):
+    users.aggregate(Max("pk"))
     for key in users.values_list("pk", flat=True):
         users.filter(pk=key).update(name=Concat(F("name"), Value("!"), output_field=users.model.name.field))
         pause()
@@ -101,6 +102,16 @@ def expression(users):
     for key, name in users.values_list("pk", Lower("name")):
         users.filter(pk=key).update(name=f"{name}!")
         pause()
+
+
+def copy(users, source="name"):
+    for key, name in users.values_list("pk", source):
+        users.filter(pk=key).update(mail=name)
+        pause()
+
+
+def copy_expression(users):
+    copy(users, Lower("name"))
 
 
 def upsert(users):
