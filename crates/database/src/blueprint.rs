@@ -107,7 +107,7 @@ impl Object {
     fn lines(&self) -> Vec<String> {
         let text = self.statements.join("\n");
         let lines = text.lines().map(|line| without_implied_charset(line.trim().trim_end_matches(',')));
-        let mut lines: Vec<String> = lines.filter(|line| !line.is_empty()).collect();
+        let mut lines: Vec<String> = lines.filter(|line| !line.is_empty()).map(without_restrict).collect();
         lines.sort_unstable();
         lines
     }
@@ -120,6 +120,14 @@ fn without_implied_charset(line: &str) -> String {
         after.starts_with(&format!("{charset}_")).then(|| format!("{before} COLLATE {after}"))
     });
     short.unwrap_or_else(|| line.to_owned())
+}
+
+/// RESTRICT is InnoDB's default, and MySQL forgets the word when it alters a table in place.
+fn without_restrict(line: String) -> String {
+    match line.starts_with("CONSTRAINT `") {
+        true => line.replace(" ON DELETE RESTRICT", "").replace(" ON UPDATE RESTRICT", ""),
+        false => line,
+    }
 }
 
 /// The owner is set by an object's last statement: any line before may be part of a function's body. Only settings for the next object follow.
@@ -158,6 +166,19 @@ mod tests {
         };
         assert!(function("one", "shop").differences(&function("one", "lockstep")).is_empty());
         assert_eq!(function("one", "shop").differences(&function("other", "shop")).len(), 1);
+    }
+
+    #[test]
+    fn restrict_is_the_default_only_on_mysql() {
+        let differs = |name: &str, action: &str| {
+            let [one, other] = ["", action].map(|action| {
+                let statements = vec![format!("CONSTRAINT {name} FOREIGN KEY (a) REFERENCES b (c){action},")];
+                Object { kind: "TABLE".to_owned(), name: "t".to_owned(), statements }.lines()
+            });
+            one != other
+        };
+        assert!(!differs("`k`", " ON DELETE RESTRICT"));
+        assert!(differs("`k`", " ON DELETE CASCADE") && differs("k", " ON DELETE RESTRICT"));
     }
 
     #[test]
