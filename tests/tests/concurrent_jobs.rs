@@ -238,7 +238,8 @@ async fn alembic_on_mariadb_or_mysql() {
 
 #[tokio::test]
 async fn alembic_on_sqlite() {
-    no_write_is_lost(Alembic, Sqlite, &[COMMITS_EACH_ROW, GAP]).await;
+    let early_lock = ("atomic_reading_late", Blocks, "a! b! c!");
+    no_write_is_lost(Alembic, Sqlite, &[COMMITS_EACH_ROW, GAP, early_lock]).await;
 }
 
 #[tokio::test]

@@ -47,7 +47,7 @@ def atomic_with_expression(connection):
 
 
 def atomic_reading_late(connection):
-    """It pauses in its second run, between the start of the transaction and the lock."""
+    """It pauses in its second run, between the start of the transaction and the read."""
     if Path("started").exists():
         pause()
     Path("started").touch()
