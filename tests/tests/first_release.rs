@@ -391,3 +391,25 @@ async fn code_that_cannot_run_by_itself_stays_undecided() {
     );
     assert!(said.contains("undecided: the migration reads rows of users"), "{said}");
 }
+
+#[tokio::test]
+async fn a_job_runs_in_the_pause_and_misses_no_write() {
+    let shop = project(Engine::Sqlite).await;
+    shop.init(&["--release", "1"], 0, "");
+    shop.write(
+        "migrations/0001_name.sql",
+        "ALTER TABLE users ADD old_name text;\n-- lockstep: job keep_names touches users\n\
+         ALTER TABLE users DROP name;\nALTER TABLE users ADD name blob;",
+    );
+    let said = shop.run("release prepare 2 --with-pause", 8, "");
+    let flag = said.lines().find_map(|line| line.split_once("to accept it, add: ")).unwrap().1;
+    let said = shop.run(&format!("release prepare 2 --with-pause {flag}"), 4, "");
+    assert!(!said.contains("waits for job"), "{said}");
+
+    shop.sql(&["us"], "UPDATE users SET name = 'late'").await;
+    shop.run("release retire shop 1 --reason stopped", 0, "");
+    shop.run("release prepare 2 --with-pause", 4, "waits for job");
+    shop.run("change job keep_names -- echo {node}", 0, "");
+    shop.run("release prepare 2 --with-pause", 0, "shop 2 may start");
+    assert!(!shop.run("release deployed 2", 0, "").contains("--again"));
+}

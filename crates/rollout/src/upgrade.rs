@@ -206,6 +206,17 @@ mod tests {
     }
 
     #[test]
+    fn the_drop_of_a_plain_index_asks_nothing() {
+        let schema =
+            ("schema.sql", "CREATE TABLE users (id int PRIMARY KEY, a int); CREATE INDEX by_a ON users (a)");
+        for (engine, sql) in [(Engine::Postgres, "DROP INDEX by_a"), (Engine::Mysql, "DROP INDEX by_a ON users")] {
+            let context = PlanContext::offline(Some(engine), None, Some(schema)).unwrap();
+            let plan = context.plan(&[sample::file("0001_a.sql", sql)], Grouping::Upgrade).unwrap().remove(0);
+            assert_eq!(codes(&Upgrade::of(plan).decisions), [], "{sql}");
+        }
+    }
+
+    #[test]
     fn only_approvals_before_the_deployment_are_decisions() {
         let mut plan = sample::plan(
             &[("0001_a.sql", "CREATE TABLE a (id int PRIMARY KEY);\nDROP TABLE fax")],

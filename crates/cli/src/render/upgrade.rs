@@ -72,7 +72,7 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
     let pause_at = before.iter().take_while(|step| step.requires == ClientRequirement::Nothing).count();
     let older = Vec::from_iter(plan.cluster.iter().flat_map(|check| &check.waits_for).map(String::as_str));
     let both = if plan.planned.change.has_job() {
-        "both releases run, if the jobs' rows suit both"
+        "both releases run, if the jobs' rows suit both; if in doubt, stop the old one first"
     } else {
         "both releases run"
     };

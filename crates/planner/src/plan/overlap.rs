@@ -7,14 +7,15 @@ use super::access::Edit;
 use super::candidate::Candidate;
 use super::drafting::Refusals;
 use super::graph::{Graph, STATEMENTS_MAX};
-use super::operation::Operation;
+use super::operation::{Operation, waits_for_clients};
 use super::schedule::{Schedule, Wait};
 use super::{Gap, Target, arrange, compatible};
 use crate::catalog::Catalog;
-use crate::draft::{Drafted, Effect};
+use crate::draft::{Draft, Drafted, Effect};
 use crate::rules::rewrite;
 use crate::script::Statement;
 use crate::wording::{DROP_KEY_EARLY, GapCause, REPEAT_FILL, message, refusal, split_after};
+use lockstep_core::step::ClientRequirement;
 use std::ops::RangeInclusive;
 
 /// How often the statements are planned, at most.
@@ -81,10 +82,24 @@ fn attempt(
     }
     let (steps, gaps) = (schedule.steps(), gaps(&graph.drafted, &schedule));
     let rewritten = rewritten(target, statements, &schedule);
-    let candidate = Candidate::new(target, written, graph, steps, before);
+    let first_job = start_of_jobs(&graph.drafted, &steps);
+    let mut candidate = Candidate::new(target, written, graph, steps, before);
     // Where no step waits for the old release, all of them run before the deployment.
-    let is_explained = !gaps.is_empty() && !candidate.gaps.is_empty();
-    Ok((if is_explained { Candidate { gaps, ..candidate } } else { candidate }, rewritten))
+    if !gaps.is_empty() && !candidate.gaps.is_empty() {
+        candidate.gaps = gaps;
+        // The old release has to stop anyway. A job that waits for that misses none of its writes.
+        if let Some(at) = first_job {
+            candidate.steps[at].requires = ClientRequirement::Understands;
+        }
+    }
+    Ok((candidate, rewritten))
+}
+
+/// The position of an upgrade's first job, or of the step that records the rows for it, if that does not wait for clients.
+fn start_of_jobs(drafted: &Drafted<'_>, steps: &[Draft]) -> Option<usize> {
+    let (_, job) = drafted.iter().find(|(statement, _)| statement.is_of_upgrade() && statement.job().is_some())?;
+    let mut early = steps.iter().take_while(|draft| !waits_for_clients(draft));
+    early.position(|draft| job.steps.iter().any(|own| own.step.name == draft.step.name))
 }
 
 /// The statements with all rewrites that may close a gap, as far as these do not get in each other's way.

@@ -14,6 +14,7 @@ use lockstep_core::change::{Status, StepStatus};
 use lockstep_core::in_flight::{ObstacleKind, Preparation, Stage};
 use lockstep_core::objects::listed;
 use lockstep_core::release::{Declaration, Mark, ReleaseName};
+use lockstep_core::step::ClientRequirement;
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{ChangeSummary, Connections, Release};
 
@@ -86,7 +87,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     Ok(if needs_repair { Exit::Blocked } else { Exit::Ok })
 }
 
-/// The jobs of this release's upgrades that have run, in their order. `changes` begin with the newest.
+/// The jobs of this release's upgrades that have run beside the old release, in their order. `changes` begin with the newest.
 pub(super) async fn settled_jobs(
     client: &Client,
     changes: &[ChangeSummary],
@@ -95,7 +96,8 @@ pub(super) async fn settled_jobs(
     let (mut jobs, release) = (Vec::new(), Some(release.to_string()));
     for summary in changes.iter().rev().filter(|summary| summary.release == release) {
         let steps = client.change(&summary.name).await?.change.steps.into_iter();
-        let settled = steps.filter(|record| matches!(record.status, StepStatus::Settled { .. }));
+        let early = steps.take_while(|record| record.step.requires == ClientRequirement::Nothing);
+        let settled = early.filter(|record| matches!(record.status, StepStatus::Settled { .. }));
         jobs.extend(settled.filter_map(|record| record.step.job));
     }
     Ok(jobs)
