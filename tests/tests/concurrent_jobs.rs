@@ -122,6 +122,8 @@ impl Scene {
 
     async fn reset(&self) {
         self.shop.sql(&[NODE], "DELETE FROM users WHERE id > 3").await;
+        let missing = "SELECT * FROM (SELECT 2 AS id, 'b' AS name UNION SELECT 3, 'c') AS seeded WHERE id NOT IN (SELECT id FROM users)";
+        self.shop.sql(&[NODE], &format!("INSERT INTO users (id, name) {missing}")).await;
         let values = r#"mail = NULL, is_active = true, settings = '{"a": "é"}', seen_at = '2020-01-01 10:00:00'"#;
         let name = "CASE id WHEN 1 THEN 'a' WHEN 2 THEN 'b' ELSE 'c' END";
         self.shop.sql(&[NODE], &format!("UPDATE users SET name = {name}, updated_at = NULL, {values}")).await;
@@ -206,22 +208,25 @@ async fn no_write_is_lost(framework: Framework, engine: Engine, own_cases: &[Cas
 const COMMITS_EACH_ROW: Case = ("atomic_with_commit", Conflict, "a! b! late");
 const COMMITS_FIRST_ROW: Case = ("atomic_with_commit", Conflict, "a! b late");
 const READS_ELSEWHERE: Case = ("atomic_reading_elsewhere", Conflict, "a b late");
+const DELETE: Case = ("delete", Conflict, "a late");
+const ATOMIC_DELETE: Case = ("atomic_delete", Blocks, "a");
 const GAP: Case = ("gap", Blocks, "a! b! c!");
 
 #[tokio::test]
 async fn django_on_postgres() {
     let iterator = ("iterator", Conflict, "a! b! late");
-    no_write_is_lost(Django, Postgres, &[COMMITS_FIRST_ROW, READS_ELSEWHERE, iterator]).await;
+    no_write_is_lost(Django, Postgres, &[COMMITS_FIRST_ROW, READS_ELSEWHERE, DELETE, ATOMIC_DELETE, iterator])
+        .await;
 }
 
 #[tokio::test]
 async fn django_on_mariadb_or_mysql() {
-    no_write_is_lost(Django, chosen(), &[COMMITS_FIRST_ROW, READS_ELSEWHERE]).await;
+    no_write_is_lost(Django, chosen(), &[COMMITS_FIRST_ROW, READS_ELSEWHERE, DELETE]).await;
 }
 
 #[tokio::test]
 async fn django_on_sqlite() {
-    no_write_is_lost(Django, Sqlite, &[COMMITS_EACH_ROW]).await;
+    no_write_is_lost(Django, Sqlite, &[COMMITS_EACH_ROW, DELETE]).await;
 }
 
 #[tokio::test]
@@ -245,12 +250,17 @@ async fn alembic_on_sqlite() {
 #[tokio::test]
 async fn rails_on_postgres() {
     let two_passes = ("atomic_in_two_passes", Merges, "a!! b!! c!!");
-    no_write_is_lost(Rails, Postgres, &[COMMITS_EACH_ROW, READS_ELSEWHERE, GAP, two_passes]).await;
+    no_write_is_lost(
+        Rails,
+        Postgres,
+        &[DELETE, ATOMIC_DELETE, COMMITS_EACH_ROW, READS_ELSEWHERE, GAP, two_passes],
+    )
+    .await;
 }
 
 #[tokio::test]
 async fn rails_on_mariadb_or_mysql() {
-    no_write_is_lost(Rails, chosen(), &[("atomic", Conflict, "a! b! late"), GAP]).await;
+    no_write_is_lost(Rails, chosen(), &[("atomic", Conflict, "a! b! late"), DELETE, GAP]).await;
 }
 
 #[tokio::test]

@@ -413,3 +413,16 @@ async fn a_job_runs_in_the_pause_and_misses_no_write() {
     shop.run("release prepare 2 --with-pause", 0, "shop 2 may start");
     assert!(!shop.run("release deployed 2", 0, "").contains("--again"));
 }
+
+#[tokio::test]
+async fn twenty_renames_fit_into_one_upgrade() {
+    let shop = project_with(Engine::Postgres, &["eu"]).await;
+    let for_each = |sql: &str| String::from_iter((0..20).map(|number| sql.replace('#', &number.to_string())));
+    let owner =
+        texts(&shop, "eu", "SELECT tableowner::text FROM pg_tables WHERE tablename = 'users'").await.remove(0);
+    let tables = for_each("CREATE TABLE events_# (id int PRIMARY KEY, created_on timestamptz NOT NULL);");
+    shop.sql(&["eu"], &(tables + &for_each(&format!("ALTER TABLE events_# OWNER TO {owner};")))).await;
+    shop.init(&["--release", "1"], 0, "");
+    shop.write("migrations/0001_times.sql", &for_each("ALTER TABLE events_# RENAME created_on TO created_at;"));
+    prepare_with_all_accepted(&shop, 0, "shop 2 may start");
+}

@@ -40,7 +40,7 @@ pub enum Error {
     NoRunner,
     /// A job was about to overwrite a value that had changed since the job read it.
     #[error(
-        "{column} changed after the migration read it, so the job stopped before updating that row\n\
+        "{column} changed after the migration read it, so the job stopped before writing that row\n\
          Its committed writes remain, and the next run starts from the beginning. If the conflict recurs, lock each batch \
          with SELECT ... FOR UPDATE in a transaction, or stop the table's writers and set {WRITERS_STOPPED}={job}"
     )]
@@ -52,7 +52,7 @@ pub enum Error {
     },
     /// A job was about to overwrite values that it had neither locked nor could compare.
     #[error(
-        "the job stopped before updating {column}, because it cannot check that column for concurrent writes\n\
+        "the job stopped before writing {column}, because it cannot check that column for concurrent writes\n\
          Its committed writes remain, and the next run starts from the beginning. Select only plain columns with the primary key \
          and use a plain UPDATE, or stop the table's writers and set {WRITERS_STOPPED}={job}"
     )]

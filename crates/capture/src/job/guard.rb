@@ -147,7 +147,7 @@ module LockstepJob
     end
   end
 
-  # An UPDATE of columns that were read without a lasting lock.
+  # An UPDATE or a DELETE of columns that were read without a lasting lock.
   class CheckedUpdate
     KEYS_PER_QUERY = 200
 

@@ -262,7 +262,7 @@ def part_of(statement: Statement, part: slice, parameters: Any, placeholder: str
 
 
 class CheckedUpdate:
-    """An UPDATE of columns that were read without a lasting lock. It must run in a transaction."""
+    """An UPDATE or a DELETE of columns that were read without a lasting lock. It must run in a transaction."""
 
     def __init__(self, connection: Connection, statement: Statement, update: Update, read: ReadValues) -> None:
         self.connection, self.statement, self.update, self.read = connection, statement, update, read
@@ -356,7 +356,7 @@ class Guard:
                 end_run("unchecked", f"{table}.{min(columns - timestamps)}")
             with connection.transaction():
                 checked = CheckedUpdate(connection, statement, update, read)
-                return checked.run(set(update.values) - timestamps, sorted(traced - timestamps), parameter_sets, send)
+                return checked.run(set(update.values or columns) - timestamps, sorted(traced - timestamps), parameter_sets, send)
         return send(sql)
 
     def watch(self, connection: Connection, holder: Any, statement: Statement) -> None:

@@ -35,7 +35,7 @@ class Source(NamedTuple):
 
 
 class Update(NamedTuple):
-    """An UPDATE of one table."""
+    """An UPDATE or a DELETE of one table."""
 
     table: str
     # For each column, the position of its new value in the statement.
@@ -107,6 +107,9 @@ class Statement:
         return plain, others
 
     def update(self) -> "Update | None":
+        delete = re.fullmatch(rf"\s*delete\s+from\s+({NAME})\s*((?:where|order|limit)\b[^;]*|)(?:;\s*)?", self.outline, FLAGS)
+        if delete and not self.has(r"\breturning\s"):
+            return Update(delete[1], values={}, names={}, condition=slice(*delete.span(2)))
         pattern = rf"\s*update\s+({NAME})\s+set\b(.*?)({KEYWORD}(?:where|order|limit)\b[^;]*|)(?:;\s*)?"
         found = re.fullmatch(pattern, self.outline, FLAGS)
         if not found or re.search(rf"(?<!distinct ){KEYWORD}from\s|\breturning\s|;\s*\S", self.outline, FLAGS):
@@ -121,13 +124,16 @@ class Statement:
         return update
 
     def overwritten(self) -> tuple[set[str], set[str]]:
-        """The tables and the columns that any kind of UPDATE or upsert may overwrite."""
+        """The tables and the columns that any kind of UPDATE, DELETE or upsert may overwrite."""
         inserted = {bare(name) for name in re.findall(rf"(?:\binto|^\s*replace(?!\s+into\b))\s+({NAME})", self.code, FLAGS)}
         if self.has(r"^\s*(insert\s+or\s+)?replace\b"):
             return inserted, {ALL_COLUMNS}
         tables = inserted if self.has(r"\b(do|duplicate\s+key|then)\s+update\b") else set()
         for targets in re.findall(rf"(?:^|[;()])\s*update\b(.*?){KEYWORD}set\b", self.code, FLAGS):
             tables |= names_in(targets)
+        deleted = re.findall(rf"(?:^|[;()])\s*delete\b.*?{KEYWORD}from\s*(?:only\s+)?({NAME})", self.code, FLAGS)
+        if deleted:
+            return tables | set(map(bare, deleted)), {ALL_COLUMNS}
         if not tables:
             return set(), set()
         assigned = re.findall(rf"(?:{KEYWORD}set|\bupdate|,)\s*({NAME}|\([^()]*\))\s*[=\[]", self.code, FLAGS)

@@ -11,6 +11,8 @@
 //!   of the UPDATE, compares them, and writes, all in one transaction. It compares the written columns, or, if one of those was not
 //!   read, all columns that were.
 //!
+//! A DELETE counts as an UPDATE of all columns.
+//!
 //! Both work on the SQL, not on models, so that saves, bulk updates and raw statements take the same path. A conflict is never retried:
 //! only the migration's author knows whether its committed part is safe to repeat.
 

@@ -11,7 +11,7 @@ module LockstepJob
 
     # A table in a query.
     Source = Struct.new(:name, :alias)
-    # An UPDATE of one table.
+    # An UPDATE or a DELETE of one table.
     Update = Struct.new(:table, :columns, :condition)
 
     # The last part of a name, in lower case and without quotes.
@@ -79,30 +79,29 @@ module LockstepJob
     end
 
     # The block gives the literal for the parameter with an index.
-    def update
+    def update(&literal)
+      delete = @outline.match(/\A\s*delete\s+from\s+(#{NAME})\s*((?:where|order|limit)\b[^;]*|)(?:;\s*)?\z/imo)
+      return Update.new(delete[1], [ALL_COLUMNS], with_literals(*delete.offset(2), &literal)) if delete && !match?(/\breturning\s/i)
+
       found = @outline.match(/\A\s*update\s+(#{NAME})\s+set\b(.*?)(#{KEYWORD}(?:where|order|limit)\b[^;]*|)(?:;\s*)?\z/imo)
       return if !found || @outline.gsub(/distinct\s+from/i, "").match?(/#{KEYWORD}(from|returning)\s|;\s*\S/io)
 
       names = items(*found.offset(2)).map { |item| item[/\A\s*(#{NAME})\s*=/, 1] }
       return unless names.all?
 
-      start, stop = found.offset(3)
-      condition = @text[start...stop]
-      @code.to_enum(:scan, @placeholder).map { Regexp.last_match }.each_with_index.reverse_each do |placeholder, index|
-        break if placeholder.begin(0) < start
-
-        condition[placeholder.begin(0) - start, placeholder[0].size] = yield(placeholder[1] ? placeholder[1].to_i - 1 : index)
-      end
-      Update.new(found[1], names.map { |name| bare(name) }, condition)
+      Update.new(found[1], names.map { |name| bare(name) }, with_literals(*found.offset(3), &literal))
     end
 
-    # The tables and the columns that any kind of UPDATE or upsert may overwrite.
+    # The tables and the columns that any kind of UPDATE, DELETE or upsert may overwrite.
     def overwritten
       inserted = @code.scan(/(?:\binto|\A\s*replace(?!\s+into\b))\s+(#{NAME})/io).flatten.map { |name| bare(name) }
       return [inserted, [ALL_COLUMNS]] if match?(/\A\s*replace\b/i)
 
       tables = names_in(@code.scan(/(?:\A|[;()])\s*update\b(.*?)#{KEYWORD}set\b/imo).join(" "))
       tables |= inserted if match?(/\b(do|duplicate\s+key|then)\s+update\b/i)
+      deleted = @code.scan(/(?:\A|[;()])\s*delete\b.*?#{KEYWORD}from\s*(?:only\s+)?(#{NAME})/imo).flatten
+      return [tables | deleted.map { |name| bare(name) }, [ALL_COLUMNS]] if deleted.any?
+
       # On MySQL, `insert_all` skips duplicates by assigning a column to itself.
       code = @code.sub(/\bupdate\s+(#{PART})=(?:`#{Regexp.escape(inserted.first.to_s)}`\.)?\1\s*\z/i, "")
       [tables, names_in(code.scan(/(?:#{KEYWORD}set|\bupdate|,)\s*(#{NAME}|\([^()]*\))\s*[=\[]/io).join(" "))]
@@ -112,6 +111,16 @@ module LockstepJob
 
     def bare(name)
       Statement.bare(name)
+    end
+
+    def with_literals(start, stop)
+      condition = @text[start...stop]
+      @code.to_enum(:scan, @placeholder).map { Regexp.last_match }.each_with_index.reverse_each do |placeholder, index|
+        break if placeholder.begin(0) < start
+
+        condition[placeholder.begin(0) - start, placeholder[0].size] = yield(placeholder[1] ? placeholder[1].to_i - 1 : index)
+      end
+      condition
     end
 
     def names_in(code)

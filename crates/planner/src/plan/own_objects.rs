@@ -24,7 +24,7 @@ impl NamesInUse {
         let Some((drop, switches)) = drafts.steps.split_last() else { return };
         let Some(Effect::Drops(object)) = &drop.effect else { return };
         let is_own = ["view", "trigger"].contains(&object.kind) && !self.0.contains(&object.name.to_lowercase());
-        if is_own && switches.iter().all(arrange::is_switch) {
+        if is_own && drop.step.revert.is_some() && switches.iter().all(arrange::is_switch) {
             drafts.steps = vec![Draft { effect: None, ..drop.clone() }.at_once()];
         }
     }

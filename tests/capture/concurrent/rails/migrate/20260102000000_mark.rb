@@ -112,6 +112,14 @@ class Mark < ActiveRecord::Migration[6.1]
     copy(Arel.sql("lower(name)"))
   end
 
+  def delete
+    User.where.not(name: "a").find_each do |user|
+      user.destroy!
+      pause
+    end
+  end
+  alias atomic_delete delete
+
   def upsert
     User.upsert_all(User.all.map { |user| user.slice(:id, :name) })
   end

@@ -114,6 +114,16 @@ def copy_expression(users):
     copy(users, Lower("name"))
 
 
+def delete(users):
+    for user in users.exclude(name="a"):
+        user.delete()
+        pause()
+
+
+def atomic_delete(users):
+    delete(users)
+
+
 def upsert(users):
     key = None if connection.vendor == "mysql" else ["id"]
     users.bulk_create(list(users), update_conflicts=True, update_fields=["name"], unique_fields=key)
