@@ -59,7 +59,7 @@ pub(super) fn by_phase(mut segment: Vec<Placed>) -> impl Iterator<Item = Draft> 
     let tail = segment.iter().rposition(stays).map_or(0, |last| last + 1);
     segment[tail..].sort_by_key(|placed| placed.draft.step.is_housekeeping);
     let mut merged: Vec<Placed> = Vec::new();
-    // By the last of the merged steps.
+    // The objects that the last step in `merged` drops.
     let mut dropped = Vec::new();
     for placed in segment {
         let (drops, needs_drops) = (dropped_name(&placed.draft), checks_for(&placed.draft, &dropped));

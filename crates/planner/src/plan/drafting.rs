@@ -84,7 +84,7 @@ pub(super) fn draft<'a>(
         data_hazards::spare_revert(target.engine, statement, catalog, &mut drafts);
         data_hazards::trust_fills(&drafted, &mut drafts);
         guard_irreversible_steps(statement, &mut drafts);
-        spare_approval_of_plain_indexes(statement, &mut drafts);
+        judge_plain_index_drops(target.engine, statement, &mut drafts);
         drafts.extend_scaffolding();
         drafted.push((statement, drafts));
         drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
@@ -145,13 +145,19 @@ fn guard_irreversible_steps(statement: &Statement, drafts: &mut Drafts) {
     }
 }
 
-/// The drop of an index that is not unique fails no request, and a rollback builds it again.
-fn spare_approval_of_plain_indexes(statement: &Statement, drafts: &mut Drafts) {
+/// On PostgreSQL, the drop of an index that is not unique fails no request. On MariaDB and MySQL, an index hint fails without it.
+fn judge_plain_index_drops(engine: Engine, statement: &Statement, drafts: &mut Drafts) {
     let is_plain = |draft: &Draft| {
         draft.step.revert.is_some() && draft.index.as_ref().is_some_and(|work| work.is_drop && !work.is_unique)
     };
-    if statement.is_of_upgrade() && drafts.steps.iter().all(is_plain) {
-        drafts.steps.iter_mut().for_each(|draft| draft.step.needs_approval = false);
+    if !statement.is_of_upgrade() || !drafts.steps.iter().all(is_plain) {
+        return;
+    }
+    for Draft { step, .. } in &mut drafts.steps {
+        step.needs_approval &= engine != Engine::Postgres;
+        if step.needs_approval {
+            "statements with an index hint that names it fail".clone_into(&mut step.approval_reason);
+        }
     }
 }
 

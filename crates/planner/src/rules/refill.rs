@@ -10,8 +10,8 @@ use crate::script::{Directive, Statement};
 use crate::wording::hazard;
 use lockstep_core::Engine;
 use lockstep_core::step::Phase;
-use lockstep_sql::Write;
 use lockstep_sql::token::{Reader, tokens};
+use lockstep_sql::{Write, is_mysql};
 
 /// Adds the second run to the steps of the first of the statements, if it is such an UPDATE and its rule has not seen to later rows.
 pub(super) fn add(
@@ -46,13 +46,17 @@ pub(super) fn add(
         writes.any(|written| matches!(written.write, Write::Update { columns } if columns.iter().any(|one| one.eq_ignore_ascii_case(column))))
     };
     let has_trigger = required.directives.iter().any(|directive| matches!(directive, Directive::Backfill { column: filled, .. } if filled.eq_ignore_ascii_case(column)));
-    // A window function would give a later row a number that another row has.
-    let has_window = tokens(engine, &update.sql).iter().any(|token| token.is_word("over"));
-    if has_trigger || has_window || !drafts.steps.iter().all(is_final) || later.iter().any(is_set_again) {
+    if has_trigger || !drafts.steps.iter().all(is_final) || later.iter().any(is_set_again) {
         return None;
     }
 
     let (shown, first) = (format!("{table}.{column}"), drafts.steps.last()?);
+    // A window function would give a later row a number that another row has.
+    if tokens(engine, &update.sql).iter().any(|token| token.is_word("over")) {
+        // On the other engines, the rule of the NOT NULL says so.
+        drafts.hazards.extend(is_mysql(engine).then(|| hazard!(RequiredLater { column: shown })));
+        return None;
+    }
     let mut again = Draft::traceless(
         format!("fill {shown} again"),
         Phase::Backfill,

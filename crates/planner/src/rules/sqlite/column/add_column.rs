@@ -94,7 +94,7 @@ fn through_a_copy(rule: &mut RuleContext<'_>, mut found: TableInfo, column: &Col
     found.must_be_known()?;
     values.push(Value { column: name.clone(), expression });
     let purpose = format!("add {shown}");
-    steps.extend(Redefinition { found: &found, becomes: &becomes, values, purpose }.steps()?);
+    steps.extend(Redefinition { found: &found, added: Vec::new(), becomes: &becomes, values, purpose }.steps()?);
     *rule.table_mut(&found) = becomes;
     Ok(on(&found, steps)
         .instead_of(LOCK.rewriting(&found, found.rows))

@@ -102,7 +102,8 @@ fn give_default(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> R
         (other.default, other.nullable) = (default.map(str::to_owned), default.is_none());
     }
     let purpose = format!("give {found}.{} a default", column.name);
-    Redefinition { found, becomes: &becomes, values: values_with_rowid(&found.table), purpose }.steps()
+    Redefinition { found, added: Vec::new(), becomes: &becomes, values: values_with_rowid(&found.table), purpose }
+        .steps()
 }
 
 /// True for a constraint that goes with the column.

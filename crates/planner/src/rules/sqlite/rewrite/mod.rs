@@ -19,7 +19,9 @@ use crate::plan::Target;
 use crate::rules::plan;
 use crate::rules::sqlite::dialect::{named, unless_opaque};
 use crate::rules::sqlite::table::copy::{Value, plain_values};
-use crate::rules::sqlite::table::definition::{belongings, column_of, is_mandatory, keys, keys_to, write_table};
+use crate::rules::sqlite::table::definition::{
+    added_columns, belongings, column_of, is_mandatory, keys, keys_to, write_table,
+};
 use crate::rules::sqlite::table::drop_table::is_replaced;
 use crate::rules::sqlite::table::interim;
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, with_other_inserts_first};
@@ -155,6 +157,14 @@ fn needs_last_definition(statement: &Statement, table: &str) -> bool {
     text::mentions(&tokens, table) && (takes_all_columns || !is_harmless)
 }
 
+/// True for a job, and for an UPDATE that names the column.
+fn may_set(statement: &Statement, table: &str, column: &str) -> bool {
+    let updated = statement.sqlite().and_then(syntax::Statement::updated_or_emptied_table);
+    statement.job().is_some()
+        || (updated.is_some_and(|updated| updated.eq_ignore_ascii_case(table))
+            && text::uses(&statement.sql, column))
+}
+
 /// The catalog after the statements. `None` if one is refused.
 fn catalog_after(target: Target, mut statements: &[Statement], mut catalog: Catalog) -> Option<Catalog> {
     while !statements.is_empty() {
@@ -183,7 +193,10 @@ impl Rewriter {
         let actual =
             self.actual.schema.tables.get(name).filter(|_| written.iter().all(|one| one.directives.is_empty()))?;
         let mut table = interim::between(actual, after)?;
-        interim::default_to_constants(&mut table, [actual, after], &rebuild.values);
+        let mut last_values = rebuild.values.clone();
+        last_values.retain(|value| !later.iter().any(|statement| may_set(statement, name, &value.column)));
+        interim::default_to_constants(&mut table, [actual, after], &last_values);
+        interim::drop_unused_defaults(&mut table, after, &added_columns(&self.plain, name));
 
         // The old release's later writes would not reach a column that is computed from one of its own.
         let reads_dropped = |value: &Value| {

@@ -59,6 +59,11 @@ pub(crate) fn column_of<'a>(table: &'a Table, name: &str) -> Option<&'a Column> 
     table.columns.iter().find(|known| known.name.eq_ignore_ascii_case(name))
 }
 
+/// The columns that the change has added to a table.
+pub(crate) fn added_columns(catalog: &Catalog, table: &str) -> Vec<String> {
+    catalog.created_columns().filter(|(of, _)| of == table).map(|(_, column)| column.clone()).collect()
+}
+
 /// The columns of each constraint of a kind.
 pub(crate) fn keys(table: &Table, kind: ConstraintKind) -> impl Iterator<Item = &Vec<String>> {
     table.constraints.values().filter(move |key| key.kind == kind).map(|key| &key.columns)

@@ -76,6 +76,15 @@ pub(crate) fn default_to_constants(interim: &mut Table, [old, new]: [&Table; 2],
     }
 }
 
+/// The old release needs no default for an optional column that the same change has `added`.
+pub(crate) fn drop_unused_defaults(interim: &mut Table, new: &Table, added: &[String]) {
+    for column in interim.columns.iter_mut().filter(|column| includes(added, &column.name)) {
+        if let Some(last) = column_of(new, &column.name).filter(|last| last.nullable) {
+            column.default.clone_from(&last.default);
+        }
+    }
+}
+
 /// Those that hold for the writes of both releases, and the cascades that the new one relies on.
 fn constraints(old: &Table, new: &Table) -> Vec<Constraint> {
     let named = |constraint: &Constraint, table: &Table| {

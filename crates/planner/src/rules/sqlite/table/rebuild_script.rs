@@ -241,7 +241,13 @@ impl<'a> Sequence<'a> {
         let (values, purpose) = (self.values(&found.table, &becomes)?, format!("rebuild {found}"));
         let copy = copy_name(&found.name);
         let create = format!("CREATE TABLE {} {}", quote(&copy), for_table(&renamed.text, &copy));
-        let redefinition = Redefinition { found, becomes: &becomes, values, purpose };
+        let redefinition = Redefinition {
+            found,
+            becomes: &becomes,
+            values,
+            added: definition::added_columns(rule.catalog, &found.name),
+            purpose,
+        };
         let steps = redefinition.steps_as_written(create, self.belongings)?;
 
         let triggers = found.table.triggers.keys().filter(|name| named(&becomes.triggers, name).is_none());
@@ -251,9 +257,7 @@ impl<'a> Sequence<'a> {
         let drafts = on(found, steps).touching([&self.interim]).instead_of(LOCK.rewriting(found, found.rows));
         let drafts =
             drafts.with_hazard(hazard!(TakenTogether { count: self.length })).with_hazards(redefinition.hazards());
-        let is_added =
-            |column: &str| rule.catalog.is_column_created_here(&found.name, &column.to_ascii_lowercase());
-        let mut drafts = drafts.with_hazards(redefinition.late_nulls(is_added));
+        let mut drafts = drafts.with_hazards(redefinition.late_nulls());
         for (name, index) in redefinition.early_unique_indexes() {
             drafts = found.with_unique_key(drafts, name, &index.key);
         }

@@ -27,6 +27,8 @@ pub(crate) struct Redefinition<'a> {
     pub(crate) becomes: &'a Table,
     /// What its rows are made of.
     pub(crate) values: Vec<Value>,
+    /// The columns that the same change has added, which the old release does not know.
+    pub(crate) added: Vec<String>,
     /// What it is for; the steps are named after it.
     pub(crate) purpose: String,
 }
@@ -161,9 +163,12 @@ impl Redefinition<'_> {
     }
 
     /// The old release leaves a new column without a default NULL, although it becomes NOT NULL here.
-    pub(crate) fn late_nulls(&self, is_added: impl Fn(&str) -> bool) -> impl Iterator<Item = Hazard> {
-        self.must_be_filled().filter_map(move |(name, _)| {
-            self.found.column(name).ok().filter(|old| is_added(name) && old.nullable && old.default.is_none())?;
+    pub(crate) fn late_nulls(&self) -> impl Iterator<Item = Hazard> {
+        self.must_be_filled().filter_map(|(name, _)| {
+            self.found
+                .column(name)
+                .ok()
+                .filter(|old| text::includes(&self.added, name) && old.nullable && old.default.is_none())?;
             let column = self.found.display_name(name);
             Some(if self.is_copied(name) {
                 hazard!(RequiredLater { column })
@@ -246,7 +251,8 @@ impl Redefinition<'_> {
     fn is_harmless(&self) -> bool {
         let is_same = |column: &Column| {
             let now = column_of(self.becomes, &column.name).filter(|now| now.data_type == column.data_type);
-            let keeps_default = |now: &&Column| definition::default_of(column) == "NULL" || now.default.is_some();
+            let keeps_default =
+                |now: &&Column| definition::default_of(column) == "NULL" || self.has_default_at_once(now);
             now.filter(keeps_default).is_some_and(|now| now.generated.is_some() == column.generated.is_some())
                 && self.is_kept(column)
         };
@@ -318,13 +324,18 @@ impl Redefinition<'_> {
             && key.columns.iter().any(stays_null)
     }
 
+    /// False for a column without a default whose former one the old release may need.
+    fn has_default_at_once(&self, new: &Column) -> bool {
+        new.default.is_some() || (new.nullable && text::includes(&self.added, &new.name))
+    }
+
     fn changes_default(&self) -> bool {
         let is_other = |new: &Column| {
             self.found
                 .column(&new.name)
                 .is_ok_and(|old| !is_same_value(&definition::default_of(old), &definition::default_of(new)))
         };
-        self.becomes.columns.iter().filter(|new| new.default.is_some()).any(is_other)
+        self.becomes.columns.iter().filter(|new| self.has_default_at_once(new)).any(is_other)
     }
 
     fn new_unique_indexes(&self) -> impl Iterator<Item = (&String, &Index)> {
