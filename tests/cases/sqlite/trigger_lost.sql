@@ -1,5 +1,5 @@
 -- The trigger goes with the column, as with the plain statement, and the plan says so.
--- hazard: trigger foos_log goes with the old table
+-- hazard: the rebuild drops trigger foos_log
 
 CREATE TABLE foos (id INTEGER PRIMARY KEY, a TEXT);
 CREATE TABLE log (foo INTEGER);

@@ -1,7 +1,7 @@
 //! One way to run the statements: its steps in order, and what there is to say of them.
 
 use super::graph::Graph;
-use super::{Explained, Gap, Note, Target, explain, new_keys, shared_columns};
+use super::{Explained, Gap, Note, Target, explain, new_keys, shared_code, shared_columns};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Role};
 use crate::footprint;
@@ -41,6 +41,7 @@ impl Candidate {
             footprint::read_by_code(written, before),
         );
         shared_columns::warn(target.engine, &mut drafted, before, &after);
+        shared_code::warn(target.engine, &mut drafted, before, &after);
         new_keys::warn(target.engine, &mut drafted, before, &after);
         let lines = |draft: &Draft| {
             let mut statements = Vec::from_iter(draft.statements.iter().map(|at| drafted[*at].0));

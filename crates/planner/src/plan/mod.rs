@@ -22,6 +22,7 @@ mod recreate_table;
 mod replace_index;
 mod replace_object;
 mod schedule;
+mod shared_code;
 mod shared_columns;
 mod subscribers;
 

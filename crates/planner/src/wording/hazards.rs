@@ -292,7 +292,7 @@ messages! {
     Rebuilt { table }: "`{table}` is rebuilt: it loses its comments and constraint names, and its triggers may fire in another order";
     ReplaceActsAsUpdate { table }:
         "meanwhile a REPLACE of an existing key in `{table}` can act as an UPDATE, without ON DELETE actions or INSERT triggers";
-    RequiredLater { column }: "rows that the old release inserts have NULL in {column}: the new release reads that NULL, and the \
+    RequiredLater { column }: "rows from the old release can have NULL in {column}: the new release reads that NULL, and the \
          finish waits until you give those rows a value";
     StaleReturning { name }: "until `{name}` is dropped, RETURNING shows a stale value for the column that you did not write";
     TakenTogether { count }: "the {count} statements from here on are taken together; after a rollback the table lacks its \

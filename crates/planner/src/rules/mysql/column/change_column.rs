@@ -160,6 +160,10 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
         let name = format!("every row of {found} fulfils the check of {shown}");
         step.require([found.no_row(name, format!("NOT ({check})"))]);
     }
+    let may_hold_null = forbids_null
+        && rule.statement.is_of_upgrade()
+        && !found.is_new
+        && !rule.catalog.is_column_created_here(&found.name, &there.name);
     let steps = forbids_null.then(|| backfill::forbid_null(shown)).into_iter().chain([step]).collect();
     Ok(on(found, steps)
         .instead_of(as_written.filter(|_| algorithm != Algorithm::Instant))
@@ -167,6 +171,7 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
             narrower.map(|old_type| hazard!(RollbackCopiesNarrower { table: found, data_type: old_type })),
         )
         .with_hazards(is_copied_back.then(|| hazard!(RollbackCopies { table: found })))
+        .with_hazards(may_hold_null.then(|| hazard!(RequiredLater { column: shown })))
         .with_hazards(allows_null.then(|| hazard!(UnexpectedNull { column: shown })))
         .of_columns(&[&there.name]))
 }

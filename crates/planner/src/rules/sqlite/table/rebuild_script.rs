@@ -257,7 +257,7 @@ impl<'a> Sequence<'a> {
         let drafts = on(found, steps).touching([&self.interim]).instead_of(LOCK.rewriting(found, found.rows));
         let drafts =
             drafts.with_hazard(hazard!(TakenTogether { count: self.length })).with_hazards(redefinition.hazards());
-        let mut drafts = drafts.with_hazards(redefinition.late_nulls());
+        let mut drafts = drafts.with_hazards(redefinition.late_nulls(rule.statement.is_of_upgrade()));
         for (name, index) in redefinition.early_unique_indexes() {
             drafts = found.with_unique_key(drafts, name, &index.key);
         }

@@ -162,19 +162,17 @@ impl Redefinition<'_> {
         early.filter_map(|(name, index)| Some((name, CreateIndex::of(&index.definition)?)))
     }
 
-    /// The old release leaves a new column without a default NULL, although it becomes NOT NULL here.
-    pub(crate) fn late_nulls(&self) -> impl Iterator<Item = Hazard> {
-        self.must_be_filled().filter_map(|(name, _)| {
-            self.found
-                .column(name)
-                .ok()
-                .filter(|old| text::includes(&self.added, name) && old.nullable && old.default.is_none())?;
-            let column = self.found.display_name(name);
-            Some(if self.is_copied(name) {
-                hazard!(RequiredLater { column })
+    /// The old release may leave a column NULL that becomes NOT NULL here.
+    pub(crate) fn late_nulls(&self, is_of_upgrade: bool) -> impl Iterator<Item = Hazard> {
+        self.must_be_filled().filter_map(move |(name, _)| {
+            let old = self.found.column(name).ok().filter(|old| old.nullable)?;
+            let (column, is_added) = (self.found.display_name(name), text::includes(&self.added, name));
+            let may_hold_null = if is_added { old.default.is_none() } else { is_of_upgrade && !self.found.is_new };
+            if self.is_copied(name) {
+                may_hold_null.then(|| hazard!(RequiredLater { column }))
             } else {
-                hazard!(NullUntilRefilled { column })
-            })
+                (may_hold_null && is_added).then(|| hazard!(NullUntilRefilled { column }))
+            }
         })
     }
 
