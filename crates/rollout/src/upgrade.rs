@@ -206,13 +206,14 @@ mod tests {
     }
 
     #[test]
-    fn the_drop_of_a_plain_index_asks_only_where_hints_can_fail() {
+    fn the_drop_of_a_plain_index_needs_approval_only_where_hints_can_fail() {
         let schema =
             ("schema.sql", "CREATE TABLE users (id int PRIMARY KEY, a int); CREATE INDEX by_a ON users (a)");
         for (engine, sql) in [(Engine::Postgres, "DROP INDEX by_a"), (Engine::Mysql, "DROP INDEX by_a ON users")] {
             let context = PlanContext::offline(Some(engine), None, Some(schema)).unwrap();
             let plan = context.plan(&[sample::file("0001_a.sql", sql)], Grouping::Upgrade).unwrap().remove(0);
-            assert_eq!(Upgrade::of(plan).decisions.is_empty(), engine == Engine::Postgres, "{sql}");
+            let needs_approval = plan.planned.change.steps.iter().any(|step| step.needs_approval);
+            assert_eq!(needs_approval, engine == Engine::Mysql, "{sql}");
         }
     }
 

@@ -274,7 +274,7 @@ impl Hazard {
             }
             Self::OnConflictFails { name } => of("ON CONFLICT fails if it relies on", name),
             Self::RequiredLater { column } => {
-                of("the old release inserts NULL, which blocks the finish, in", column)
+                of("the old release can leave NULL, which blocks the finish, in", column)
             }
             Self::RowsDeletedEarly { table, cascades, .. } => {
                 of("the running release loses the rows that are deleted from", &format!("{table}{cascades}"))
