@@ -144,7 +144,7 @@ fn without_state(table: &str) -> String {
     format!("{}{after}", &table[..number])
 }
 
-/// MariaDB keeps the head of a trigger as it was written, and a step spells it in its own way.
+/// Normalises the quotes and case before a trigger's body. MariaDB stores them as written, so a file and its step would differ.
 fn with_plain_head(create: &str, name: &str, table: &str) -> Option<String> {
     let tokens = tokens(Engine::Mariadb, create);
     let head = Reader::new(&tokens).take_until(&["on"]).rest;
