@@ -76,6 +76,12 @@ impl Token {
         let tag = self.text.strip_prefix('$').filter(|_| self.kind == Kind::Text)?.find('$')? + 2;
         self.text[tag..].strip_suffix(&self.text[..tag])
     }
+
+    /// True for a string, a number or a boolean.
+    #[must_use]
+    pub fn is_literal(&self) -> bool {
+        matches!(self.kind, Kind::Text | Kind::Number) || self.is_word("true") || self.is_word("false")
+    }
 }
 
 /// Tokens as they were written, from the first to the last.

@@ -11,7 +11,7 @@ use lockstep_core::Engine;
 use lockstep_core::step::Action;
 use lockstep_sql::postgres::{self, quote_if_needed};
 use lockstep_sql::token::{Reader, tokens};
-use lockstep_sql::{Kind, Write, is_mysql};
+use lockstep_sql::{Write, is_mysql};
 
 /// Names an UPDATE of a column that the old release has. It never runs a second time: that would overwrite the new release's values.
 pub(super) fn warn_of_update(engine: Engine, statement: &Statement, catalog: &Catalog, drafts: &mut Drafts) {
@@ -39,11 +39,9 @@ fn sets_defaults(engine: Engine, statement: &Statement, catalog: &Catalog, table
     let is_default = |assignment: Reader<'_>| {
         let [name, _, value] = assignment.rest else { return None };
         let column = catalog.schema.tables.get(table)?.columns.iter().find(|column| name.names(&column.name))?;
-        let is_constant =
-            matches!(value.kind, Kind::Text | Kind::Number) || value.is_word("true") || value.is_word("false");
         Some(match &column.default {
             None => value.is_word("null"),
-            Some(default) => is_constant && normalized(engine, default) == normalized(engine, &value.text),
+            Some(default) => value.is_literal() && normalized(engine, default) == normalized(engine, &value.text),
         })
     };
     let tokens = tokens(engine, &statement.sql);

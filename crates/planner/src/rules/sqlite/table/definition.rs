@@ -7,7 +7,6 @@ use crate::name::{joined, quote, quoted_list};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::ConstraintKind::{Check, ForeignKey, PrimaryKey, Unique};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
-use lockstep_sql::Kind;
 use lockstep_sql::sqlite::column::read_value;
 use lockstep_sql::sqlite::object::{CreateIndex, IndexKey};
 use lockstep_sql::sqlite::references::References;
@@ -24,8 +23,7 @@ pub(crate) fn is_constant(default: &str) -> bool {
 
 /// True for a string, a number or a boolean.
 pub(crate) fn is_literal(expression: &str) -> bool {
-    let [only] = &text::tokens(expression)[..] else { return false };
-    matches!(only.kind, Kind::Text | Kind::Number) || only.is_word("true") || only.is_word("false")
+    matches!(&text::tokens(expression)[..], [only] if only.is_literal())
 }
 
 /// True for CURRENT_TIMESTAMP and its kin.
