@@ -1,8 +1,9 @@
 //! The rehearsal alone finds what harms a release: these steps are written by hand, as a faulty rule would plan them.
 
 use lockstep_core::comparison::{Comparison, Effect, Release};
-use lockstep_core::rehearsal::Change;
+use lockstep_core::rehearsal::{Change, Outcome};
 use lockstep_core::step::{Action, Phase};
+use lockstep_core::upgrade::steps_before_deployment;
 use lockstep_core::{Engine, Step};
 use lockstep_planner::Target;
 use lockstep_rehearsal::local_mysql::chosen;
@@ -27,6 +28,14 @@ async fn compare(ground: &Ground, name: &str, case: &Case) -> Comparison {
     let change = Change { name: name.to_owned(), meeting_point: Some(steps.len()), steps, statements };
     let outcome = ground.rehearse(&stand, change).await.unwrap();
     outcome.comparison.unwrap_or_else(|| panic!("{name}: {:?}", outcome.findings))
+}
+
+/// Rehearses the planner's own steps.
+async fn rehearse_plan(ground: &Ground, name: &str, before: &str, sql: &str) -> anyhow::Result<Outcome> {
+    let (stand, plan) = Golden::of(name, before, sql).stand(ground, name).await.unwrap();
+    let (statements, steps) = (plan.plain_statements(), plan.change.steps);
+    let meeting_point = Some(steps_before_deployment(&steps));
+    ground.rehearse(&stand, Change { name: name.to_owned(), meeting_point, steps, statements }).await
 }
 
 async fn finds(ground: &Ground, name: &str, case: Case, (release, effect, text): (Release, Effect, &str)) {
@@ -114,6 +123,36 @@ async fn harm_is_found_on_postgres() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn values_from_changed_definitions_are_found_with_their_cause() {
+    let ground = &Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
+    let before = "CREATE TABLE t (id int PRIMARY KEY, a int DEFAULT 1, b int DEFAULT 1, c int, at timestamptz DEFAULT now());
+        CREATE VIEW v AS SELECT id, a, at FROM t;
+        CREATE FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.c := 1; RETURN NEW; END $$;
+        CREATE TRIGGER marks BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION mark();";
+    let cases: [(&[&str], &[&str]); 5] = [
+        (&["ALTER TABLE t ALTER a SET DEFAULT 2, ALTER b SET DEFAULT 2"], &["a, b", "a", "b"]),
+        (&["DROP TRIGGER marks ON t"], &["marks"]),
+        (&["CREATE OR REPLACE VIEW v AS SELECT id, a + 1 AS a, at FROM t"], &["public.v"]),
+        (
+            &[
+                "ALTER TABLE t ADD d int",
+                "CREATE OR REPLACE FUNCTION mark() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RETURN NEW; END $$",
+            ],
+            &["public.mark()"],
+        ),
+        (&["INSERT INTO t (id) VALUES (-1)"], &[]),
+    ];
+    for (number, (files, causes)) in cases.into_iter().enumerate() {
+        let found = compare(ground, &format!("redefined_{number}"), &Case { before, files, steps: files }).await;
+        assert_eq!(
+            Vec::from_iter(found.differences.iter().map(|one| one.redefined.join(", "))),
+            causes,
+            "{found:#?}"
+        );
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_old_check_is_found_on_sqlite() {
     let ground = &Ground::ready(Target { engine: Engine::Sqlite, version: 3 }).await;
     let case = Case {
@@ -176,4 +215,57 @@ async fn what_cannot_be_tried_is_listed_and_chance_is_no_difference() {
     const ADD: [&str; 1] = ["ALTER TABLE t ADD a int"];
     let found = compare(ground, "network", &Case { before, files: &ADD, steps: &ADD }).await;
     assert!(found.statements == 0 && found.not_tried[0].contains("dblink"), "{found:#?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_duplicate_of_a_random_value_is_no_difference() {
+    let ground = &Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
+    let before = "CREATE TABLE t (id int PRIMARY KEY, token uuid UNIQUE);
+        CREATE FUNCTION draw() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.token := gen_random_uuid(); RETURN NEW; END $$;
+        CREATE TRIGGER draw BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION draw();";
+    const ADD: [&str; 1] = ["ALTER TABLE t ADD a int"];
+    assert_eq!(compare(ground, "drawn", &Case { before, files: &ADD, steps: &ADD }).await.differences, []);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_inserts_that_need_the_applications_rows_are_left_out() {
+    let before = "CREATE TABLE roles (id int PRIMARY KEY, name varchar(9)); INSERT INTO roles VALUES (1, 'admin');
+        CREATE TABLE rights (id int PRIMARY KEY, role_id int NOT NULL, FOREIGN KEY (role_id) REFERENCES roles (id));";
+    let cases = [
+        ("INSERT INTO rights (id, role_id) VALUES (1, 1); ALTER TABLE rights ADD note int", true),
+        ("INSERT INTO rights (id, role_id) VALUES (1, (SELECT id FROM roles WHERE name = 'admin'))", true),
+        ("INSERT INTO rights (id, role_id) VALUES (1, (SELECT id FROM roles WHERE title = 'admin'))", false),
+        ("INSERT INTO rights (id, role_id) VALUES (1, NULL)", false),
+        (
+            "CREATE TABLE t (id int PRIMARY KEY, p int, FOREIGN KEY (p) REFERENCES t (id)); INSERT INTO t VALUES (1, 2)",
+            false,
+        ),
+    ];
+    for (engine, version) in [(Engine::Postgres, 15), (Engine::Sqlite, 3), (chosen(), 0)] {
+        let ground = &Ground::ready(Target { engine, version }).await;
+        for (number, (sql, is_left_out)) in cases.into_iter().enumerate() {
+            let outcome = rehearse_plan(ground, &format!("seed_{number}"), before, sql).await;
+            let listed =
+                outcome.as_ref().ok().and_then(|outcome| Some(outcome.comparison.as_ref()?.not_tried.concat()));
+            let expected =
+                is_left_out.then_some("INSERT INTO rights: it refers to rows that the copy does not have");
+            assert_eq!(listed.as_deref(), expected, "{engine}: {sql}: {outcome:?}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_fill_fires_triggers_on_the_copy_only_if_it_does_on_the_node() {
+    let ground = &Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
+    let before = "CREATE TABLE t (id int PRIMARY KEY, a int, edits int NOT NULL);
+        CREATE FUNCTION counts() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.edits := OLD.edits + 1; RETURN NEW; END $$;
+        CREATE TRIGGER counts BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION counts();";
+    for (name, fires) in [("revoked", true), ("granted", false), ("granted_again", false)] {
+        let [verb, to] = if fires { ["REVOKE", "FROM"] } else { ["GRANT", "TO"] };
+        let before =
+            format!("-- administrator: {verb} SET ON PARAMETER session_replication_role {to} lockstep\n{before}");
+        let found =
+            rehearse_plan(ground, name, &before, "ALTER TABLE t RENAME a TO b").await.unwrap().comparison.unwrap();
+        assert_eq!(!found.differences.is_empty(), fires, "{found:#?}");
+    }
 }

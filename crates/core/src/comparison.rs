@@ -68,6 +68,9 @@ pub struct Difference {
     pub found: String,
     /// True: only a rollback has it.
     pub is_of_rollback: bool,
+    /// The names of the columns, triggers, functions and views that the files redefine, and that the answer may depend on.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub redefined: Vec<String>,
 }
 
 impl fmt::Display for Difference {

@@ -40,6 +40,8 @@ pub struct Access {
     pub roles: Vec<(String, String)>,
     /// A role, and who belongs to it.
     pub members: Vec<(String, String)>,
+    /// True when the agent's role may keep triggers from firing.
+    pub silences_triggers: bool,
     /// Of the database.
     pub owner: String,
     /// Of the schema `public`, if there is one.

@@ -25,8 +25,9 @@ use lockstep_core::rehearsal::{Change, Finding, Outcome, Problem};
 use lockstep_core::step::{Action, Assertion, Step};
 use lockstep_database::{Database, Error};
 use place::Place;
-use releases::{Catalog, Upgrade};
+use releases::{Catalog, Upgrade, seed};
 use stage::Stage;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
@@ -104,6 +105,7 @@ pub async fn rehearse(
     options: Options<'_>,
 ) -> Result<Outcome, Impossible> {
     let deadline = Instant::now() + options.duration_max;
+    let changes = &mut changes.to_vec()[..];
     let rehearsed = timeout_at(deadline, async {
         let mut stage = stage_of(original, &options).await?;
         let wanted = as_they_stand(&mut stage, changes).await?;
@@ -113,7 +115,7 @@ pub async fn rehearse(
     let (mut stage, wanted, mut outcome) =
         rehearsed.await.unwrap_or(Err(Impossible::Slow(options.duration_max)))?;
 
-    if let ([change, ..], [Some(Wanted { releases: Some(catalogs), .. }), ..]) = (changes, &wanted[..])
+    if let ([change, ..], [Some(Wanted { releases: Some(catalogs), left_out, .. }), ..]) = (&*changes, &wanted[..])
         && let Some(meeting_point) = change.meeting_point
         && !outcome.findings.iter().any(|finding| finding.problem.is_failure())
     {
@@ -122,10 +124,12 @@ pub async fn rehearse(
             |reason| Comparison { not_tried: vec![format!("both releases: {reason}")], ..Comparison::default() };
         let compared =
             timeout_at(deadline, releases::compare(&mut stage, original, &upgrade, meeting_point)).await;
-        outcome.comparison = Some(match compared.unwrap_or(Err(Impossible::Slow(options.duration_max))) {
-            Err(error @ Impossible::Interrupted(_)) => return Err(error),
-            compared => compared.unwrap_or_else(not_tried),
-        });
+        let comparison =
+            outcome.comparison.insert(match compared.unwrap_or(Err(Impossible::Slow(options.duration_max))) {
+                Err(error @ Impossible::Interrupted(_)) => return Err(error),
+                compared => compared.unwrap_or_else(not_tried),
+            });
+        comparison.not_tried.extend(left_out.iter().cloned());
     }
     Ok(outcome)
 }
@@ -193,22 +197,28 @@ struct Wanted {
     end: Look,
     /// The catalogs before and after them, if the change has a meeting point.
     releases: Option<[Catalog; 2]>,
+    /// A line for each table whose INSERTs were taken out of the change: see [`seed`].
+    left_out: BTreeSet<String>,
 }
 
 /// What each change's statements make of a copy. `None` from the first change on whose statements a server refuses: steps may do what they
 /// cannot.
-async fn as_they_stand(stage: &mut Stage, changes: &[Change]) -> Result<Vec<Option<Wanted>>, Impossible> {
+async fn as_they_stand(stage: &mut Stage, changes: &mut [Change]) -> Result<Vec<Option<Wanted>>, Impossible> {
     let copy = Copy::of(stage).await?;
     let mut seen = Vec::with_capacity(changes.len());
-    let mut goes_on = true;
-    for change in changes {
-        let catalog =
-            async || if change.meeting_point.is_some() { Catalog::of(&copy).await.map(Some) } else { Ok(None) };
-        let old = catalog().await?;
-        goes_on &= !change.statements.is_empty() && copy.run(&change.statements).await;
-        let releases = old.zip(catalog().await?).map(Into::into);
-        seen.push(if goes_on { Some(Wanted { end: copy.look().await?, releases }) } else { None });
+    for change in changes.iter_mut().take_while(|change| !change.statements.is_empty()) {
+        let (mut releases, mut left_out) = (None, BTreeSet::new());
+        if change.meeting_point.is_some() {
+            let old = Catalog::of(&copy).await?;
+            let Some(seeds) = seed::run_others(&copy, &old.schema, &change.statements).await? else { break };
+            left_out = seed::leave_out(stage.engine(), change, &seeds);
+            releases = Some([old, Catalog::of(&copy).await?]);
+        } else if !copy.run(&change.statements).await {
+            break;
+        }
+        seen.push(Some(Wanted { end: copy.look().await?, releases, left_out }));
     }
+    seen.resize_with(changes.len(), || None);
     Ok(seen)
 }
 

@@ -122,6 +122,7 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
         let (name, schema) = (quote(&name), quote(&schema));
         of_database.push(format!("CREATE EXTENSION IF NOT EXISTS {name} SCHEMA {schema} CASCADE"));
     }
+    let silences_triggers = super::sizes::may_silence_triggers(&client, release).await;
     let first = |pairs: Vec<(String, String)>| pairs.into_iter().map(|(name, _)| name);
     Ok(Blueprint {
         database: server.database().to_owned(),
@@ -131,6 +132,8 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
         access: Access {
             roles,
             members,
+            silences_triggers: silences_triggers
+                .map_err(|error| meaning(&server.place, "reading the agent's rights", &error))?,
             owner: first(pairs(OWNER).await?).collect(),
             owner_of_public: schemas.into_iter().find(|(name, _)| name == "public").map(|(_, owner)| owner),
             creators: first(pairs(CREATORS).await?).collect(),

@@ -56,11 +56,7 @@ pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
         rows.extend(client.query(OF_LARGEST_TENANT, &[&host.template]).await.map_err(failed)?);
     }
     let engine_version = u32::try_from(version).unwrap_or_default();
-    // Before 15 there is no right to it.
-    let by_right =
-        if version < 15 { "" } else { " OR has_parameter_privilege('session_replication_role', 'SET')" };
-    let sql = format!("SELECT current_setting('is_superuser') = 'on'{by_right}");
-    let silences_triggers = client.query_one(&sql, &[]).await.map_err(failed)?.get(0);
+    let silences_triggers = may_silence_triggers(&client, engine_version).await.map_err(failed)?;
     let acts_for_owner = client.query_one(ACTS_FOR_OWNER, &[]).await.map_err(failed)?.get(0);
     Ok(Sizes {
         engine_version,
@@ -82,4 +78,12 @@ pub(super) async fn volume(place: &str, client: &Client) -> Result<Volume, Error
     let row = client.query_one(SQL, &[]).await.map_err(|error| meaning(place, SQL, &error))?;
     let number = |column: usize| u64::try_from(row.get::<_, i64>(column)).unwrap_or_default();
     Ok(Volume { log: number(0), disk: number(1) })
+}
+
+/// True when the session's role may set `session_replication_role`.
+pub(super) async fn may_silence_triggers(client: &Client, version: u32) -> Result<bool, tokio_postgres::Error> {
+    // Before 15 there is no right to it.
+    let by_right =
+        if version < 15 { "" } else { " OR has_parameter_privilege('session_replication_role', 'SET')" };
+    Ok(client.query_one(&format!("SELECT current_setting('is_superuser') = 'on'{by_right}"), &[]).await?.get(0))
 }

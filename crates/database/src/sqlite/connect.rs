@@ -119,6 +119,12 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &rusqlite::Error) -> 
             Error::Statement { database, statement: beginning(statement), message }
         }
         Some(ErrorCode::DiskFull) => Error::DiskFull { database, statement: beginning(statement), reason },
+        _ if error
+            .sqlite_error()
+            .is_some_and(|error| error.extended_code == rusqlite::ffi::SQLITE_CONSTRAINT_FOREIGNKEY) =>
+        {
+            Error::ForeignKey { database, statement: beginning(statement), message: reason }
+        }
         _ => {
             Error::Statement { database, statement: beginning(statement), message: only_said(&reason, statement) }
         }

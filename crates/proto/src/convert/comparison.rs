@@ -45,6 +45,7 @@ impl From<Difference> for v1::ReleaseDifference {
             expected: difference.expected,
             found: difference.found,
             is_of_rollback: difference.is_of_rollback,
+            redefined: difference.redefined,
         }
     }
 }
@@ -61,6 +62,7 @@ impl TryFrom<v1::ReleaseDifference> for Difference {
             expected: message.expected,
             found: message.found,
             is_of_rollback: message.is_of_rollback,
+            redefined: message.redefined,
         })
     }
 }

@@ -77,6 +77,7 @@ impl Statements {
                     expected: "success".to_owned(),
                     found: format!("an error after step `{step}` ({message})"),
                     is_of_rollback: false,
+                    redefined: Vec::new(),
                 }),
             }
         }

@@ -148,5 +148,6 @@ fn difference(release: Release, object: &str, part: String, expected: &str, foun
         expected: expected.to_owned(),
         found: found.map_or("none", String::as_str).to_owned(),
         is_of_rollback: false,
+        redefined: Vec::new(),
     }
 }

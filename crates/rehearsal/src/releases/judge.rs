@@ -1,16 +1,15 @@
 //! Decides where the answers of a copy differ from those of a twin.
 //!
-//! Three things are no difference, since one database cannot give them to both releases in two ways: rows that the files add, for the old
-//! release; the rows of a view that has its new definition; and values from a default, a generated column or a trigger that the files change.
+//! Rows that the files add are no difference for the old release, and neither are the numbers that these rows take from a counter.
 
 use super::answer::{Answer, Rows, contrast, differing_columns, subtract, without_columns};
 use super::definition::constraints;
 use super::probe::Probe;
 use super::rows::is_numbered;
 use super::twin::{Answers, Recorded};
-use super::{Catalog, Release};
+use super::{Catalog, Release, redefined};
 use lockstep_core::comparison::{self, Difference, Effect};
-use lockstep_core::schema::{Column, ConstraintKind, Table};
+use lockstep_core::schema::{Column, ConstraintKind};
 use std::collections::BTreeSet;
 
 /// Of a statement that is shown.
@@ -41,41 +40,58 @@ fn agreed<'a>(mut answers: impl Iterator<Item = &'a Answer>) -> Option<(&'a Rows
 }
 
 impl Judge<'_> {
-    /// The first difference of each effect.
-    pub(super) fn differences(&self) -> Vec<Difference> {
+    fn is_of_view(&self) -> bool {
+        !self.release.schema().tables.contains_key(&self.twins.script.relation)
+    }
+
+    /// The name of the table, if the copy has other rows in it than the twins.
+    pub(super) fn table_with_other_rows(&self) -> Option<&String> {
+        let (expected, unstable) = agreed(self.twins.answers.iter().map(|answers| &answers.read))?;
+        let Answer::Rows(found) = &self.found.read else { return None };
+        let differs = expected.len() != found.len() || !differing_columns(expected, found).is_subset(&unstable);
+        (differs && !self.is_of_view()).then_some(&self.twins.script.relation)
+    }
+
+    /// The first difference of each effect and cause. The rows of `skewed_views` differ because those of their tables do.
+    pub(super) fn differences(&self, skewed_views: &[&String]) -> Vec<Difference> {
         let script = &self.twins.script;
         let Some((expected, mut ignored)) = agreed(self.twins.answers.iter().map(|answers| &answers.read)) else {
             return Vec::new();
         };
         let found = match &self.found.read {
             Answer::Rejected(message) => return vec![self.failure(&script.query, message)],
-            Answer::Rows(found) if !script.writes.is_empty() || self.reads_old_view() => found,
+            Answer::Rows(found) if !script.writes.is_empty() => found,
+            Answer::Rows(found) if self.is_of_view() && !skewed_views.contains(&&script.relation) => found,
             _ => return Vec::new(),
         };
 
         let mut differences = Vec::new();
         let stable = [expected, found].map(|rows| without_columns(rows, &ignored));
-        let has_more_rows = found.len() > expected.len() && self.release.name == comparison::Release::New;
+        let has_more_rows =
+            found.len() > expected.len() && (self.release.name == comparison::Release::New || self.is_of_view());
         if has_more_rows || !subtract(&stable[0], &stable[1]).is_empty() {
             let answers = contrast(&script.columns, &stable[0], &stable[1]);
-            differences.push(self.difference(Effect::ReadsDiffer, &script.query, answers));
+            let redefined = if self.is_of_view() {
+                redefined::code_of_view(self.release, &script.relation)
+            } else {
+                Vec::new()
+            };
+            differences
+                .push(Difference { redefined, ..self.difference(Effect::ReadsDiffer, &script.query, answers) });
             ignored.extend(differing_columns(expected, found));
         }
         for (position, probe) in script.writes.iter().enumerate() {
             if expected.len() == found.len() || !probe.needs_stored_rows {
                 let difference = self.of_write(position, [expected, found], &ignored);
-                let is_first = |new: &Difference| differences.iter().all(|known| known.effect != new.effect);
+                let is_first = |new: &Difference| {
+                    differences
+                        .iter()
+                        .all(|known| (known.effect, &known.redefined) != (new.effect, &new.redefined))
+                };
                 differences.extend(difference.filter(is_first));
             }
         }
         differences
-    }
-
-    /// True when the copy still has the other release's definition of a view, and the new release asks.
-    fn reads_old_view(&self) -> bool {
-        let catalogs = [self.release.catalog(), self.release.other().catalog(), self.catalog];
-        let [own, other, found] = catalogs.map(|catalog| catalog.object("view", &self.twins.script.relation));
-        self.release.name == comparison::Release::New && found.is_some() && found == other && found != own
     }
 
     /// `before`: the rows of the twin and of the copy without the write.
@@ -86,12 +102,16 @@ impl Judge<'_> {
         else {
             return self.wrongly_accepted(position);
         };
+        let table = &self.twins.script.relation;
+        let mut redefined = redefined::columns(self.release, self.catalog, table, probe);
         let found = match found {
             Answer::Rows(found) => found,
-            Answer::Rejected(message) => return Some(self.failure(&probe.write, message)),
+            Answer::Rejected(message) => {
+                return Some(Difference { redefined, ..self.failure(&probe.write, message) });
+            }
             Answer::NotSent => return None,
         };
-        let ignored = &(ignored | &unstable) | &self.redefined_columns(probe);
+        let ignored = &(ignored | &unstable) | &self.counted_columns(probe);
         let [expected, found, before_expected, before_found] =
             [expected, found, before[0], before[1]].map(|rows| without_columns(rows, &ignored));
         let written = [subtract(&expected, &before_expected), subtract(&found, &before_found)];
@@ -103,16 +123,25 @@ impl Judge<'_> {
         } else {
             return None;
         };
-        Some(self.difference(Effect::WritesDiffer, &probe.write, answers))
+        // A redefined column explains nothing if it has the expected value.
+        let differing = differing_columns(&written[0], &written[1]);
+        redefined.retain(|name| differing.iter().any(|at| columns[*at] == *name));
+        redefined.extend(redefined::code_of_table(self.release, table));
+        Some(Difference { redefined, ..self.difference(Effect::WritesDiffer, &probe.write, answers) })
     }
 
     fn wrongly_accepted(&self, position: usize) -> Option<Difference> {
         let (probe, other) = (&self.twins.script.writes[position], self.other?);
         let twin_position = other.script.writes.iter().position(|same| same.write == probe.write)?;
-        let answers = [&self.twins.answers[0].writes[position], &other.answers[0].writes[twin_position]];
-        let ([Answer::Rejected(message), Answer::Rejected(_)], Answer::Rows(_)) =
-            (answers, &self.found.writes[position])
-        else {
+        // A duplicate of a random value is rejected only by the twin that has drawn it.
+        let is_rejected = |twins: &Recorded, at: usize| {
+            twins.answers.iter().all(|answers| matches!(answers.writes[at], Answer::Rejected(_)))
+        };
+        let (Answer::Rejected(message), Answer::Rows(_), true) = (
+            &self.twins.answers[0].writes[position],
+            &self.found.writes[position],
+            is_rejected(self.twins, position) && is_rejected(other, twin_position),
+        ) else {
             return None;
         };
         let answers = [format!("an error ({message})"), "success".to_owned()];
@@ -122,26 +151,9 @@ impl Judge<'_> {
         })
     }
 
-    /// The columns whose values after this write depend on a counter, or on a definition that the files change.
-    fn redefined_columns(&self, probe: &Probe) -> BTreeSet<usize> {
-        let [own, other] = [self.release, self.release.other()].map(|release| release.schema());
-        let table = &own.tables[&self.twins.script.relation];
-        let none = Table::default();
-        let counterpart = self.release.counterpart(&self.twins.script.relation).unwrap_or(&none);
-        let has_other_triggers = table.triggers != counterpart.triggers
-            || (!table.triggers.is_empty() && own.objects.get("function") != other.objects.get("function"));
-        let on_copy = self.catalog.schema.tables.get(&self.twins.script.relation).unwrap_or(&none);
-        let is_redefined = |column: &Column| {
-            let is_same = |same: &&Column| same.name == column.name;
-            // A new column may keep for the old release a default that the files give it and take away again.
-            let kept = || on_copy.columns.iter().find(is_same).filter(|found| found.default.is_some());
-            let same = counterpart.columns.iter().find(is_same).or_else(kept);
-            !probe.columns.contains(&column.name)
-                && same.is_some_and(|same| {
-                    (&same.default, &same.generated, &same.options)
-                        != (&column.default, &column.generated, &column.options)
-                })
-        };
+    /// The columns whose values after this write depend on a counter.
+    fn counted_columns(&self, probe: &Probe) -> BTreeSet<usize> {
+        let table = &self.release.schema().tables[&self.twins.script.relation];
         // Rows that the files add move a counter. SQLite numbers any integer key.
         let is_key = |column: &Column| {
             constraints(table, ConstraintKind::PrimaryKey).any(|key| key.columns.contains(&column.name))
@@ -151,8 +163,7 @@ impl Judge<'_> {
                 && !probe.columns.contains(&column.name)
                 && (is_numbered(column) || is_key(column))
         };
-        let is_free = |column: &Column| has_other_triggers || is_redefined(column) || is_counted(column);
-        (0..table.columns.len()).filter(|at| is_free(&table.columns[*at])).collect()
+        (0..table.columns.len()).filter(|at| is_counted(&table.columns[*at])).collect()
     }
 
     fn failure(&self, statement: &str, message: &str) -> Difference {
@@ -168,6 +179,7 @@ impl Judge<'_> {
             expected,
             found,
             is_of_rollback: false,
+            redefined: Vec::new(),
         }
     }
 }

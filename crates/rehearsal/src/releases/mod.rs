@@ -10,7 +10,9 @@ mod catalog;
 mod definition;
 mod judge;
 mod probe;
+mod redefined;
 mod rows;
+pub(crate) mod seed;
 mod twin;
 mod value;
 
@@ -155,13 +157,22 @@ impl<'a> Release<'a> {
 
     /// The views that the files name, and those that read a touched table or another such view.
     fn views(self) -> Vec<&'a String> {
+        self.views_over(self.touched_tables(), |view| self.names(&bare(self.engine(), view)))
+    }
+
+    /// The views that are picked, and those that read one of these tables or another such view.
+    fn views_over<'t>(
+        self,
+        tables: impl Iterator<Item = &'t String>,
+        is_picked: impl Fn(&str) -> bool,
+    ) -> Vec<&'a String> {
         let engine = self.engine();
-        let mut reached = BTreeSet::from_iter(self.touched_tables().map(|table| bare(engine, table)));
+        let mut reached = BTreeSet::from_iter(tables.map(|table| bare(engine, table)));
         let (mut views, mut others) =
             (Vec::new(), Vec::from_iter(self.schema().objects.get("view").into_iter().flatten()));
-        while let Some(at) = others.iter().position(|(name, query)| {
-            self.names(&bare(engine, name)) || !words(engine, query).is_disjoint(&reached)
-        }) {
+        while let Some(at) =
+            others.iter().position(|(name, query)| is_picked(name) || !words(engine, query).is_disjoint(&reached))
+        {
             let (name, _) = others.remove(at);
             reached.insert(bare(engine, name));
             views.push(name);
@@ -199,10 +210,14 @@ impl Meeting {
         ];
         let mut differences = Vec::new();
         for (release, own, others, found) in releases {
-            for (twins, found) in own.iter().zip(found) {
+            let judges = Vec::from_iter(own.iter().zip(found).map(|(twins, found)| {
                 let other = others.iter().find(|other| other.script.relation == twins.script.relation);
-                differences.extend(Judge { release, twins, other, found, catalog: &self.catalog }.differences());
-            }
+                Judge { release, twins, other, found, catalog: &self.catalog }
+            }));
+            // One twin cannot tell a clock's values from a difference. The views are then compared, so that a second twin is asked.
+            let skewed = judges.iter().filter(|_| record.is_repeated).filter_map(Judge::table_with_other_rows);
+            let skewed_views = release.views_over(skewed, |_| false);
+            differences.extend(judges.iter().flat_map(|judge| judge.differences(&skewed_views)));
         }
         differences
     }

@@ -56,6 +56,8 @@ pub(super) struct Record {
     pub(super) stored: Vec<String>,
     pub(super) old: Vec<Recorded>,
     pub(super) new: Vec<Recorded>,
+    /// True after [`Record::repeat`].
+    pub(super) is_repeated: bool,
     /// For each touched table, why it has taken no row; `None` if it has taken one.
     pub(super) rejections: BTreeMap<String, Option<String>>,
 }
@@ -109,8 +111,12 @@ impl Record {
         doubts: &[Difference],
     ) -> Result<(), Error> {
         for release in [comparison::Release::Old, comparison::Release::New] {
-            let doubted =
-                BTreeSet::from_iter(doubts.iter().filter(|one| one.release == release).map(|one| &one.object));
+            let doubted = BTreeSet::from_iter(
+                doubts
+                    .iter()
+                    .filter(|one| [release, comparison::Release::Both].contains(&one.release))
+                    .map(|one| &one.object),
+            );
             if doubted.is_empty() {
                 continue;
             }
@@ -128,6 +134,7 @@ impl Record {
                 answers.push(script.send(copy.connection(), upgrade.engine).await?);
             }
         }
+        self.is_repeated = true;
         Ok(())
     }
 }

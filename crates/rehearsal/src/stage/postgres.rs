@@ -42,6 +42,11 @@ pub(super) async fn prepare(stage: &Stage) -> Result<Vec<String>, Refusal> {
     }));
     statements.extend(blueprint.frame[0].iter().cloned());
     let mut left_out = run(&administrator, &statements).await;
+    let user = quote(Engine::Postgres, &blueprint.user);
+    if access.silences_triggers {
+        // It fails before PostgreSQL 15. No step fails for lack of it, so it does not count as left out.
+        run(&administrator, &[format!("GRANT SET ON PARAMETER session_replication_role TO {user}")]).await;
+    }
     administrator.batch(&format!("CREATE DATABASE {COPIES} OWNER {LOADER} TEMPLATE template0")).await?;
 
     let administrator = stage.administrator(COPIES).await?;
@@ -55,7 +60,6 @@ pub(super) async fn prepare(stage: &Stage) -> Result<Vec<String>, Refusal> {
     left_out.extend(make(&loader, &objects.iter().collect::<Vec<_>>()).await);
     drop(loader);
     // From here on it only writes sampled rows: no trigger fires for them, and no reference is checked.
-    let user = quote(Engine::Postgres, &blueprint.user);
     administrator
         .batch(&format!(
             "DROP OWNED BY {HELPER}; DROP ROLE {HELPER}; REASSIGN OWNED BY {LOADER} TO {user}; DROP OWNED BY {LOADER}; ALTER ROLE {LOADER} SET session_replication_role = replica;

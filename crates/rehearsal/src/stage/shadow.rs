@@ -135,7 +135,7 @@ pub(super) async fn sweep(engine: Engine, lock: &Connection) -> Result<(), Error
     let roles = names(lock, &format!("SELECT rolname::text FROM pg_roles WHERE {}", is_marked("oid"))).await?;
     if !roles.is_empty() {
         let roles: Vec<String> = roles.iter().map(|role| quote(Engine::Postgres, role)).collect();
-        lock.batch(&format!("DROP ROLE {}", roles.join(", "))).await?;
+        lock.batch(&format!("DROP OWNED BY {0}; DROP ROLE {0}", roles.join(", "))).await?;
     }
     Ok(())
 }
