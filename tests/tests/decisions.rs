@@ -41,8 +41,23 @@ async fn a_harmless_release_asks_nothing_on_sqlite() {
 
 #[tokio::test]
 async fn a_harmless_release_asks_nothing_on_mariadb_or_mysql() {
-    let more = "ALTER TABLE users ADD COLUMN team bigint; ALTER TABLE users ADD FOREIGN KEY (team) REFERENCES teams (id);";
-    a_harmless_release_asks_nothing(lockstep_rehearsal::local_mysql::chosen(), more).await;
+    let more =
+        "ALTER TABLE users ADD COLUMN team bigint; ALTER TABLE users ADD FOREIGN KEY (team) REFERENCES teams (id);
+        ALTER TABLE teams ADD mood enum('good') NOT NULL DEFAULT 'good';";
+    let shop = a_harmless_release_asks_nothing(lockstep_rehearsal::local_mysql::chosen(), more).await;
+    shop.run("release deployed 2", 0, "");
+
+    let labels = |labels: &str| format!("ALTER TABLE teams MODIFY mood enum({labels}) NOT NULL DEFAULT 'good';");
+    shop.write("migrations/0002_mood.sql", &(labels("'good', 'bad'") + &labels("'good', 'bad', 'odd'")));
+    shop.run("release prepare 3", 8, "rollback_copies_narrower");
+    shop.write("migrations/0002_mood.sql", &labels("'good', 'bad'"));
+    shop.run("release prepare 3", 0, "no decision needed");
+    shop.sql(&NODES, "INSERT INTO teams VALUES (1, 'a', 'bad')").await;
+    shop.run("release rollback 3 --reason slow", 0, "the changes of shop 3 are rolled back");
+    let rows =
+        shop.shards.connect("us").await.query("SELECT id FROM teams WHERE mood = 'bad'", &[]).await.unwrap();
+    assert_eq!(rows.concat(), [Value::Integer(1)]);
+    shop.run("release prepare 4", 0, "shop 4 may start");
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! What a rule makes of one statement: steps, what each costs, and what the statement would have done as written.
 
 use crate::name;
+use crate::plan::Redefinition;
 use crate::rules::cascade::Cascade;
 use crate::script::Statement;
 use crate::wording::Hazard;
@@ -235,6 +236,8 @@ pub(crate) struct Draft {
 pub(crate) enum Finish {
     /// It makes a column NOT NULL.
     NotNull { table: String, column: String },
+    /// The same by a MODIFY, which restates the column's default, and can fail on a foreign key that was added since.
+    ModifyNotNull { table: String, column: String },
     /// It drops the default of a column.
     NoDefault { table: String, column: String, is_nullable: bool },
     /// It ends the value that MariaDB or MySQL puts into a required column for older releases, which leave it out.
@@ -350,6 +353,8 @@ pub(crate) struct Drafts {
     pub(crate) makes_names: bool,
     /// Functions that may use a name that it takes away. If the file replaces one, that happens before the switch.
     pub(crate) outdates: Vec<String>,
+    /// As [`crate::plan::Explained::redefines`].
+    pub(crate) redefines: Vec<Redefinition>,
     /// The position of the statement that creates the object whose rights or row security it sets.
     pub(crate) protects: Option<usize>,
     /// As [`crate::plan::Explained::follow_ups`].
@@ -752,6 +757,7 @@ impl Drafts {
         self.frees.extend(more.frees);
         self.new_keys.extend(more.new_keys);
         self.outdates.extend(more.outdates);
+        self.redefines.extend(more.redefines);
         self.follow_ups.extend(more.follow_ups);
         add_missing(&mut self.hazards, more.hazards);
         add_missing(&mut self.prevented, more.prevented);

@@ -241,11 +241,12 @@ impl Plan {
         if let Some(step) = self.planned.change.step_between_releases().filter(|_| gaps.is_empty()) {
             return sentence!(StepBetweenReleases { step: step.name });
         }
-        let causes = gaps.iter().map(|gap| format!("line {}: {}\n    -> {}", gap.line, gap.reason, gap.remedy));
-        match &causes.collect::<Vec<_>>()[..] {
-            [only] => only.clone(),
-            all => format!("{} causes\n  {}", all.len(), all.join("\n  ")),
-        }
+        let causes = gaps.chunk_by(|one, next| one.remedy == next.remedy).map(|alike| {
+            let reasons = Vec::from_iter(alike.iter().map(|gap| format!("line {}: {}", gap.line, gap.reason)));
+            format!("{}\n    -> {}", reasons.join("\n  "), alike[0].remedy)
+        });
+        let causes = Vec::from_iter(causes).join("\n  ");
+        if gaps.len() == 1 { causes } else { format!("{} causes\n  {causes}", gaps.len()) }
     }
 
     /// What a rehearsal is to run. Of a plan from elsewhere, it tries the steps and compares nothing.

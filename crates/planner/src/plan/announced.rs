@@ -3,7 +3,6 @@
 use super::{Explained, Plan};
 use crate::bookkeeping;
 use crate::draft::EVERYTHING;
-use crate::name::{bare, has_word};
 use crate::script::Directive;
 use crate::wording::Hazard;
 use lockstep_core::comparison::{Difference, Effect, Release};
@@ -16,6 +15,31 @@ enum Reach {
     Own,
     /// On any object: through foreign keys, triggers or code.
     Anywhere,
+}
+
+/// A definition that an upgrade changes while both releases use it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Redefinition {
+    /// A column or trigger.
+    Part {
+        /// The table's name before and after the upgrade.
+        tables: [String; 2],
+        /// The name of the column or trigger.
+        name: String,
+    },
+    /// A view or routine.
+    Code(String),
+}
+
+impl Redefinition {
+    fn explains(&self, difference: &Difference) -> bool {
+        match self {
+            Self::Part { tables, name } => {
+                tables.contains(&difference.object) && difference.redefined.contains(name)
+            }
+            Self::Code(name) => difference.redefined.contains(name),
+        }
+    }
 }
 
 impl Plan {
@@ -38,6 +62,7 @@ impl Explained {
         let mut reaches =
             of_hazards.map(|reach| (reach, is_own)).chain(of_directives.map(|reach| (reach, may_be_own)));
         reaches.any(|(reach, is_own)| reach == Reach::Anywhere || (reach == Reach::Own && is_own))
+            || self.redefines.iter().any(|redefinition| redefinition.explains(difference))
     }
 }
 
@@ -98,11 +123,6 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
         | H::HiddenColumnBreaksInsert { .. } => reach(old(&[ApplicationFails]), Own),
 
         // An old rule or type still holds for the new release.
-        H::DefaultStays { column, .. } => {
-            let omits_it =
-                difference.statement.starts_with("INSERT") && !has_word(&difference.statement, bare(column));
-            reach(new(&[Fails, WritesDiffer]) && omits_it, Own)
-        }
         H::UniqueUntilDropped => reach(new(&[Fails, WritesDiffer]), Own),
         H::ActsWhileHidden { .. } => reach(new(&[Fails, WritesDiffer]), Anywhere),
         H::WiderAfterSwap { .. }

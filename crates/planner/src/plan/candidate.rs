@@ -96,5 +96,5 @@ fn is_heavy(Draft { step, impact, .. }: &Draft) -> bool {
 fn first_gap(steps: &[Step], notes: &[Note]) -> Option<Gap> {
     let mut late = steps.iter().zip(notes).skip_while(|(step, _)| step.requires == ClientRequirement::Nothing);
     let (step, note) = late.find(|(step, _)| step.is_needed_by_new_release())?;
-    Some(Gap::new(note.lines.first()?.clone(), &message!(GapCause NeedsLateStep { step: step.name })))
+    Some(Gap::new(note.lines.first()?.clone(), &message!(GapCause NeedsLateStep { step: step.name, because: "" })))
 }

@@ -53,7 +53,7 @@ pub(super) fn explain(written: &[Statement], drafted: Drafted<'_>, steps: &[Draf
 
 impl Explained {
     pub(crate) fn of(statement: &Statement, drafts: Drafts) -> Self {
-        let Drafts { as_written, prevented, hazards, mut notices, follow_ups, touches, .. } = drafts;
+        let Drafts { as_written, prevented, hazards, mut notices, follow_ups, touches, redefines, .. } = drafts;
         let is_recorded = statement.code.is_some() && !notices.contains(&Notice::ChangesNothing);
         notices.extend(is_recorded.then(|| notice!(Recorded { statement: beginning(&statement.sql) })));
         Self {
@@ -73,6 +73,7 @@ impl Explained {
             follow_ups,
             code: statement.code.clone(),
             tables: touches,
+            redefines,
             directives: statement.directives.clone(),
             part: statement.part.clone(),
         }

@@ -26,6 +26,7 @@ mod shared_code;
 mod shared_columns;
 mod subscribers;
 
+pub use announced::Redefinition;
 pub use subscribers::SubscriberSql;
 
 use crate::catalog::Catalog;
@@ -181,6 +182,9 @@ pub struct Explained {
     /// The tables that it touches, as the catalog names them.
     #[serde(skip)]
     pub tables: Vec<String>,
+    /// The definitions that one release gets from the other, as a hazard, a directive or an approval says.
+    #[serde(skip)]
+    pub redefines: Vec<Redefinition>,
     /// Those right above it.
     #[serde(skip)]
     pub directives: Vec<Directive>,

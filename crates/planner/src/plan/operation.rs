@@ -128,7 +128,7 @@ impl<'a> Operation<'a> {
         }
         // A job is code of the new release, which runs before those steps too.
         if self.is_job() {
-            return !earlier.late.iter().any(|placed| arrange::is_needed(&placed.draft));
+            return earlier.is_usable_early();
         }
         let is_unknown = self.access.footprint.is_none() || earlier.access.footprint.is_none();
         let changes_its_rights = earlier.access.rights == Rights::OfAnyObject || self.shares_rights(earlier);
@@ -139,7 +139,10 @@ impl<'a> Operation<'a> {
         if self.access.is_by_tables {
             return !self.shares_objects(earlier);
         }
-        if self.only_refers_across_rebuild(earlier) || self.copies_other_table_than(earlier) {
+        if self.only_adds_name_beside(earlier)
+            || self.only_refers_across_rebuild(earlier)
+            || self.copies_other_table_than(earlier)
+        {
             return true;
         }
 
@@ -210,10 +213,26 @@ impl<'a> Operation<'a> {
         earlier.access.claims().iter().any(|claim| self.replaces(claim.object.owner()))
     }
 
+    /// True when it gives a table of MariaDB or MySQL a second name. That view finds the columns by name, as the new release does.
+    fn only_adds_name_beside(&self, earlier: &Self) -> bool {
+        let renames_table = |one: &Self| one.drafts.hazards.contains(&Hazard::NewNameIsView);
+        renames_table(self)
+            && self.early.len() == 1
+            && !renames_table(earlier)
+            && earlier.is_usable_early()
+            // The swap of a column waits for views that its plan does not know.
+            && !earlier.access.edits.iter().any(|edit| edit.kind == Edit::Redefined)
+            && !self.written().any(|own| earlier.replaces(own.owner()))
+    }
+
+    /// True when the new release needs none of its late steps.
+    fn is_usable_early(&self) -> bool {
+        !self.late.iter().any(|placed| arrange::is_needed(&placed.draft))
+    }
+
     /// True when the two meet only where one refers to a table that the other rebuilds. That table serves both releases meanwhile.
     fn only_refers_across_rebuild(&self, earlier: &Self) -> bool {
-        let is_usable = !earlier.late.iter().any(|placed| arrange::is_needed(&placed.draft));
-        is_usable
+        earlier.is_usable_early()
             && self.access.rebuilt != earlier.access.rebuilt
             && self.only_refers_to(earlier)
             && earlier.only_refers_to(self)
@@ -231,7 +250,7 @@ impl<'a> Operation<'a> {
                 && earlier.written().any(|other| other.name.eq_ignore_ascii_case(&own.name))
         };
         is_independent
-            && !earlier.late.iter().any(|placed| arrange::is_needed(&placed.draft))
+            && earlier.is_usable_early()
             && !arrange::meet(earlier.drafts, self.drafts)
             && !self.written().any(takes_name)
     }
@@ -276,11 +295,27 @@ impl<'a> Operation<'a> {
             let acts_on_all =
                 |object: &Object| object.owner() == table && (object.table.is_none() || object.kind == "trigger");
             match written.kind.as_str() {
-                "rows" => earlier.access.claims().iter().any(|claim| claim.object.owner() == table),
+                "rows" => {
+                    earlier.access.claims().iter().any(|claim| claim.object.owner() == table)
+                        && !self.ignores_drops_of(earlier)
+                }
                 "data" => earlier.access.constrained.contains(&column) || earlier.written().any(acts_on_all),
                 _ => false,
             }
         })
+    }
+
+    /// True when `earlier` only drops columns and indexes that cannot change which rows it inserts or deletes.
+    fn ignores_drops_of(&self, earlier: &Self) -> bool {
+        let is_harmless = |claim: &Claim| {
+            claim.removes
+                && (claim.object.kind == "column" || (claim.object.kind == "index" && self.access.only_deletes))
+        };
+        // The guard of a copied column would take these rows for late writes.
+        let is_guarded = |hazard: &Hazard| matches!(hazard, Hazard::WritesAfterCopyLost { .. });
+        earlier.access.claims().iter().filter(|claim| claim.writes).all(is_harmless)
+            && !earlier.access.edits.iter().any(|edit| edit.kind != Edit::Dropped)
+            && !earlier.drafts.hazards.iter().any(is_guarded)
     }
 
     /// Before its own late steps, it only allows NULL in columns that `earlier` does not change.
@@ -326,9 +361,13 @@ impl<'a> Operation<'a> {
         const ATTRIBUTES: &[Edit] = &[Edit::Default, Edit::AllowsNull, Edit::ForbidsNull];
 
         match finish {
-            Finish::NotNull { table, column } => {
+            Finish::NotNull { table, column } | Finish::ModifyNotNull { table, column } => {
+                let is_modify = matches!(finish, Finish::ModifyNotNull { .. });
                 let is_batch_key = |draft: &Draft| matches!(&draft.step.forward, Action::Backfill(batches) if batches.key.contains(column));
-                edits_only(&|edit| edit.table == *table && edit.column == *column, &[Edit::Default])
+                edits_only(
+                    &|edit| edit.table == *table && edit.column == *column,
+                    if is_modify { &[] } else { &[Edit::Default] },
+                ) && !(is_modify && self.access.adds_foreign_key)
                     && !self.access.changes_primary_key
                     && !self.drafts.steps.iter().any(is_batch_key)
                     && !copies(table)

@@ -3,7 +3,7 @@
 //! Steps are ordered by their dependencies. Where a statement still has to wait for the old release, the statements are rewritten
 //! into others with the same effect, and planned again.
 
-use super::access::Edit;
+use super::access::{ColumnEdit, Edit};
 use super::candidate::Candidate;
 use super::drafting::Refusals;
 use super::graph::{Graph, STATEMENTS_MAX};
@@ -14,7 +14,9 @@ use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Effect};
 use crate::rules::rewrite;
 use crate::script::Statement;
-use crate::wording::{DROP_KEY_EARLY, GapCause, REPEAT_FILL, message, refusal, split_after};
+use crate::wording::{
+    DROP_KEY_EARLY, GapCause, Hazard, ONE_PRIMARY_KEY, REPEAT_FILL, message, one_label, refusal, split_after,
+};
 use lockstep_core::step::ClientRequirement;
 use std::ops::RangeInclusive;
 
@@ -80,7 +82,7 @@ fn attempt(
         let refusal = refusal!(FunctionReplacedTooLate { function, line: statements[blocker].line });
         return Err((statements[blocked].line.clone(), refusal).into());
     }
-    let (steps, gaps) = (schedule.steps(), gaps(&graph.drafted, &schedule));
+    let (steps, gaps) = (schedule.steps(), gaps(&graph.drafted, &schedule, [before, &graph.after]));
     let rewritten = rewritten(target, statements, &schedule);
     let first_job = start_of_jobs(&graph.drafted, &steps);
     let mut candidate = Candidate::new(target, written, graph, steps, before);
@@ -152,11 +154,11 @@ fn unblocked(target: Target, statements: &[Statement], operations: &[Operation<'
 }
 
 /// One for each cause.
-fn gaps(drafted: &Drafted<'_>, schedule: &Schedule<'_>) -> Vec<Gap> {
+fn gaps(drafted: &Drafted<'_>, schedule: &Schedule<'_>, catalogs: [&Catalog; 2]) -> Vec<Gap> {
     let (mut gaps, mut blockers) = (Vec::new(), Vec::new());
     for (at, wait) in schedule.needed_too_late() {
         let (at, cause) = match wait {
-            None => (at, own_cause(&schedule.operations[at])),
+            None => (at, own_cause(&schedule.operations[at], catalogs)),
             Some(wait) if blockers.contains(&wait.blocker) => continue,
             Some(wait) => (wait.blocked, cause(drafted, schedule, wait)),
         };
@@ -166,22 +168,39 @@ fn gaps(drafted: &Drafted<'_>, schedule: &Schedule<'_>) -> Vec<Gap> {
     gaps
 }
 
-fn own_cause(operation: &Operation<'_>) -> GapCause {
-    if let Some(edit) = operation.access.edits.iter().find(|edit| edit.kind == Edit::Redefined) {
-        return message!(GapCause TypesDiffer { column: format!("{}.{}", edit.table, edit.column) });
+fn own_cause(operation: &Operation<'_>, catalogs: [&Catalog; 2]) -> GapCause {
+    let both_types = |edit: &ColumnEdit| {
+        let [old, new] = catalogs.map(|catalog| {
+            let columns = &catalog.schema.tables.get(&edit.table)?.columns;
+            Some(&columns.iter().find(|column| column.name == edit.column)?.data_type)
+        });
+        old.zip(new)
+            .filter(|(old, new)| !old.eq_ignore_ascii_case(new))
+            .map(|(old, new)| format!(" ({old} and {new})"))
+    };
+    let redefined = operation.access.edits.iter().filter(|edit| edit.kind == Edit::Redefined);
+    if let Some(edit) = redefined.min_by_key(|edit| both_types(edit).is_none()) {
+        let column = format!("{}.{}", edit.table, edit.column);
+        return message!(GapCause TypesDiffer { column, types: both_types(edit).unwrap_or_default() });
     }
+
+    let label = operation.drafts.hazards.iter().find_map(|hazard| match hazard {
+        Hazard::LabelChangesLater { from, to, .. } => Some(one_label(from, to)),
+        _ => None,
+    });
+    let because = label.or(operation.access.changes_primary_key.then(|| ONE_PRIMARY_KEY.to_owned()));
     let needed = operation.late.iter().map(|placed| &placed.draft).find(|draft| arrange::is_needed(draft));
-    message!(GapCause NeedsLateStep { step: needed.map_or("", |draft| &draft.step.name) })
+    message!(GapCause NeedsLateStep { step: needed.map_or("", |draft| &draft.step.name), because: because.unwrap_or_default() })
 }
 
 fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked }: Wait) -> GapCause {
-    let split = |at: usize| split_after(&drafted[at].0.line, schedule.absent_after(at));
     let mut before =
         schedule.operations[..blocked].iter().enumerate().filter(|(_, earlier)| !earlier.late.is_empty());
     if let Some((name, at)) =
         before.find_map(|(at, earlier)| Some((schedule.operations[blocked].reused_name(earlier)?, at)))
     {
-        return message!(GapCause NameStillInUse { name, line: drafted[at].0.line, split: split(at) });
+        let (line, absent) = (&drafted[at].0.line, Some(name).filter(|name| name.table.is_none()));
+        return message!(GapCause NameStillInUse { name, line, split: split_after(line, absent.or(schedule.absent_after(at))) });
     }
 
     let [earlier, later] = [blocker, blocked].map(|at| &schedule.operations[at]);
@@ -197,5 +216,5 @@ fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked
     let step = steps.min_by_key(|draft| arrange::is_switch(draft)).map_or("", |draft| &draft.step.name);
     let edit = if compatible::only_drops_indexes(earlier.drafts) { DROP_KEY_EARLY } else { "" };
     let repeat = if earlier.keeps_filling() { REPEAT_FILL } else { "" };
-    message!(GapCause DependsOnLateStep { step, line, edit, split: split(blocker), repeat })
+    message!(GapCause DependsOnLateStep { step, line, edit, split: split_after(line, schedule.absent_after(blocker)), repeat })
 }

@@ -3,6 +3,7 @@
 
 use crate::draft::{Draft, Drafts, Effect, Object, Role, add_missing, one_by_one, statements_of};
 use crate::name;
+use crate::plan::Redefinition;
 use crate::plan::arrange::merge;
 use crate::plan::drafting::Refusals;
 use crate::plan::exchanged_keys;
@@ -44,10 +45,14 @@ pub(super) fn join(
         if let Some(end) = end(&steps[at..]) {
             let narrowing = narrowing_among(&steps[at..=at + end]);
             exchanged_keys::excuse(drafted, &steps[at..=at + end]);
+            let made = steps[at..=at + end].iter().filter_map(|(_, draft)| draft.made());
+            let redefined = Vec::from_iter(made.map(|object| Redefinition::Code(object.name.clone())));
             let (last, group) = (steps[at + end].0, steps.drain(at..=at + end).map(|(_, draft)| draft).collect());
             let mut exchange = exchanged(engine, group);
             if let Some(narrowing) = narrowing {
                 narrowing.postpone(&mut exchange);
+            } else if exchange.step.needs_approval {
+                drafted[last].1.redefines.extend(redefined);
             }
             steps.insert(at, (last, exchange));
         } else if let Some(narrowing) = narrowing_among(&steps[at..=at])

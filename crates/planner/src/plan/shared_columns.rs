@@ -1,8 +1,8 @@
 //! A table that both releases use has one definition at a time. Whatever the rules do, comparing the catalogs before and after an upgrade
 //! shows the defaults, precisions, collations and triggers that one release gets from the other.
 
-use super::arrange;
 use super::operation::waits_for_clients;
+use super::{Redefinition, arrange};
 use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
 use crate::draft::{Drafted, Drafts};
@@ -77,38 +77,45 @@ impl SharedTable<'_> {
 
         if let Some([from, to]) = changed_default(engine, old, new) {
             let sets_default = |sql: &str| has_word(sql, "default") || has_word(sql, "enum");
-            self.warn(hazard!(DefaultChanges { column, from, to }), |sql, _| names_it(sql) && sets_default(sql));
+            self.warn(&old.name, hazard!(DefaultChanges { column, from, to }), |sql, _| {
+                names_it(sql) && sets_default(sql)
+            });
         }
         if let Some(default) = dropped_default(engine, old, new) {
-            self.warn(hazard!(DefaultStays { column, default }), |sql, drafts| {
+            self.warn(&old.name, hazard!(DefaultStays { column, default }), |sql, drafts| {
                 names_it(sql) && drafts.steps.iter().any(waits_for_clients)
             });
         }
         if let [Some(from), Some(to)] = [old, new].map(|column| fraction_digits(engine, &column.data_type))
             && from < to
         {
-            self.warn(hazard!(RoundedUntilFinish { column, data_type: old.data_type }), |_, drafts| {
+            self.warn(&old.name, hazard!(RoundedUntilFinish { column, data_type: old.data_type }), |_, drafts| {
                 swaps_after_deployment(drafts, &old.name)
             });
         }
 
         let [one, other] = [old, new].map(Attributes::of);
         if one.on_update.is_some() != other.on_update.is_some() {
-            self.warn(hazard!(DefinitionShared { what: format!("ON UPDATE of {column}") }), |sql, _| {
-                names_it(sql)
-            });
+            self.warn(
+                &old.name,
+                hazard!(DefinitionShared { what: format!("ON UPDATE of {column}") }),
+                |sql, _| names_it(sql),
+            );
         }
         let collation = |attributes: &Attributes<'_>| attributes.collation.map(|name| bare(name).to_lowercase());
         if collation(&one) != collation(&other) {
-            self.warn(hazard!(DefinitionShared { what: format!("the collation of {column}") }), |sql, _| {
-                names_it(sql)
-            });
+            self.warn(
+                &old.name,
+                hazard!(DefinitionShared { what: format!("the collation of {column}") }),
+                |sql, _| names_it(sql),
+            );
         }
     }
 
     fn compare_triggers(&mut self, old: &Table, new: &Table) {
         for name in old.triggers.keys().filter(|name| !new.triggers.contains_key(*name)) {
             self.warn(
+                name,
                 hazard!(DefinitionShared { what: format!("trigger {name} of {}", self.table) }),
                 |sql, _| has_word(sql, name) && first_word(sql) == "drop",
             );
@@ -128,11 +135,13 @@ impl SharedTable<'_> {
         })
     }
 
-    fn warn(&mut self, hazard: Hazard, is_cause: impl Fn(&str, &Drafts) -> bool) {
+    fn warn(&mut self, part: &str, hazard: Hazard, is_cause: impl Fn(&str, &Drafts) -> bool) {
         if let Some((_, drafts)) =
             self.statements.iter_mut().rfind(|(statement, drafts)| is_cause(&statement.sql, drafts))
         {
             drafts.warn(hazard);
+            let tables = [self.table, self.last_name].map(str::to_owned);
+            drafts.redefines.push(Redefinition::Part { tables, name: part.to_owned() });
         }
     }
 }

@@ -46,13 +46,13 @@ pub(super) fn add(
         writes.any(|written| matches!(written.write, Write::Update { columns } if columns.iter().any(|one| one.eq_ignore_ascii_case(column))))
     };
     let has_trigger = required.directives.iter().any(|directive| matches!(directive, Directive::Backfill { column: filled, .. } if filled.eq_ignore_ascii_case(column)));
-    if has_trigger || !drafts.steps.iter().all(is_final) || later.iter().any(is_set_again) {
+    if has_trigger || !drafts.steps.iter().all(is_final) {
         return None;
     }
 
     let (shown, first) = (format!("{table}.{column}"), drafts.steps.last()?);
-    // A window function would give a later row a number that another row has.
-    if tokens(engine, &update.sql).iter().any(|token| token.is_word("over")) {
+    // A window function would give a later row a number that another row has, and a second UPDATE would be missed.
+    if tokens(engine, &update.sql).iter().any(|token| token.is_word("over")) || later.iter().any(is_set_again) {
         // On the other engines, the rule of the NOT NULL says so.
         drafts.hazards.extend(is_mysql(engine).then(|| hazard!(RequiredLater { column: shown })));
         return None;

@@ -148,8 +148,7 @@ pub(super) fn named_zone(engine: Engine, pieces: &[Piece<'_>]) -> Option<String>
 fn check_transactions(engine: Engine, pieces: &[Piece<'_>]) -> Result<(), Error> {
     let stray = |piece: &Piece<'_>| {
         piece.error(&format!(
-            "does not go with transactions that are begun and committed one after the other, which is all that can be left \
-             out: {OWN_TRANSACTION}. Take it out, or make a file of each part"
+            "does not go with a rollout, because {OWN_TRANSACTION}. Remove savepoints and rollbacks, and end each BEGIN with a COMMIT"
         ))
     };
     let (mut open, mut depth) = (None, 0_usize);
@@ -166,6 +165,8 @@ fn check_transactions(engine: Engine, pieces: &[Piece<'_>]) -> Result<(), Error>
             // Batches and steps never shared a snapshot.
         } else if commits(piece) && depth > 0 {
             (open, depth) = (None, depth - 1);
+        } else if commits(piece) && starts(piece, &["commit"]) {
+            // It ends the transaction of the migration tool. A lone END is the rest of a body that was cut apart.
         } else {
             return Err(stray(piece));
         }
@@ -268,6 +269,7 @@ mod tests {
             check(engine, "begin transaction; a; end transaction", "a | begin transaction; end transaction");
             check(engine, "a; BEGIN; b; COMMIT; BEGIN; c; COMMIT; d", "a; b; c; d | BEGIN; COMMIT; BEGIN; COMMIT");
             check(engine, "COMMIT; a; BEGIN; b; COMMIT; BEGIN", "a; b | COMMIT; BEGIN; COMMIT; BEGIN");
+            check(engine, "a; COMMIT; b; commit", "a; b | COMMIT; commit");
             check(engine, "-- remark\nBEGIN;\na;\nCOMMIT;\n-- end", "a | BEGIN; COMMIT");
         }
         check(Postgres, "start transaction isolation level serializable; a; commit work", "a | start");
@@ -288,9 +290,8 @@ mod tests {
             "BEGIN; LOCK TABLE t IN SHARE MODE; a; COMMIT",
             "a | BEGIN; LOCK TABLE t IN SHARE MODE; COMMIT",
         );
-        check(Postgres, "BEGIN;\na;\nCOMMIT;\nb;\nCOMMIT", "line 5: `COMMIT` does not go with");
         check(Postgres, "BEGIN;\na", "line 1: `BEGIN` does not go with");
-        check(Postgres, "a;\nCOMMIT", "line 2: `COMMIT` does not go with");
+        check(Postgres, "a;\nEND", "line 2: `END` does not go with");
         check(Postgres, "BEGIN;\na;\nSAVEPOINT x;\nb;\nCOMMIT", "line 3: `SAVEPOINT x` does not go with");
         check(Postgres, "BEGIN;\na;\nROLLBACK", "line 3: `ROLLBACK` does not go with");
         check(Postgres, "a; COMMIT PREPARED 'x'", "line 1: `COMMIT PREPARED 'x'` does not go with");

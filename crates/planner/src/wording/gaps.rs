@@ -8,9 +8,9 @@ messages! {
         "{edit}{split}{repeat}";
     NameStillInUse { name, line, split }: "the running release uses {name} until line {line} has run, and the new release means something else by that name",
         "choose another name; or {split}";
-    NeedsLateStep { step }: "the new release needs `{step}`, which can only run once the running release has left",
+    NeedsLateStep { step, because }: "the new release needs `{step}`, which can only run once the running release has left{because}",
         "first deploy a release that works with and without this statement";
-    TypesDiffer { column }: "the two releases expect different types of {column}",
+    TypesDiffer { column, types }: "the two releases expect different types of {column}{types}, and a column has one type at a time",
         "if the new release works with both types, write `-- lockstep: compatible` above the statement; otherwise give the column a new \
          name: `-- lockstep: as NEW_NAME using EXPRESSION back EXPRESSION`";
     UnknownEffects { line, other }: "Lockstep cannot tell what line {line} touches, so it keeps its place beside line {other}",
@@ -23,6 +23,14 @@ pub(crate) const DROP_KEY_EARLY: &str = "if the running release needs that key n
 /// The `repeat` of a gap whose late step belongs to the fill of a new column.
 pub(crate) const REPEAT_FILL: &str =
     "; begin the second part by filling the rows that were written in between, since the first part misses them";
+
+/// The `because` of a gap whose statement replaces a primary key.
+pub(crate) const ONE_PRIMARY_KEY: &str = ": each release needs its own primary key, and a table has only one";
+
+/// The `because` of a gap whose statement renames a label.
+pub(crate) fn one_label(old: &str, new: &str) -> String {
+    format!(": a stored value reads as {old} or as {new}, never as both")
+}
 
 /// The `split` of a gap. `absent` is an object that the files drop up to that line, and create again after it.
 pub(crate) fn split_after(line: impl std::fmt::Display, absent: Option<impl std::fmt::Display>) -> String {

@@ -119,7 +119,7 @@ messages! {
     IndexIncomplete { index }: "no query uses index {index} until one of each partition is attached to it";
     JsonbNormalizes { column }: "jsonb keeps neither blanks, nor the order of keys, nor a key that comes twice: a \
          rollback does not bring them back into {column}";
-    LabelStays { name, value }: "a rollback leaves the label {value} in {name}: PostgreSQL cannot drop a label";
+    LabelStays { name, value }: "a rollback leaves the label {value} in {name}: the server cannot drop a label online";
     LabelChangesLater { name, from, to }: "type {name} has {from} until older releases have left, and {to} from then on. A \
          release that runs before must work with both labels: declare it with `--understands`";
     TriggerChangesLater { column }: "the trigger functions that use {column} are replaced only after older releases have left: \

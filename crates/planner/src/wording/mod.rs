@@ -75,7 +75,7 @@ pub use hazards::Hazard;
 pub use kinds::{Condition, Summary};
 pub use notices::Notice;
 pub(crate) use {
-    gaps::{DROP_KEY_EARLY, GapCause, REPEAT_FILL, split_after},
+    gaps::{DROP_KEY_EARLY, GapCause, ONE_PRIMARY_KEY, REPEAT_FILL, one_label, split_after},
     hazard, message, notice, refusal,
     refusals::Refused,
 };

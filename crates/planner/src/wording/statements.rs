@@ -132,7 +132,6 @@ pub(crate) const MYSQL: &[Entry] = &[
 
 pub(crate) const SQLITE: &[Entry] = &[
     (&["VACUUM"], "it rewrites the whole file while everybody waits", "run it by hand, in a maintenance window"),
-    (&["ANALYZE"], MAINTENANCE, "leave it out, and let the application run `PRAGMA optimize`"),
     (&["REINDEX"], MAINTENANCE, "leave it out; to replace an index, CREATE the new one and DROP the old one"),
     (&["ATTACH", "DETACH"], "it lasts for one connection only", "leave it out"),
     (

@@ -32,6 +32,8 @@ pub enum Statement {
     /// `INSERT`, `REPLACE`, `UPDATE` or `DELETE`.
     WriteRows(WriteRows),
     Pragma(Pragma),
+    /// With the name of a table, an index or a schema.
+    Analyze(Option<String>),
     /// A statement that is only read far enough to name it in a refusal.
     Unsupported {
         first_words: Vec<Token>,
@@ -52,15 +54,24 @@ pub fn parse(sql: &str) -> Option<Statement> {
     let tokens = text::tokens(sql);
     let mut reader = Reader::new(&tokens);
     let unsupported = || Statement::Unsupported { first_words: tokens.iter().take(4).cloned().collect() };
-    let statement =
-        match reader.one_of(&["create temp", "create temporary", "create", "alter table", "drop", "pragma"]) {
-            Some("create") => read_create(sql, &tokens, &mut reader)?,
-            Some("alter table") => Statement::AlterTable(AlterTable::read(&mut reader)?),
-            Some("drop") => Statement::Drop(read_drop(&mut reader)?),
-            Some("pragma") => Statement::Pragma(read_pragma(&mut reader)?),
-            None if WriteRows::begins(reader) => Statement::WriteRows(WriteRows::read(&mut reader)?),
-            _ => return Some(unsupported()),
-        };
+    let statement = match reader.one_of(&[
+        "create temp",
+        "create temporary",
+        "create",
+        "alter table",
+        "drop",
+        "pragma",
+        "analyze",
+    ]) {
+        Some("create") => read_create(sql, &tokens, &mut reader)?,
+        Some("alter table") => Statement::AlterTable(AlterTable::read(&mut reader)?),
+        Some("drop") => Statement::Drop(read_drop(&mut reader)?),
+        Some("pragma") => Statement::Pragma(read_pragma(&mut reader)?),
+        Some("analyze") if reader.is_empty() => Statement::Analyze(None),
+        Some("analyze") => Statement::Analyze(Some(text::object_name(&mut reader)?)),
+        None if WriteRows::begins(reader) => Statement::WriteRows(WriteRows::read(&mut reader)?),
+        _ => return Some(unsupported()),
+    };
     reader.is_empty().then_some(statement)
 }
 

@@ -174,6 +174,7 @@ fn statements() -> Vec<Explained> {
     let explained = |line: usize, sql: &str, as_written: Option<Impact>, hazards: &[Hazard]| Explained {
         part: None,
         is_job: false,
+        redefines: Vec::new(),
         tables: Vec::new(),
         directives: Vec::new(),
         line: line.into(),

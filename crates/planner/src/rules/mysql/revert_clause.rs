@@ -9,6 +9,7 @@ use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_sql::Kind;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::column::NewColumn;
+use lockstep_sql::mysql::key::KeyKind;
 use lockstep_sql::mysql::table_option::OptionKind;
 use lockstep_sql::mysql::text::{self, quote};
 
@@ -29,6 +30,10 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
         Clause::Default { column, .. } => vec![default(engine, schema::column(before, column)?)],
         Clause::Visibility { column, .. } => vec![visibility(schema::column(before, column)?)],
         Clause::Convert(_) => vec![format!("CONVERT TO {}", column::with_charset(Options::of(before).collation?))],
+        Clause::AddKey(key) if key.kind == KeyKind::Primary => {
+            let columns = key.columns().into_iter().filter_map(|name| schema::column(before, &name));
+            columns.filter(|column| column.nullable).map(|column| as_restored(column).modifying()).collect()
+        }
         Clause::Option(changed) => option(before, changed.kind),
         Clause::Repartition { .. } | Clause::Partition(_) | Clause::Force | Clause::Unsupported(_) => return None,
         _ => Vec::new(),

@@ -133,7 +133,7 @@ pub(crate) fn keeping(rule: &mut RuleContext<'_>, drop: &str, back: Vec<String>)
             let address = "ARRAY[(parse_ident(relnamespace::regnamespace::text))[1], relname]";
             ("pg_class", format!("(SELECT oid FROM pg_class WHERE {address} = parse_ident({name}))"))
         }
-        "FUNCTION" => ("pg_proc", format!("{name}::regprocedure")),
+        "FUNCTION" | "PROCEDURE" | "ROUTINE" => ("pg_proc", format!("{name}::regprocedure")),
         "TYPE" | "DOMAIN" => ("pg_type", format!("{name}::regtype")),
         "SCHEMA" => ("pg_namespace", format!("{name}::regnamespace")),
         "STATISTICS" => {

@@ -4,6 +4,7 @@ pub(crate) mod edit;
 pub(crate) mod new_columns;
 mod renames;
 pub(crate) mod replaced_key;
+pub(crate) mod table_name;
 mod truncate;
 
 use crate::catalog::Catalog;
@@ -50,7 +51,8 @@ pub(crate) fn rearranged(target: Target, statements: &[Statement], catalog: &Cat
 pub(crate) fn unblocked(engine: Engine, statements: &[Statement], passes_others: bool) -> Option<Vec<Statement>> {
     match engine {
         Engine::Postgres => postgres::rewrite::unblocked(statements, passes_others),
-        Engine::Mariadb | Engine::Mysql | Engine::Sqlite => None,
+        Engine::Mariadb | Engine::Mysql => mysql::rewrite::table_renamed_last(engine, statements),
+        Engine::Sqlite => None,
     }
     .or_else(|| renames::unblocked(engine, statements, passes_others))
     .or_else(|| renames::before_drop(engine, statements).filter(|_| passes_others))

@@ -3,6 +3,7 @@
 //! Rules match on the typed statements of [`lockstep_sql::sqlite`].
 //! All that writes takes one lock, on the whole file; readers go on (WAL). Nothing can be built concurrently.
 
+mod analyze;
 pub(crate) mod cascade;
 mod column;
 mod dialect;
@@ -68,6 +69,7 @@ fn dispatch(rule: &mut RuleContext<'_>, statement: Statement) -> (usize, Planned
             ObjectKind::View => object::drop_view(rule, &object),
         },
         Statement::WriteRows(write) => dml::plan(rule, write),
+        Statement::Analyze(name) => analyze::plan(rule, name.as_deref()),
         Statement::Pragma(pragma) => refused::pragma(&pragma, &rule.statement.sql),
         Statement::Unsupported { first_words } => Err(refused::statement(&first_words, &rule.statement.sql)),
     };

@@ -2,6 +2,7 @@
 //! what it would copy while writes wait goes another way.
 
 use crate::catalog::column::Attributes;
+use crate::name::has_word;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::column::{
     self, bytes_max, change_type, charset_of, conversion, fill, rename_column, types,
@@ -12,9 +13,11 @@ use crate::rules::mysql::table::charset;
 use crate::rules::mysql::{apply_clause, index, revert_clause, schema};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::backfill;
+use crate::script::Statement;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{ClientRequirement, Phase};
+use lockstep_sql::mysql;
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::key::Key;
 use lockstep_sql::mysql::text::{quote, same};
@@ -155,6 +158,12 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
     let clauses = [clause(&there.name, new), clause(&new.name, &revert_clause::old(&found.table, there, new))];
     let mut step = rule.altering(found, format!("change {shown}"), phase, clauses, [algorithm, back]).why(why);
     step.step.can_follow_release = !conversion::is_needed(there, made);
+    if let Some(value) = staying_labels(change) {
+        (step.step.revert, step.step.stays_after_rollback) = (None, true);
+        let hazard = hazard!(LabelStays { name: shown, value });
+        return Ok(on(found, vec![step.unmerged()]).with_hazard(hazard).of_columns(&[&there.name]));
+    }
+    step.finish = fill::only_not_null(found, there, new, rule.target.engine);
     step.require(forbids_null.then(|| found.no_null(&there.name)));
     if let Some(check) = new.check.as_ref().filter(|_| Attributes::of(there).check != Attributes::of(made).check) {
         let name = format!("every row of {found} fulfils the check of {shown}");
@@ -174,6 +183,28 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
         .with_hazards(may_hold_null.then(|| hazard!(RequiredLater { column: shown })))
         .with_hazards(allows_null.then(|| hazard!(UnexpectedNull { column: shown })))
         .of_columns(&[&there.name]))
+}
+
+/// The new labels of an enum, if the upgrade changes nothing else about the column. Another MODIFY, or its revert, would restate the old ones.
+fn staying_labels(change: &Redefinition<'_>) -> Option<String> {
+    let Redefinition { rule, found, there, new, made, .. } = change;
+    let [("enum", old_labels, _), ("enum", new_labels, _)] =
+        [*there, made].map(|column| types::parts(&column.data_type))
+    else {
+        return None;
+    };
+    let observed = schema::column(rule.catalog.observed.as_ref()?.tables.get(&found.name)?, &there.name)?;
+    let alters_again = |later: &Statement| {
+        matches!(later.mysql(), Some(mysql::Statement::AlterTable(alter)) if alter.name == found.name)
+            && has_word(&later.sql, &there.name)
+    };
+    let stays = rule.statement.is_of_upgrade()
+        && !rule.catalog.rollback_needs_reverts
+        && observed == *there
+        && new.position.is_none()
+        && *made == Column { data_type: made.data_type.clone(), ..observed.clone() }
+        && !rule.later.iter().any(alters_again);
+    new_labels.strip_prefix(old_labels)?.strip_prefix(',').filter(|_| stays).map(str::to_owned)
 }
 
 /// ALTER COLUMN SET DEFAULT, DROP DEFAULT.

@@ -4,12 +4,14 @@
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Finish, switch};
 use crate::name::joined;
-use crate::rules::mysql::column::{as_restored, types};
+use crate::rules::mysql::column::{as_restored, as_written, in_catalog, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::sync;
 use crate::rules::strategy::backfill;
 use crate::wording::Refused;
+use lockstep_core::Engine;
+use lockstep_core::schema::Column;
 use lockstep_core::step::{Action, Phase, RowWrite};
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::text::{quote, same};
@@ -45,6 +47,13 @@ pub(crate) fn placeholder(found: &TableInfo, column: &str) -> Finish {
     Finish::Placeholder { table: found.to_string(), column: column.to_owned() }
 }
 
+/// `None` unless the new definition only forbids NULL.
+pub(crate) fn only_not_null(found: &TableInfo, old: &Column, new: &NewColumn, engine: Engine) -> Option<Finish> {
+    let required = Column { nullable: false, ..in_catalog(&as_written(old), engine, None) };
+    (old.nullable && new.position.is_none() && in_catalog(new, engine, None) == required)
+        .then(|| Finish::ModifyNotNull { table: found.to_string(), column: old.name.clone() })
+}
+
 /// Makes a column NOT NULL: no row may have NULL by then, and nobody may write one.
 pub(crate) fn not_null(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Draft, Refused> {
     let (there, shown) = (found.column(&new.name)?, found.display_name(&new.name));
@@ -52,6 +61,7 @@ pub(crate) fn not_null(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColum
     let clauses = [new.moving(), as_restored(there).modifying()];
     let mut step = rule.rewrite(found, format!("not null {shown}"), Phase::Validate, clauses);
     step.step.can_follow_release = types::are_of_one_family(&there.data_type, &new.data_type);
+    step.finish = only_not_null(found, there, new, rule.target.engine);
     step.require([found.no_null(&new.name)]);
     Ok(step.why("The table is rewritten online; the server stops where it meets a NULL."))
 }

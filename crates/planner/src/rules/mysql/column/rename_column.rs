@@ -2,7 +2,7 @@
 
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
-use crate::draft::{Draft, Drafts, Role, assertion, one_by_one};
+use crate::draft::{Draft, Drafts, Finish, Role, assertion, one_by_one};
 use crate::rules::mysql::column::misfits::Seal;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::column::shadow::{self, Keys, Shadow};
@@ -176,10 +176,22 @@ impl<'a> Both<'a> {
         {
             draft.require(seal.as_ref().map(|seal| seal.check.clone()));
         }
+        if self.is_only_renamed() {
+            steps.iter_mut().for_each(|draft| draft.finish = Some(Finish::OldColumnName));
+        }
         Ok(removal::of_name(found, shown, steps)
             .with_hazards(self.hazards())
             .with_hazards(second_key::deadlocks(&keys, shown))
             .of_columns(&[&there.name, &new.name]))
+    }
+
+    /// True when a statement gets the same values under the new name before and after the finish.
+    fn is_only_renamed(&self) -> bool {
+        let Redefinition { there, new, made, .. } = &self.change;
+        self.is_copy
+            && self.coming.default == new.default
+            && new.on_update.is_none()
+            && (made.nullable, &made.options) == (there.nullable, &there.options)
     }
 
     /// True when a directive says how values go.

@@ -35,7 +35,7 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, object: &CreateObject) -> Plann
     rule.catalog.put_object(kind, &object.name, format!("CREATE {}", object.definition));
     let draft = step(format!("{kind} {name}"), Phase::Expand, format!("{verb} {}", object.definition), revert)
         .makes(kind, name, None)
-        .why("Nobody uses what was not there; what takes the place of another is exchanged in one statement.");
+        .why("No client uses a new object yet. An existing object is replaced in one statement.");
     let had_definer = object.names_definer || old.is_some();
     let hazards = [
         had_definer.then(|| hazard!(AgentIsDefiner { kind, name })),

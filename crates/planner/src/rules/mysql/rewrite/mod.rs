@@ -4,6 +4,9 @@ mod fills;
 mod foreign_keys;
 mod interim;
 mod primary_key;
+mod table_rename;
+
+pub(crate) use table_rename::table_renamed_last;
 
 use crate::catalog::Catalog;
 use crate::rules::rewrite::replaced_key::brought_together;

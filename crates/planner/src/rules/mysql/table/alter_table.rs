@@ -137,7 +137,26 @@ fn by_state(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> Pla
     let no_rows = assertion(format!("table {found} is empty"), format!("SELECT * FROM {} LIMIT 1", found.sql()));
     let guarded = |step: Draft| step.with_precondition(no_rows.clone()).why(why).unmerged();
     drafts.steps = drafts.steps.into_iter().map(guarded).collect();
-    Ok(drafts)
+    Ok(drafts.with_hazards(
+        clauses
+            .iter()
+            .filter(|_| rule.statement.is_of_upgrade())
+            .filter_map(|clause| effect_on_writes(&found, clause)),
+    ))
+}
+
+/// A table that is empty today can still be written by the running release. New constraints have their hazards from [`new_rule`].
+fn effect_on_writes(found: &TableInfo, clause: &Clause) -> Option<Hazard> {
+    let required = match clause {
+        Clause::DropPrimaryKey => return Some(hazard!(UpsertDuplicates { name: "the old key" })),
+        Clause::AddKey(key) if key.kind == KeyKind::Primary => key.columns(),
+        Clause::Change { from, new, .. } if new.not_null => vec![from.clone()],
+        _ => return None,
+    };
+    let optional =
+        Vec::from_iter(required.into_iter().filter(|name| found.column(name).is_ok_and(|old| old.nullable)));
+    (!optional.is_empty())
+        .then(|| hazard!(ViolationsFail { name: format!("NOT NULL of {found} ({})", optional.join(", ")) }))
 }
 
 /// True for clauses after which clients can go on as before, were it not for the time that the server takes.

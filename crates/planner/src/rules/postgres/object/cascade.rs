@@ -33,7 +33,9 @@ fn uses(column: &Column, object: &Object) -> bool {
     match object.kind {
         ObjectKind::Type | ObjectKind::Domain => column.data_type.trim_end_matches("[]") == object.key(),
         ObjectKind::Sequence => computes_with(&|pair| pair[1].names(&object.name.name)),
-        ObjectKind::Function => computes_with(&|pair| pair[0].names(&object.name.name) && pair[1].is_symbol("(")),
+        ObjectKind::Function | ObjectKind::Routine => {
+            computes_with(&|pair| pair[0].names(&object.name.name) && pair[1].is_symbol("("))
+        }
         _ => false,
     }
 }

@@ -14,7 +14,7 @@ use crate::wording::{Hazard, notice, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, CreateObject, Definition, ObjectKind, Persistence};
 
-const UNUSED: &str = "Nobody uses what was not there.";
+const UNUSED: &str = "No client uses the new object yet.";
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateObject) -> Planned {
     let new = &Object::of(rule.catalog, &create.object, create.if_not_exists);

@@ -36,7 +36,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, drop: &DropObjects) -> Planned {
 fn existing(rule: &mut RuleContext<'_>, old: &Object, cascade: bool) -> Planned {
     let (key, create) = (old.key(), |rest: String| vec![format!("CREATE {}{rest}", old.sql())]);
     let drafts = match old.kind {
-        ObjectKind::Function => function::drop(rule, old, cascade)?,
+        ObjectKind::Function | ObjectKind::Procedure | ObjectKind::Routine => function::drop(rule, old, cascade)?,
         ObjectKind::Statistics => statistics::drop(rule, old)?,
         ObjectKind::ForeignTable => foreign_table(rule, old),
         ObjectKind::Schema => object::dropping(rule, old, old.drop(), Some(create(String::new()))),

@@ -6,6 +6,7 @@ mod foreign_keys;
 mod net_effect;
 mod new_types;
 mod passing_code;
+mod paused_trigger;
 mod renames;
 mod replaced_key;
 mod temporary;
@@ -34,6 +35,7 @@ pub(crate) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Sta
     }
     let left = net_effect::of(enums::simplified(&temporary::dropped_early(simplified), catalog), catalog);
     let left = foreign_keys::kept_until_drop(passing_code::left_out(left, catalog), catalog);
+    let left = paused_trigger::disabled(left, catalog);
     let left = brought_together(left, |statements| replaced_key::find(statements, catalog));
     fills::merged(new_types::merged(left, catalog), catalog)
 }
@@ -44,6 +46,7 @@ pub(crate) fn unblocked(statements: &[Statement], passes_others: bool) -> Option
         .or_else(|| renames::table_first(statements))
         .or_else(|| renames::column_first(statements))
         .or_else(|| renames::before_column_rename(statements).filter(|_| passes_others))
+        .or_else(|| renames::column_last(statements))
 }
 
 /// Another text in the place of a statement.

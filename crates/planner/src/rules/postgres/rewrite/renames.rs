@@ -60,6 +60,14 @@ pub(super) fn before_column_rename(statements: &[Statement]) -> Option<Vec<State
     Some([&[user], passed].concat())
 }
 
+/// When the first statement renames a column that several others use: the rename comes last.
+pub(super) fn column_last(statements: &[Statement]) -> Option<Vec<Statement>> {
+    let (rename, passed) = statements.split_first()?;
+    let (table, TableAction::RenameColumn { from, to }) = single_action(rename)? else { return None };
+    passed.last().filter(|last| names(last, to))?;
+    passed.iter().map(|statement| with_column(statement, &table, to, from)).chain([Some(rename.clone())]).collect()
+}
+
 /// Also in strings and bodies.
 fn names(statement: &Statement, name: &str) -> bool {
     opened(Engine::Postgres, &statement.sql).iter().any(|token| token.names(name))
@@ -92,8 +100,18 @@ fn has_own_names(statement: &Statement, table: &Name) -> bool {
         }
         Some(sql::Statement::CreateIndex(create)) => Name::of(&create.table) == *table && create.name.is_some(),
         Some(sql::Statement::Update(update)) => Name::of(&update.table.name) == *table,
+        Some(sql::Statement::Delete(delete)) => Name::of(&delete.table.name) == *table,
         _ => false,
     }
+}
+
+/// True for an UPDATE or DELETE with these items behind FROM or USING that reads no other table.
+fn reads_only(table: &Name, statement: &Statement, sources: &[String]) -> bool {
+    let is_table = |source: &String| match sql::parse(&format!("DELETE FROM {source}")) {
+        Ok(sql::Statement::Delete(delete)) => Name::of(&delete.table.name) == *table,
+        _ => false,
+    };
+    sources.iter().all(is_table) && !lex(&statement.sql).iter().any(|token| token.is_word("select"))
 }
 
 /// The statement as it would read if the table were called `to`.
@@ -162,9 +180,8 @@ fn with_column(statement: &Statement, table: &Name, from: &str, to: &str) -> Opt
     let is_unambiguous = match statement.parsed()? {
         sql::Statement::AlterTable(alter) => alter.actions.iter().all(is_about_own_columns),
         sql::Statement::CreateIndex(create) => create.name.as_deref() != Some(from),
-        sql::Statement::Update(update) => {
-            update.from.is_empty() && !lex(&statement.sql).iter().any(|token| token.is_word("select"))
-        }
+        sql::Statement::Update(update) => reads_only(table, statement, &update.from),
+        sql::Statement::Delete(delete) => reads_only(table, statement, &delete.using),
         _ => false,
     };
     let is_movable = is_unambiguous && has_own_names(statement, table) && statement.directives.is_empty();

@@ -3,6 +3,7 @@
 use super::computed_columns;
 use crate::catalog::Catalog;
 use crate::name::quote;
+use crate::rules::rewrite::table_name;
 use crate::rules::sqlite::dialect::named;
 use crate::rules::sqlite::index::find;
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, table_rename};
@@ -118,6 +119,15 @@ impl<'a> Parts<'a> {
                     .then_some(())?;
                     dropped.push(name.clone());
                 }
+                sqlite::Statement::WriteRows(write) if Some(&write.table) == new_table && parts.has_copied() => {
+                    let source = names.iter().find(|name| !name.eq_ignore_ascii_case(&write.table))?;
+                    // After the swap it would fire triggers and cascades, and read the new table for the old one.
+                    let can_follow = old.triggers.is_empty()
+                        && !write.effects.contains(&lockstep_sql::Write::Delete)
+                        && !uses(&statement.sql, source);
+                    let moved = table_name::replaced(Engine::Sqlite, statement, &write.table, &names[0]);
+                    parts.others.push(moved.filter(|_| can_follow)?);
+                }
                 typed if subject(typed).is_some_and(|table| includes(&names, table)) => {
                     if let sqlite::Statement::CreateTable(create) = typed {
                         new_table = Some(&create.object.name);
@@ -144,12 +154,20 @@ impl<'a> Parts<'a> {
         (!needs_others).then_some(parts)
     }
 
+    fn has_copied(&self) -> bool {
+        self.core.iter().any(|statement| matches!(statement.sqlite(), Some(sqlite::Statement::WriteRows(_))))
+    }
+
     /// Moves an INSERT that reads the old table before the rebuild, with the tables that were created so far.
     fn bring_forward(&mut self, insert: &Statement, interim: &str) -> Option<()> {
         let only_adds = |statement: &Statement| {
             matches!(statement.sqlite(), Some(sqlite::Statement::CreateTable(_) | sqlite::Statement::WriteRows(_)))
         };
-        (self.core.iter().chain(&self.others).all(only_adds) && !uses(&insert.sql, interim)).then(|| {
+        let is_of_other_table =
+            |one: &Statement| one.sqlite().and_then(subject).is_some_and(|table| includes(&self.created, table));
+        let can_lead =
+            self.core.iter().chain(&self.others).all(only_adds) && self.others.iter().all(is_of_other_table);
+        (can_lead && !uses(&insert.sql, interim)).then(|| {
             self.earlier.append(&mut self.others);
             self.earlier.push(insert.clone());
         })
