@@ -10,7 +10,7 @@ use lockstep_tests::wait;
 use std::fs;
 
 use Framework::{Alembic, Django, Rails};
-use Outcome::{Blocks, Conflict, Merges, Recomputes, Unchecked};
+use Outcome::{Blocks, Conflict, MailConflict, Merges, Recomputes, Unchecked};
 
 const NODE: &str = "eu";
 
@@ -27,6 +27,8 @@ enum Outcome {
     Blocks,
     /// The client writes the name, and the job stops at that row.
     Conflict,
+    /// The client writes the other columns, and the job stops at that row.
+    MailConflict,
     /// The client writes the name, and the job uses the new one.
     Recomputes,
     /// The client writes the other columns, and both writes last.
@@ -46,6 +48,9 @@ const WITHOUT_TRANSACTION: &[Case] = &[
     ("bulk", Conflict, "a! b late"),
     ("bulk", Merges, "a! b! c!"),
     ("keys_only", Recomputes, "a! b! late!"),
+    ("filtered", Unchecked, "a b c"),
+    ("filtered_again", Recomputes, "x x late"),
+    ("filtered_by_null", MailConflict, "a b c"),
     ("expression", Unchecked, "a b c"),
     ("copy", Conflict, "a b late"),
     ("copy_expression", Unchecked, "a b c"),
@@ -154,6 +159,7 @@ impl Scene {
             shop.write("hold", "");
             let (code, expected) = match outcome {
                 Conflict => (1, "users.name changed after the migration read it"),
+                MailConflict => (1, "users.mail changed after the migration read it"),
                 Unchecked => (1, "cannot check that column for concurrent writes"),
                 Blocks | Recomputes | Merges => (0, ""),
             };
@@ -164,7 +170,8 @@ impl Scene {
             let is_paused = || shop.root.join("paused").exists();
             let is_still = async || (is_paused() || running.is_finished()).then_some(()).ok_or("it runs");
             wait::until("the job pauses or ends", is_still).await;
-            let values = if outcome == Merges { OTHER_COLUMNS } else { "name = 'late'" };
+            let writes_others = matches!(outcome, Merges | MailConflict);
+            let values = if writes_others { OTHER_COLUMNS } else { "name = 'late'" };
             let has_written = is_paused() && self.client_writes(values).await;
             fs::remove_file(shop.root.join("hold")).unwrap();
             running.await.unwrap();
@@ -172,7 +179,7 @@ impl Scene {
             assert_eq!(self.names().await, names);
             assert_eq!(is_paused(), outcome != Unchecked);
             assert_eq!(has_written, !matches!(outcome, Blocks | Unchecked));
-            if outcome == Merges {
+            if writes_others {
                 let query = "SELECT mail FROM users WHERE NOT is_active AND seen_at IS NULL";
                 assert_eq!(texts(shop, NODE, query).await, ["late"]);
             }

@@ -53,7 +53,7 @@ pub enum Error {
     /// A job was about to overwrite values that it had neither locked nor could compare.
     #[error(
         "the job stopped before writing {column}, because it cannot check that column for concurrent writes\n\
-         Its committed writes remain, and the next run starts from the beginning. Select only plain columns with the primary key \
+         Its committed writes remain, and the next run starts from the beginning. Select that column with the primary key, without expressions, \
          and use a plain UPDATE, or stop the table's writers and set {WRITERS_STOPPED}={job}"
     )]
     UncheckedWrite {

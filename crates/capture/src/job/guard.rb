@@ -86,6 +86,9 @@ module LockstepJob
 
     def initialize(connection, table)
       @key = connection.exec_query(key_query(connection, table)).rows.map { |name,| connection.quote_column_name(name) }
+      @columns = @key.empty? ? [] : connection.exec_query("SELECT * FROM #{table} WHERE 1 = 0").columns.map(&:downcase)
+      @filters = []
+      @inferred = []
       @names = {}
       @selections = []
       @positions = {}
@@ -94,25 +97,31 @@ module LockstepJob
       @rewritten = []
     end
 
-    def note_selection(names)
+    # `filters` and `nulls` are those of `Statement#filters`.
+    def note_selection(names, filters, nulls)
       selection = names.to_h { |name| [Statement.bare(name), name] }
-      @names.update(selection)
+      inferred = nulls.to_h { |name| [Statement.bare(name), name] }
+      @filters |= filters & @columns
+      @inferred |= inferred.keys - selection.keys
+      @names.update(inferred, selection)
       @selections |= [selection.keys]
     end
 
     # The traced and the untraced columns on which a write depends. An unread column may be computed from any other.
-    def at_risk(written)
+    def at_risk(written, rechecked)
       key = @key.map { |name| Statement.bare(name) }
       traced, untraced = [@names.keys, @untraced].map { |read| overlap(written, read) }
       traced |= @names.keys - key if @selections.any? { |selection| (written - selection).any? }
-      untraced |= @untraced - key if (written - @names.keys).any?
+      untraced |= @untraced - key if (written - (@names.keys - @inferred)).any?
+      # A row may have ceased to match the query, unless the write has a condition on that column too.
+      untraced |= overlap(written, @filters - @names.keys - key - rechecked)
       [traced, untraced]
     end
 
     # The first column whose current value makes the write of a row unsafe.
     def conflict(key, values, written)
       earlier = @positions.keys.zip(@rows.fetch(key.map(&:to_s).hash, [])).to_h.compact
-      is_blind = (written - earlier.keys).any?
+      is_blind = (written - (earlier.keys - @inferred)).any?
       (is_blind ? values.keys & earlier.keys : written).find { |column| earlier[column] != values[column].hash }
     end
 
@@ -269,7 +278,7 @@ module LockstepJob
       tables, columns = statement.overwritten
       sql = @locks.protect(connection, statement, tables)
       @tables.slice(*tables).each do |table, read|
-        traced, untraced = read.at_risk(columns - TIMESTAMPS)
+        traced, untraced = read.at_risk(columns - TIMESTAMPS, statement.filters.first)
         next if traced.empty? && untraced.empty?
         next read.rewritten |= columns if @locks.hold?(table)
 
@@ -304,6 +313,8 @@ module LockstepJob
 
     def remember(statement, headings, rows)
       plain, others = statement.selected(headings)
+      filters, nulls = statement.filters
+      inferred = nulls.to_h { |name| [Statement.bare(name), nil] }
       # A migration that reads a row again under a lock uses the new values.
       is_locking = statement.match?(/\bfor\s+(no\s+key\s+)?update\b/i)
       statement.sources.each do |source|
@@ -313,8 +324,10 @@ module LockstepJob
         read.untraced |= others
         next read.untraced |= positions.keys if key.empty? || !key.all?
 
-        read.note_selection(plain[source].keys)
-        rows.each { |row| read.add(row.values_at(*key), positions.transform_values { |at| row[at] }, replaces: is_locking) }
+        read.note_selection(plain[source].keys, filters, nulls)
+        rows.each do |row|
+          read.add(row.values_at(*key), inferred.merge(positions.transform_values { |at| row[at] }), replaces: is_locking)
+        end
       end
     end
 

@@ -81,6 +81,11 @@ class Connection:
                 WHERE indrelid = to_regclass('{table}') AND indisprimary AND attnum = ANY (indkey)"""
         return [column for (column,) in self.send(query)]
 
+    def columns_of(self, table: str) -> set[str]:
+        with closing(self.cursor()) as cursor:
+            cursor.execute(f"SELECT * FROM {table} WHERE 1 = 0")
+            return {column[0].lower() for column in cursor.description}
+
     def tables_without_transactions(self) -> set[str]:
         query = "SELECT table_name FROM information_schema.tables WHERE table_schema = database() AND engine <> 'InnoDB'"
         return {name.lower() for (name,) in self.send(query)} if self.is_mysql else set()
@@ -184,8 +189,8 @@ class ReadLocks:
 class ReadValues:
     """Digests of the values that the migration has read from one table."""
 
-    def __init__(self, key: list[str]) -> None:
-        self.key = key
+    def __init__(self, key: list[str], columns: set[str]) -> None:
+        self.key, self.columns = key, columns
         # Each column as a query has written it.
         self.names: dict[str, str] = {}
         # The columns of each query.
@@ -194,14 +199,20 @@ class ReadValues:
         self.rows: dict[int, array[int]] = defaultdict(lambda: array("q"))
         # Columns that were read in an expression, or without the key of their row.
         self.untraced: set[str] = set()
+        # Columns by which a query has chosen its rows.
+        self.filters: set[str] = set()
+        # Those of them that it did not select, and that must have been NULL.
+        self.inferred: set[str] = set()
         # Columns that the migration has written under locks, so that their digests may be outdated.
         self.rewritten: set[str] = set()
 
-    def at_risk(self, written: set[str]) -> tuple[set[str], set[str]]:
+    def at_risk(self, written: set[str], rechecked: set[str]) -> tuple[set[str], set[str]]:
         """The traced and the untraced columns on which a write depends. An unread column may be computed from any other."""
         traced, key = set(self.names), set(map(bare, self.key))
         was_always_read = all(written <= selection for selection in self.selections)
-        untraced = overlap(written, self.untraced) | (set() if written <= traced else self.untraced - key)
+        untraced = overlap(written, self.untraced) | (set() if written <= traced - self.inferred else self.untraced - key)
+        # A row may have ceased to match the query, unless the write has a condition on that column too.
+        untraced |= overlap(written, self.filters - traced - key - rechecked)
         return overlap(written, traced) | (set() if was_always_read else traced - key), untraced
 
     def get(self, key: Sequence[Any], column: str) -> int:
@@ -308,7 +319,7 @@ class CheckedUpdate:
             condition = part_of(self.statement, self.update.condition, parameters, self.connection.placeholder)
             rows += self.select(columns, *condition)
         for key, values in rows:
-            is_blind = any(self.read.get(key, column) == UNREAD for column in written)
+            is_blind = any(self.read.get(key, column) == UNREAD or column in self.read.inferred for column in written)
             for column in columns if is_blind else written:
                 earlier, current = self.read.get(key, column), digest(values[column])
                 if earlier in (UNREAD, current):
@@ -345,7 +356,7 @@ class Guard:
 
         for table in tables.intersection(self.tables):
             read, timestamps = self.tables[table], self.timestamps.get(table, set())
-            traced, untraced = read.at_risk(columns - timestamps)
+            traced, untraced = read.at_risk(columns - timestamps, statement.filters()[0])
             if not traced and not untraced:
                 continue
             if self.locks.hold(table):
@@ -363,10 +374,11 @@ class Guard:
         sources = statement.sources()
         for source in sources:
             if bare(source.name) not in self.tables:
-                self.tables[bare(source.name)] = ReadValues(connection.key_of(source.name))
+                key = connection.key_of(source.name)
+                self.tables[bare(source.name)] = ReadValues(key, connection.columns_of(source.name) if key else set())
         # A migration that reads a row again under a lock uses the new values.
         is_locking = statement.has(r"\bfor\s+(no\s+key\s+)?update\b")
-        selected = lru_cache(statement.selected)
+        selected, (filters, nulls) = lru_cache(statement.selected), statement.filters()
 
         def remember(description: Any, rows: Sequence[Any]) -> None:
             plain, others = selected(tuple(column[0] for column in description))
@@ -378,10 +390,12 @@ class Guard:
                 if not key or not all(name in positions for name in key):
                     read.untraced.update(positions)
                     continue
-                read.names.update({bare(name): name for name in plain[source]})
+                read.filters |= filters & read.columns
+                read.inferred |= set(map(bare, nulls)) - set(positions)
+                read.names.update({bare(name): name for name in (*nulls, *plain[source])})
                 read.selections.add(frozenset(positions))
                 for row in rows:
-                    values = {column: row[position] for column, position in positions.items()}
+                    values = dict.fromkeys(map(bare, nulls)) | {column: row[position] for column, position in positions.items()}
                     read.add([values[name] for name in key], values, replaces=is_locking)
 
         holder.cursor = WatchedCursor(holder.cursor, remember)

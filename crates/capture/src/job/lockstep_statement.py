@@ -106,6 +106,14 @@ class Statement:
                 others |= names_in(self.code[item])
         return plain, others
 
+    def filters(self) -> tuple[set[str], list[str]]:
+        """The names in the conditions, and the columns, as written, that are NULL in each row of the result."""
+        found = re.search(rf"{KEYWORD}where\b(.*?)({KEYWORD}order\s+by\b[^()]*)?$", self.code, FLAGS)
+        condition = found[1] if found else ""
+        is_conjunction = not re.search(rf"{KEYWORD}(or|not(?!\s+null\b)|case|select)\b", condition, FLAGS)
+        nulls = re.findall(rf"({NAME})\s+is\s+null\b", condition, FLAGS) if is_conjunction and len(self.sources()) == 1 else []
+        return names_in(condition) - {ALL_COLUMNS}, [name.rsplit(".", 1)[-1] for name in nulls]
+
     def update(self) -> "Update | None":
         delete = re.fullmatch(rf"\s*delete\s+from\s+({NAME})\s*((?:where|order|limit)\b[^;]*|)(?:;\s*)?", self.outline, FLAGS)
         if delete and not self.has(r"\breturning\s"):

@@ -78,6 +78,14 @@ module LockstepJob
       [plain, others]
     end
 
+    # The names in the conditions, and the columns, as written, that are NULL in each row of the result.
+    def filters
+      condition = @code[/#{KEYWORD}where\b(.*?)(?:#{KEYWORD}order\s+by\b[^()]*)?\z/imo, 1].to_s
+      is_conjunction = !condition.match?(/#{KEYWORD}(or|not(?!\s+null\b)|case|select)\b/io)
+      nulls = is_conjunction && sources.one? ? condition.scan(/(#{PART})\s+is\s+null\b/io).flatten : []
+      [names_in(condition), nulls]
+    end
+
     # The block gives the literal for the parameter with an index.
     def update(&literal)
       delete = @outline.match(/\A\s*delete\s+from\s+(#{NAME})\s*((?:where|order|limit)\b[^;]*|)(?:;\s*)?\z/imo)

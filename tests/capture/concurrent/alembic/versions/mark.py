@@ -116,6 +116,20 @@ def keys_only(connection):
         pause()
 
 
+def filtered(connection, column="name", condition="name IN ('a', 'b', 'c')", again="1 = 1"):
+    for key in connection.scalars(sa.text(f"SELECT id FROM users WHERE {condition} ORDER BY id")).all():
+        connection.execute(sa.text(f"UPDATE users SET {column} = 'x' WHERE id = {key} AND {again}"))
+        pause()
+
+
+def filtered_again(connection):
+    filtered(connection, again="name IN ('a', 'b', 'c')")
+
+
+def filtered_by_null(connection):
+    filtered(connection, "mail", "mail IS NULL")
+
+
 def expression(connection):
     write(connection, read(connection, UNION))
 

@@ -101,6 +101,24 @@ class Mark < ActiveRecord::Migration[6.1]
     end
   end
 
+  def filtered(scope = User)
+    User.where(name: %w[a b c]).order(:id).ids.each do |id|
+      scope.where(id: id).update_all(name: "x")
+      pause
+    end
+  end
+
+  def filtered_again
+    filtered(User.where(name: %w[a b c]))
+  end
+
+  def filtered_by_null
+    User.where(mail: nil).order(:id).ids.each do |id|
+      User.where(id: id).update_all(mail: "x")
+      pause
+    end
+  end
+
   def copy(source = :name)
     User.order(:id).pluck(:id, source).each do |id, name|
       User.where(id: id).update_all(mail: name)

@@ -98,6 +98,22 @@ def keys_only(users):
         pause()
 
 
+def filtered(users):
+    for key in users.filter(name__in="abc").values_list("pk", flat=True):
+        users.filter(pk=key).update(name="x")
+        pause()
+
+
+def filtered_again(users):
+    filtered(users.filter(name__in="abc"))
+
+
+def filtered_by_null(users):
+    for key in users.filter(mail=None).values_list("pk", flat=True):
+        users.filter(pk=key).update(mail="x")
+        pause()
+
+
 def expression(users):
     for key, name in users.values_list("pk", Lower("name")):
         users.filter(pk=key).update(name=f"{name}!")
