@@ -206,7 +206,8 @@ async fn statements_are_tried_on_a_copy_through_a_view(engine: Engine) {
     assert!(said.contains("1 of the application's") && !said.contains("secret"), "{said}");
 
     write("0002_narrow.sql", files);
-    story.run(&format!("{prepare} --retention 1h")).await;
+    assert!(story.exits(8, &prepare).await.contains("definition_shared"));
+    story.run(&format!("{prepare},definition_shared --retention 1h")).await;
     story.run("release deployed shop 2").await;
     story.look("first").await;
     story.look("second").await;

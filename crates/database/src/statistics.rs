@@ -131,10 +131,11 @@ impl Statement {
         let is_of_table = |at: usize| {
             !self.is(at.checked_sub(1), ".") || qualifiers.iter().any(|name| self.is(at.checked_sub(2), name))
         };
+        let is_of_catalog = |at: usize| matches!(&self.words[..at], [.., alias, dot] if dot.text == "." && self.is_catalog_alias(&alias.text));
         match (has_table, self.is_cut) {
             (true, _) if self.places(&object.name).any(is_of_table) => Naming::Yes,
             (true, true) => Naming::Unknown,
-            (false, true) if self.places(&object.name).next().is_some() => Naming::Unknown,
+            (false, true) if self.places(&object.name).any(|at| !is_of_catalog(at)) => Naming::Unknown,
             _ => Naming::No,
         }
     }
@@ -229,6 +230,8 @@ mod tests {
             ("ALTER TABLE users ALTER mail DROP NOT NULL", Naming::No, Naming::No),
             ("SELECT users.id, users.name ...", Naming::Unknown, Naming::Yes),
             ("SELECT id, mail ...", Naming::Unknown, Naming::No),
+            ("SELECT p.mail FROM information_schema.x p WHERE ...", Naming::No, Naming::No),
+            ("SELECT u.mail FROM information_schema.x p JOIN ...", Naming::Unknown, Naming::No),
             ("SELECT staff.id ...", Naming::No, Naming::No),
             ("SELECT users.mail FROM information_schema.x users WHERE ...", Naming::No, Naming::No),
             ("SELECT users.mail FROM pg_catalog.pg_user AS users", Naming::No, Naming::No),

@@ -353,6 +353,8 @@ pub(crate) struct Drafts {
     pub(crate) makes_names: bool,
     /// Functions that may use a name that it takes away. If the file replaces one, that happens before the switch.
     pub(crate) outdates: Vec<String>,
+    /// The tables in which it changes whether a column has ON UPDATE. That decides what every later write there stores.
+    pub(crate) changes_on_update: Vec<String>,
     /// As [`crate::plan::Explained::redefines`].
     pub(crate) redefines: Vec<Redefinition>,
     /// The position of the statement that creates the object whose rights or row security it sets.
@@ -757,6 +759,7 @@ impl Drafts {
         self.frees.extend(more.frees);
         self.new_keys.extend(more.new_keys);
         self.outdates.extend(more.outdates);
+        self.changes_on_update.extend(more.changes_on_update);
         self.redefines.extend(more.redefines);
         self.follow_ups.extend(more.follow_ups);
         add_missing(&mut self.hazards, more.hazards);

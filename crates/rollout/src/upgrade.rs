@@ -11,6 +11,9 @@ use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{Occurrence, Risk};
 use serde::Serialize;
 
+/// The codes of hazards that reach the new release from its first request, even if their step follows the deployment.
+const FELT_BEFORE_THEIR_STEP: [&str; 2] = ["declared_type_stays", "definition_shared"];
+
 /// The plan of a release's pending files, with the verdict on it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Upgrade {
@@ -57,8 +60,7 @@ impl Upgrade {
         let (mut decisions, mut later_hazards, mut accepted, mut notes) = Default::default();
         for assessed in &plan.assessed {
             let risks = match assessed.standing {
-                // Its step is late, but the new release may fail from its first request.
-                Standing::Open { .. } if assessed.code == "declared_type_stays" => &mut decisions,
+                Standing::Open { .. } if FELT_BEFORE_THEIR_STEP.contains(&&*assessed.code) => &mut decisions,
                 Standing::Open { .. } if is_late(&assessed.line) || is_drop_on_sqlite(&assessed.code) => {
                     &mut later_hazards
                 }

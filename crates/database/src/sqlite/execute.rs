@@ -19,6 +19,7 @@ use lockstep_core::step::{Action, Assertion};
 use lockstep_sql::guard::Form;
 use lockstep_sql::token::tokens;
 use rusqlite::OptionalExtension as _;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -143,7 +144,7 @@ fn run_all(
         }
     }
     if statements.iter().any(|statement| drops_a_table(statement)) {
-        check_foreign_keys(here)?;
+        check_foreign_keys(here, statements)?;
     }
     if let Some(unanalysed) = unanalysed {
         unanalysed.analyze_new(here)?;
@@ -193,11 +194,19 @@ fn builds_an_index(statement: &str) -> bool {
     statement::begins(&tokens, &["create", "index"]) || statement::begins(&tokens, &["create", "unique", "index"])
 }
 
-/// Foreign keys are off while a table is rebuilt, so what they promise is checked before the commit.
-fn check_foreign_keys(here: &Here<'_>) -> Result<(), Error> {
+/// Foreign keys are off while a table is rebuilt, so what they promise is checked before the commit. Only the keys from and to the
+/// tables that the statements name count: any other orphan was there before.
+fn check_foreign_keys(here: &Here<'_>, statements: &[String]) -> Result<(), Error> {
+    let words = statements.iter().flat_map(|statement| tokens(Engine::Sqlite, statement));
+    let names = BTreeSet::from_iter(
+        words.map(|word| lockstep_sql::literal(Engine::Sqlite, &lockstep_sql::unquoted(&word.text))),
+    );
+    let names = Vec::from_iter(names).join(", ");
     let assertion = Assertion {
         name: "every foreign key points at a row".to_owned(),
-        violations_query: "PRAGMA foreign_key_check".to_owned(),
+        violations_query: format!(
+            "SELECT * FROM pragma_foreign_key_check WHERE \"table\" COLLATE NOCASE IN ({names}) OR parent COLLATE NOCASE IN ({names})"
+        ),
         names_remedies: false,
     };
     let violation = preflight::violation(here, &assertion)?;

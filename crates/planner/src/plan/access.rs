@@ -37,6 +37,10 @@ pub(super) struct Access {
     pub(super) adds_foreign_key: bool,
     /// True: it has the keyword DEFAULT, as in `SET column = DEFAULT`.
     pub(super) says_default: bool,
+    /// True: it has the keyword IGNORE, with which the nullability of a column decides what is stored.
+    pub(super) says_ignore: bool,
+    /// True: it both deletes and writes rows, as REPLACE does.
+    pub(super) replaces_rows: bool,
     /// A footprint does not follow rights.
     pub(super) rights: Rights,
 }
@@ -82,6 +86,10 @@ impl Access {
                 !outline.is_block && matches!(&outline.writes[..], [one] if one.write == Write::Delete)
             }),
             says_default: statements.iter().any(|statement| name::has_word(&statement.sql, "default")),
+            says_ignore: statements.iter().any(|statement| name::has_word(&statement.sql, "ignore")),
+            replaces_rows: outlines.iter().any(|outline| {
+                outline.writes.len() > 1 && outline.writes.iter().any(|one| one.write == Write::Delete)
+            }),
             rights: outlines.iter().map(|outline| outline.rights).max().unwrap_or_default(),
             ..Self::default()
         };
@@ -144,6 +152,8 @@ impl Access {
         self.absent.extend(other.absent.iter().cloned());
         self.changes_primary_key |= other.changes_primary_key;
         self.says_default |= other.says_default;
+        self.says_ignore |= other.says_ignore;
+        self.replaces_rows |= other.replaces_rows;
         self.rights = self.rights.max(other.rights);
         self.adds_foreign_key |= other.adds_foreign_key;
     }

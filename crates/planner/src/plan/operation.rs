@@ -117,7 +117,7 @@ impl<'a> Operation<'a> {
         if earlier.late.is_empty() || self.updated_function_of(earlier).is_some() {
             return true;
         }
-        if self.shares_names(earlier) {
+        if self.shares_names(earlier) || self.depends_on_update_clause_of(earlier) {
             return false;
         }
         if self.is_beside(earlier) {
@@ -163,6 +163,12 @@ impl<'a> Operation<'a> {
         }
         (!writes_rows && self.only_loosens_for(earlier))
             || finishes.is_some_and(|finishes| finishes.iter().all(|finish| self.suits(finish, earlier)))
+    }
+
+    /// Its writes would set a timestamp that the files keep, or keep one that the files set.
+    fn depends_on_update_clause_of(&self, earlier: &Self) -> bool {
+        let writes = self.drafts.steps.iter().filter(|draft| draft.step.phase == Phase::Backfill);
+        writes.flat_map(|draft| &draft.step.targets).any(|table| earlier.drafts.changes_on_update.contains(table))
     }
 
     /// True when it works with the rows that `earlier` has yet to delete. Another postponed DELETE only notes its own rows meanwhile,
@@ -314,6 +320,7 @@ impl<'a> Operation<'a> {
         // The guard of a copied column would take these rows for late writes.
         let is_guarded = |hazard: &Hazard| matches!(hazard, Hazard::WritesAfterCopyLost { .. });
         earlier.access.claims().iter().filter(|claim| claim.writes).all(is_harmless)
+            && !self.access.replaces_rows
             && !earlier.access.edits.iter().any(|edit| edit.kind != Edit::Dropped)
             && !earlier.drafts.hazards.iter().any(is_guarded)
     }
@@ -367,7 +374,7 @@ impl<'a> Operation<'a> {
                 edits_only(
                     &|edit| edit.table == *table && edit.column == *column,
                     if is_modify { &[] } else { &[Edit::Default] },
-                ) && !(is_modify && self.access.adds_foreign_key)
+                ) && !(is_modify && (self.access.adds_foreign_key || self.access.says_ignore))
                     && !self.access.changes_primary_key
                     && !self.drafts.steps.iter().any(is_batch_key)
                     && !copies(table)

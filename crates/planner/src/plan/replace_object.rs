@@ -46,13 +46,20 @@ pub(super) fn join(
             let narrowing = narrowing_among(&steps[at..=at + end]);
             exchanged_keys::excuse(drafted, &steps[at..=at + end]);
             let made = steps[at..=at + end].iter().filter_map(|(_, draft)| draft.made());
-            let redefined = Vec::from_iter(made.map(|object| Redefinition::Code(object.name.clone())));
+            let redefined = Vec::from_iter(made.cloned());
             let (last, group) = (steps[at + end].0, steps.drain(at..=at + end).map(|(_, draft)| draft).collect());
             let mut exchange = exchanged(engine, group);
             if let Some(narrowing) = narrowing {
                 narrowing.postpone(&mut exchange);
+                // The new release reads the old query meanwhile. A rehearsal that finds other rows still stops the plan.
+                let (statement, drafts) = &mut drafted[last];
+                let shared = redefined.iter().filter(|_| statement.is_of_upgrade());
+                shared.for_each(|what| drafts.warn(hazard!(DefinitionShared { what })));
             } else if exchange.step.needs_approval {
-                drafted[last].1.redefines.extend(redefined);
+                drafted[last]
+                    .1
+                    .redefines
+                    .extend(redefined.into_iter().map(|object| Redefinition::Code(object.name)));
             }
             steps.insert(at, (last, exchange));
         } else if let Some(narrowing) = narrowing_among(&steps[at..=at])

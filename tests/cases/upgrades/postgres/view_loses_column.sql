@@ -1,4 +1,5 @@
 -- A view that loses a column is exchanged after the old release has left.
+-- hazard: definition_shared
 CREATE TABLE t (id int PRIMARY KEY, a int);
 CREATE VIEW v AS SELECT id, a FROM t;
 INSERT INTO t VALUES (1, 10);

@@ -28,6 +28,9 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, ne
         found.refuse_taken(&new.name)?;
     }
     let mut drafts = without_keys(rule, found, there, &new.without_keys())?;
+    if Attributes::of(there).on_update.is_some() != new.on_update.is_some() {
+        drafts.changes_on_update.push(found.name.clone());
+    }
     if new.primary {
         return Err(refusal!(NotInPrimaryKey { column: found.display_name(&there.name) }));
     }
