@@ -371,10 +371,10 @@ impl<'a> Operation<'a> {
             Finish::NotNull { table, column } | Finish::ModifyNotNull { table, column } => {
                 let is_modify = matches!(finish, Finish::ModifyNotNull { .. });
                 let is_batch_key = |draft: &Draft| matches!(&draft.step.forward, Action::Backfill(batches) if batches.key.contains(column));
-                edits_only(
-                    &|edit| edit.table == *table && edit.column == *column,
-                    if is_modify { &[] } else { &[Edit::Default] },
-                ) && !(is_modify && (self.access.adds_foreign_key || self.access.says_ignore))
+                let allowed: &[Edit] = if is_modify { &[] } else { &[Edit::Default] };
+                let needs_modify = is_modify && (self.access.adds_foreign_key || self.access.says_ignore);
+                edits_only(&|edit| edit.table == *table && edit.column == *column, allowed)
+                    && !needs_modify
                     && !self.access.changes_primary_key
                     && !self.drafts.steps.iter().any(is_batch_key)
                     && !copies(table)
