@@ -30,7 +30,7 @@ pub(crate) struct Copy {
 pub(crate) enum Look {
     /// SQLite keeps definitions as they were written: only what they mean can be compared.
     Schema(Schema),
-    Blueprint(Blueprint),
+    Blueprint(Box<Blueprint>),
 }
 
 impl Look {
@@ -133,7 +133,7 @@ impl Copy {
     pub(crate) async fn look(&self) -> Result<Look, Error> {
         Ok(match self.database.engine() {
             Engine::Sqlite => Look::Schema(self.database.schema().await?),
-            _ => Look::Blueprint(self.database.blueprint().await?),
+            _ => Look::Blueprint(self.database.blueprint().await?.into()),
         })
     }
 

@@ -117,7 +117,10 @@ impl<'a> Operation<'a> {
         if earlier.late.is_empty() || self.updated_function_of(earlier).is_some() {
             return true;
         }
-        if self.shares_names(earlier) || self.depends_on_update_clause_of(earlier) {
+        if self.shares_names(earlier)
+            || self.depends_on_update_clause_of(earlier)
+            || self.copies_without_column_of(earlier)
+        {
             return false;
         }
         if self.is_beside(earlier) {
@@ -163,6 +166,14 @@ impl<'a> Operation<'a> {
         }
         (!writes_rows && self.only_loosens_for(earlier))
             || finishes.is_some_and(|finishes| finishes.iter().all(|finish| self.suits(finish, earlier)))
+    }
+
+    /// The copy of its table would lack a column that `earlier` has yet to drop or rename.
+    fn copies_without_column_of(&self, earlier: &Self) -> bool {
+        let is_lacking = |edit: &ColumnEdit| {
+            self.access.rebuilt.as_ref() == Some(&edit.table) && matches!(edit.kind, Edit::Dropped | Edit::Renamed)
+        };
+        !self.early.is_empty() && earlier.access.edits.iter().any(is_lacking)
     }
 
     /// Its writes would set a timestamp that the files keep, or keep one that the files set.
