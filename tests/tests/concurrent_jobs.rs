@@ -10,7 +10,7 @@ use lockstep_tests::wait;
 use std::fs;
 
 use Framework::{Alembic, Django, Rails};
-use Outcome::{Blocks, Conflict, MailConflict, Merges, Recomputes, Unchecked};
+use Outcome::{Blocks, BlocksInsert, Conflict, MailConflict, MailStops, Merges, Passes, Stops, Unchecked};
 
 const NODE: &str = "eu";
 
@@ -25,16 +25,22 @@ enum Framework {
 enum Outcome {
     /// The client cannot write the name until the job commits.
     Blocks,
+    /// The client cannot insert a row until the job commits.
+    BlocksInsert,
     /// The client writes the name, and the job stops at that row.
     Conflict,
     /// The client writes the other columns, and the job stops at that row.
     MailConflict,
-    /// The client writes the name, and the job uses the new one.
-    Recomputes,
+    /// The client writes the name, and the job finishes without losing it.
+    Passes,
     /// The client writes the other columns, and both writes last.
     Merges,
     /// The job stops before its first UPDATE.
     Unchecked,
+    /// The client writes the name, and the job stops at a write that it cannot check.
+    Stops,
+    /// The same, but the client writes the other columns.
+    MailStops,
 }
 
 /// A migration's function, its outcome, and the names afterwards.
@@ -47,13 +53,14 @@ const WITHOUT_TRANSACTION: &[Case] = &[
     ("join", Conflict, "a! b! late"),
     ("bulk", Conflict, "a! b late"),
     ("bulk", Merges, "a! b! c!"),
-    ("keys_only", Recomputes, "a! b! late!"),
+    ("keys_only", Passes, "a! b! late!"),
     ("filtered", Unchecked, "a b c"),
-    ("filtered_again", Recomputes, "x x late"),
+    ("filtered_again", Passes, "x x late"),
     ("filtered_by_null", MailConflict, "a b c"),
     ("expression", Unchecked, "a b c"),
-    ("copy", Conflict, "a b late"),
-    ("copy_expression", Unchecked, "a b c"),
+    ("copy", Passes, "a b late"),
+    ("copy_expression", MailStops, "a b c"),
+    ("driver_read", Stops, "a b late"),
     ("upsert", Unchecked, "a b c"),
 ];
 
@@ -65,7 +72,43 @@ const IN_ONE_TRANSACTION: &[Case] = &[
 
 /// SQLite has one writer at a time, and no row locks.
 const ON_SERVERS: &[Case] =
-    &[("atomic_writing_elsewhere", Conflict, "a! b! late"), ("lock_each", Recomputes, "a! b! late!")];
+    &[("atomic_writing_elsewhere", Conflict, "a! b! late"), ("lock_each", Passes, "a! b! late!")];
+
+/// Django shares its guard with Alembic, and skips these.
+const INDIRECT: &[Case] = &[
+    ("view", Stops, "a b late"),
+    ("driver_write", Stops, "a b late"),
+    ("from_parent", MailStops, "a b c"),
+    ("from_parent", Passes, "a b late"),
+];
+
+const INDIRECT_IN_ONE_TRANSACTION: &[Case] =
+    &[("atomic_view", Blocks, "a! b! c!"), ("atomic_with_expression", BlocksInsert, "a! b! c!")];
+
+/// One engine is enough for these.
+const INDIRECT_ON_POSTGRES: &[Case] = &[
+    ("function", Stops, "a b late"),
+    ("function_write", Stops, "a b late"),
+    ("returning", Stops, "a b late"),
+    ("stale_after_lock", Conflict, "a! b! late"),
+    ("join_filter", Stops, "a b late"),
+    ("having", Stops, "a b late"),
+    ("atomic_from_parent", Blocks, "a b c"),
+    ("subquery", Passes, "x x late"),
+];
+
+const SOURCES: &[&str] = &[
+    "CREATE VIEW user_names AS SELECT id, name FROM users",
+    "CREATE TABLE teams (id int PRIMARY KEY, title text)",
+    "INSERT INTO teams VALUES (1, 'x'), (2, 'y'), (3, 'z')",
+];
+
+const POSTGRES_SOURCES: &[&str] = &[
+    "ALTER TABLE teams OWNER TO lockstep",
+    "ALTER VIEW user_names OWNER TO lockstep",
+    "CREATE FUNCTION name_of(int) RETURNS text LANGUAGE sql AS 'SELECT name FROM users WHERE id = $1'",
+    "CREATE FUNCTION set_name(int, text) RETURNS void LANGUAGE sql AS 'UPDATE users SET name = $2 WHERE id = $1'",
+];
 
 /// A project whose job has run once.
 struct Scene {
@@ -84,6 +127,7 @@ impl Scene {
             ("seen_at", time),
             ("updated_at", time),
             ("group_id", "integer"),
+            ("label", "varchar(9) DEFAULT '0%'"),
             (keyword, "integer"),
         ] {
             shop.sql(&[NODE], &format!("ALTER TABLE users ADD COLUMN {column} {kind}")).await;
@@ -131,20 +175,21 @@ impl Scene {
         self.shop.sql(&[NODE], &format!("INSERT INTO users (id, name) {missing}")).await;
         let values = r#"mail = NULL, is_active = true, settings = '{"a": "é"}', seen_at = '2020-01-01 10:00:00'"#;
         let name = "CASE id WHEN 1 THEN 'a' WHEN 2 THEN 'b' ELSE 'c' END";
-        self.shop.sql(&[NODE], &format!("UPDATE users SET name = {name}, updated_at = NULL, {values}")).await;
+        let update = format!("UPDATE users SET name = {name}, updated_at = NULL, label = '0%', {values}");
+        self.shop.sql(&[NODE], &update).await;
     }
 
     /// False if a lock keeps the client out.
-    async fn client_writes(&self, values: &str) -> bool {
+    async fn client_writes(&self, sql: &str) -> bool {
         let shards = &self.shop.shards;
         let client = plain::connect(shards.engine, &shards.application_dsn(NODE)).await.unwrap();
         let timeout = match shards.engine {
-            Postgres => "SET lock_timeout = '1s'",
-            Sqlite => "PRAGMA busy_timeout = 1000",
+            Postgres => "SET lock_timeout = '200ms'",
+            Sqlite => "PRAGMA busy_timeout = 200",
             _ => "SET innodb_lock_wait_timeout = 1",
         };
         client.batch(timeout).await.unwrap();
-        let written = client.batch(&format!("UPDATE users SET {values} WHERE id = 3")).await;
+        let written = client.batch(sql).await;
         written.inspect_err(|error| assert!(error.to_string().to_lowercase().contains("lock"), "{error}")).is_ok()
     }
 
@@ -160,8 +205,8 @@ impl Scene {
             let (code, expected) = match outcome {
                 Conflict => (1, "users.name changed after the migration read it"),
                 MailConflict => (1, "users.mail changed after the migration read it"),
-                Unchecked => (1, "cannot check that column for concurrent writes"),
-                Blocks | Recomputes | Merges => (0, ""),
+                Unchecked | Stops | MailStops => (1, "cannot check that column for concurrent writes"),
+                Blocks | BlocksInsert | Passes | Merges => (0, ""),
             };
             let mut command = shop.command();
             command.env("CASE", case).args(["change", "job", self.job, "--again"]);
@@ -170,15 +215,19 @@ impl Scene {
             let is_paused = || shop.root.join("paused").exists();
             let is_still = async || (is_paused() || running.is_finished()).then_some(()).ok_or("it runs");
             wait::until("the job pauses or ends", is_still).await;
-            let writes_others = matches!(outcome, Merges | MailConflict);
+            let writes_others = matches!(outcome, Merges | MailConflict | MailStops);
             let values = if writes_others { OTHER_COLUMNS } else { "name = 'late'" };
-            let has_written = is_paused() && self.client_writes(values).await;
+            let write = match outcome {
+                BlocksInsert => "INSERT INTO users (id, name) VALUES (4, 'late')".to_owned(),
+                _ => format!("UPDATE users SET {values} WHERE id = 3"),
+            };
+            let has_written = is_paused() && self.client_writes(&write).await;
             fs::remove_file(shop.root.join("hold")).unwrap();
             running.await.unwrap();
 
             assert_eq!(self.names().await, names);
             assert_eq!(is_paused(), outcome != Unchecked);
-            assert_eq!(has_written, !matches!(outcome, Blocks | Unchecked));
+            assert_eq!(has_written, !matches!(outcome, Blocks | BlocksInsert | Unchecked));
             if writes_others {
                 let query = "SELECT mail FROM users WHERE NOT is_active AND seen_at IS NULL";
                 assert_eq!(texts(shop, NODE, query).await, ["late"]);
@@ -200,14 +249,25 @@ impl Scene {
 }
 
 async fn no_write_is_lost(framework: Framework, engine: Engine, own_cases: &[Case]) {
-    let scene = Scene::start(framework, engine, &[]).await;
+    let setup = [SOURCES, if engine == Postgres { POSTGRES_SOURCES } else { &[] }].concat();
+    let scene = Scene::start(framework, engine, &setup).await;
+    let has_transactions = framework != Rails || engine == Postgres;
     scene.check(own_cases).await;
     scene.check(WITHOUT_TRANSACTION).await;
-    if framework != Rails || engine == Postgres {
+    if has_transactions {
         scene.check(IN_ONE_TRANSACTION).await;
     }
     if engine != Sqlite {
         scene.check(ON_SERVERS).await;
+    }
+    if framework != Django {
+        scene.check(INDIRECT).await;
+        if has_transactions {
+            scene.check(INDIRECT_IN_ONE_TRANSACTION).await;
+        }
+        if engine == Postgres {
+            scene.check(INDIRECT_ON_POSTGRES).await;
+        }
     }
     scene.check_with_writers_stopped("expression").await;
 }
@@ -244,8 +304,8 @@ async fn alembic_on_postgres() {
 
 #[tokio::test]
 async fn alembic_on_mariadb_or_mysql() {
-    let snapshot = ("atomic_reading_late", Recomputes, "a! b! late!");
-    no_write_is_lost(Alembic, chosen(), &[COMMITS_EACH_ROW, READS_ELSEWHERE, GAP, snapshot]).await;
+    let early_lock = ("atomic_reading_late", Blocks, "a! b! c!");
+    no_write_is_lost(Alembic, chosen(), &[COMMITS_EACH_ROW, READS_ELSEWHERE, GAP, early_lock]).await;
 }
 
 #[tokio::test]

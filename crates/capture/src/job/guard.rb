@@ -4,6 +4,9 @@ require_relative "statement"
 module LockstepJob
   # Rails sets them to the current time.
   TIMESTAMPS = %w[updated_at updated_on].freeze
+  QUERIES = File.read(File.join(__dir__, "catalog.sql")).split("-- name: ").to_h { |part| part.split("\n", 2) }
+  # Stands for the tables behind a view, a routine or a statement that bypassed Rails.
+  UNKNOWN_TABLES = "*".freeze
 
   # Leaves a message for `mod.rs`. No handler of the application may go on, or commit.
   def self.end_run(file, text)
@@ -15,57 +18,102 @@ module LockstepJob
     connection.adapter_name.match?(/mysql|trilogy/i)
   end
 
-  # Locks the rows that the migration reads from tables that it updates. Only for PostgreSQL: on MySQL, Rails opens no transaction.
-  class ReadLocks
-    # A query that may take no locking clause, or would lock other tables too.
-    UNLOCKABLE = /\(.*\bfrom\b|;\s*\S|\b(distinct|except|for|group|intersect|join|union)\b/im
+  # Runs a query of `catalog.sql`.
+  def self.look_up(connection, query, table = "")
+    engine, name = mysql?(connection) ? ["mysql", table[/[^.]*\z/].delete("`")] : ["postgresql", table]
+    connection.exec_query(QUERIES.fetch("#{engine} #{query}").gsub(":table") { connection.quote(name) }).rows
+  end
+
+  # The application's tables, views and routines.
+  class Catalog
+    WRITES = /\b(update|delete|merge|execute|call|replace(?!\s*\())\b/i
+    UNUSUAL_READ = /\A\s*(call|execute|table|handler|copy\b.*\bto)\b|(\A\s*(declare|set|values)\b.*|;\s*)\bselect\b.*\bfrom\b/im
+
+    attr_reader :relations
 
     def initialize(own)
-      @own = own
-      @locked = File.readlines(File.join(__dir__, "locked"), chomp: true, encoding: "UTF-8")
-      @wholly_locked = []
-      @unlockable = []
-      @read = []
-      @can_start_over = own.transaction_open? && own.adapter_name.start_with?("Post")
-      @first_transaction = transaction if @can_start_over
+      objects = LockstepJob.look_up(own, "objects")
+      tables, @views, @routines = %w[table view routine].map { |wanted| objects.filter_map { |name, kind| name if kind == wanted } }
+      @relations = tables | @views
+      @writers = objects.filter_map { |name, _, body| name if body.match?(WRITES) || calls(body).any? }
     end
 
-    # True if the rows that were read from this table have been locked ever since.
-    def hold?(table)
-      (@locked - @unlockable).include?(table) && transaction == @first_transaction
+    def read_by(statement)
+      sources = statement.sources.map { |source| Statement.bare(source.name) }
+      calls_routine = (sources.any? || statement.match?(/\A[\s(]*(select|with|values)\b/i)) && calls(statement.code).any?
+      is_hidden = (sources & @views).any? || calls_routine || statement.match?(UNUSUAL_READ)
+      (@relations & sources) + (is_hidden ? [UNKNOWN_TABLES] : [])
     end
 
-    # The statement to send in the place of this one.
-    def protect(connection, statement, overwritten)
-      tables = statement.sources.to_h { |source| [Statement.bare(source.name), source.name] }
-      unless connection.equal?(@own)
-        # No rollback would undo a write.
-        @can_start_over &&= statement.match?(/\A\s*(select|set|show)\b/i)
-        @unlockable |= tables.keys
-        return statement.text
-      end
-      start_over((overwritten & @read) - @locked)
-      @read |= tables.keys
-      lock(statement, tables.slice(*@locked))
+    # Names the code, if any, that may write the statement's values out of the guard's sight.
+    def hidden_write(statement)
+      return "rows in DO or EXECUTE" if statement.match?(/\A\s*(do|execute)\b/i)
+
+      writer = (calls(statement.code) & @writers).min
+      "rows in #{writer}()" if writer && statement.match?(Statement::LITERAL)
     end
 
     private
 
-    def start_over(tables)
-      return if tables.empty?
+    def calls(code)
+      @routines & code.scan(/(?<!\w)(#{Statement::NAME})\s*\(/o).map { |name,| Statement.bare(name) }
+    end
+  end
 
-      @can_start_over &&= transaction == @first_transaction
-      LockstepJob.end_run("locked", (@locked + tables).join("\n")) if @can_start_over
+  # Locks the tables that the migration updates, or only the rows that it reads from them.
+  # Only for PostgreSQL: on MySQL, Rails opens no transaction.
+  class Locks
+    # A query that may take no locking clause, or would lock other tables too.
+    UNLOCKABLE = /\(.*\bfrom\b|;\s*\S|\b(distinct|except|for(?! update\z)|group|intersect|join|returning|union)\b/im
+
+    attr_writer :can_start_over
+
+    def initialize(own)
+      @own = own
+      @locked = File.readlines(File.join(__dir__, "locked"), chomp: true, encoding: "UTF-8")
+      @need_table_lock = []
+      @unlockable = []
+      @can_start_over = own.transaction_open? && own.adapter_name.start_with?("Post")
+      @locked.filter_map { |lock| lock[/\Atable (.*)/, 1] }.sort.each { |table| lock_table(table) }
+      @first_transaction = transaction if @can_start_over
     end
 
-    def lock(statement, tables)
-      return "#{statement.text.rstrip.chomp(';')}\nFOR NO KEY UPDATE" unless tables.empty? || statement.match?(UNLOCKABLE)
+    # True if locks have kept clients out since the reads. Starts the job again if that provides the locks.
+    def cover?(connection, name, whole_table:)
+      table = Statement.bare(name)
+      return false if @unlockable.include?(table) || !@first_transaction || transaction != @first_transaction
 
-      (tables.keys - @wholly_locked).each do |table|
-        @own.exec_query("SELECT count(*) FROM (SELECT 1 FROM #{tables[table]} FOR NO KEY UPDATE) AS locked_rows")
-        @wholly_locked << table
+      whole_table ||= @need_table_lock.include?(table)
+      lock = whole_table ? "table #{LockstepJob.look_up(@own, 'full_name', name).dig(0, 0) || name}" : "rows #{table}"
+      return true if @locked.include?(lock)
+
+      LockstepJob.end_run("locked", (@locked | [lock, "rows #{table}"]).join("\n")) if @can_start_over && connection.equal?(@own)
+      false
+    end
+
+    # The statement to send in the place of this one.
+    def protect(connection, statement)
+      return statement.text if statement.match?(/\A\s*select\s+count\(\*\)\s+from\s+\S+\z/i)
+
+      tables = statement.sources.map { |source| Statement.bare(source.name) }
+      if !connection.equal?(@own)
+        # No rollback would undo a write.
+        @can_start_over &&= statement.match?(/\A\s*(select|set|show)\b/i)
+        @unlockable |= tables
+      elsif statement.match?(UNLOCKABLE)
+        @need_table_lock |= tables
+      elsif tables.any? { |table| @locked.include?("rows #{table}") }
+        return "#{statement.text.rstrip.chomp(';')}\nFOR NO KEY UPDATE"
       end
       statement.text
+    end
+
+    private
+
+    # This mode admits foreign key checks. Without the row locks, a client's FOR UPDATE would lead to a deadlock.
+    def lock_table(table)
+      @own.exec_query("LOCK TABLE #{table} IN SHARE ROW EXCLUSIVE MODE")
+      @own.exec_query("SELECT count(*) FROM (SELECT 1 FROM #{table} FOR NO KEY UPDATE) AS locked_rows")
     end
 
     def transaction
@@ -75,54 +123,59 @@ module LockstepJob
 
   # Digests of the values that the migration has read from one table.
   class ReadValues
-    # The quoted columns of the primary key. Empty if the table has none, or if its rows cannot be locked.
+    # Empty if the table has no primary key, or if its rows cannot be locked.
     attr_reader :key
-    # Each column as a query has written it.
-    attr_reader :names
-    # Columns that were read in an expression, or without the key of their row.
-    attr_accessor :untraced
-    # Columns that the migration has written under locks, so that their digests may be outdated.
-    attr_accessor :rewritten
+    # For each column, its quoted name, and a test for the value that it would have if it were new.
+    attr_reader :quoted, :is_unfilled
+    # Columns by which a query has chosen its rows.
+    attr_reader :filters
+    # True once a query has returned more than keys.
+    attr_reader :has_values
 
-    def initialize(connection, table)
-      @key = connection.exec_query(key_query(connection, table)).rows.map { |name,| connection.quote_column_name(name) }
-      @columns = @key.empty? ? [] : connection.exec_query("SELECT * FROM #{table} WHERE 1 = 0").columns.map(&:downcase)
+    def initialize(columns)
+      @key = columns.filter_map { |name, is_key| Statement.bare(name) if is_key.to_i == 1 }
+      @quoted = columns.to_h { |name,| [Statement.bare(name), name] }
+      @is_unfilled = columns.to_h { |name, _, is_default| [Statement.bare(name), "(#{name} IS NULL OR #{is_default || '1 = 0'})"] }
       @filters = []
-      @inferred = []
-      @names = {}
-      @selections = []
       @positions = {}
       @rows = {}
+      @traced = []
+      # Columns that were read in an expression, or without the key of their row.
       @untraced = []
-      @rewritten = []
     end
 
-    # `filters` and `nulls` are those of `Statement#filters`.
-    def note_selection(names, filters, nulls)
-      selection = names.to_h { |name| [Statement.bare(name), name] }
-      inferred = nulls.to_h { |name| [Statement.bare(name), name] }
-      @filters |= filters & @columns
-      @inferred |= inferred.keys - selection.keys
-      @names.update(inferred, selection)
-      @selections |= [selection.keys]
+    def note_result(statement, source, headings, rows)
+      plain, others = statement.selected(headings)
+      positions = plain.fetch(source, {}).transform_keys { |name| Statement.bare(name) }
+      nulls = statement.sources.one? ? statement.required("IS NULL") : []
+      returned = plain.empty? && others.empty? ? statement.names_in(statement.code) : positions.keys | others
+      # A table's name stands for its whole row.
+      @has_values ||= (own(returned) - @key).any? || (others & [source.alias, Statement.bare(source.name)]).any?
+      @untraced |= own(others)
+      @filters |= (statement.filters - nulls) & @quoted.keys
+      if @key.empty? || (@key - positions.keys).any?
+        @untraced |= own(positions.keys)
+        @has_values ||= nulls.any?
+        return
+      end
+      @traced |= (nulls | positions.keys) & @quoted.keys
+      rows.each do |row|
+        values = nulls.to_h { |name| [name, nil] }.merge(positions.transform_values { |at| row[at] })
+        add(values.values_at(*@key), values, replaces: false)
+      end
     end
 
-    # The traced and the untraced columns on which a write depends. An unread column may be computed from any other.
-    def at_risk(written, rechecked)
-      key = @key.map { |name| Statement.bare(name) }
-      traced, untraced = [@names.keys, @untraced].map { |read| overlap(written, read) }
-      traced |= @names.keys - key if @selections.any? { |selection| (written - selection).any? }
-      untraced |= @untraced - key if (written - (@names.keys - @inferred)).any?
-      # A row may have ceased to match the query, unless the write has a condition on that column too.
-      untraced |= overlap(written, @filters - @names.keys - key - rechecked)
-      [traced, untraced]
+    def traced(written)
+      overlap(written, @traced)
     end
 
-    # The first column whose current value makes the write of a row unsafe.
-    def conflict(key, values, written)
-      earlier = @positions.keys.zip(@rows.fetch(key.map(&:to_s).hash, [])).to_h.compact
-      is_blind = (written - (earlier.keys - @inferred)).any?
-      (is_blind ? values.keys & earlier.keys : written).find { |column| earlier[column] != values[column].hash }
+    # A row may have ceased to match a filter, unless the write has a condition on that column too.
+    def uncheckable(written, rechecked)
+      overlap(written, @untraced | (@filters - @traced - @key - rechecked))
+    end
+
+    def get(key, column)
+      @positions[column] && @rows.dig(key.map(&:to_s).hash, @positions[column])
     end
 
     # By default the first read counts: the migration may still hold that value.
@@ -130,56 +183,59 @@ module LockstepJob
       row = @rows[key.map(&:to_s).hash] ||= []
       values.each do |column, value|
         position = @positions[column] ||= @positions.size
-        row[position] = value.hash if replaces || row[position].nil? || @rewritten.include?(column)
+        row[position] = value.hash if replaces || row[position].nil?
       end
     end
 
     private
+
+    # The names that may be columns of this table.
+    def own(names)
+      @quoted.empty? ? names : names & [Statement::ALL_COLUMNS, *@quoted.keys]
+    end
 
     def overlap(written, read)
       return read if written.include?(Statement::ALL_COLUMNS)
 
       read.include?(Statement::ALL_COLUMNS) ? written : written & read
     end
-
-    def key_query(connection, table)
-      return <<~SQL unless LockstepJob.mysql?(connection)
-        SELECT attname FROM pg_index JOIN pg_attribute ON attrelid = indrelid
-        WHERE indrelid = to_regclass(#{connection.quote(table)}) AND indisprimary AND attnum = ANY (indkey)
-      SQL
-
-      of_table = "table_schema = database() AND table_name = #{connection.quote(table.split('.').last.delete('`'))}"
-      <<~SQL
-        SELECT column_name FROM information_schema.statistics WHERE #{of_table} AND index_name = 'PRIMARY'
-        AND EXISTS (SELECT 1 FROM information_schema.tables WHERE #{of_table} AND engine = 'InnoDB')
-      SQL
-    end
   end
 
-  # An UPDATE or a DELETE of columns that were read without a lasting lock.
+  # The columns in which a statement could overwrite a client's write. The new values of `derived` may come from any earlier read.
+  # Under locks, the digests are only kept current, because the migration may yet commit midway.
+  Risk = Struct.new(:table, :columns, :derived, :is_locked)
+
+  # An UPDATE or a DELETE that may depend on earlier reads.
   class CheckedUpdate
     KEYS_PER_QUERY = 200
+    Cell = Struct.new(:key, :column, :value, :is_unfilled)
 
-    def initialize(connection, update, read, columns)
+    def initialize(connection, update, read, risk)
       @connection = connection
       @update = update
       @read = read
-      @columns = columns - TIMESTAMPS
-      @written = update.columns - TIMESTAMPS
+      @risk = risk
     end
 
     def run
       transaction do
-        rows = select(@update.condition)
-        rows.each do |key, values|
-          changed = @read.conflict(key, values, @written)
-          LockstepJob.end_run("conflict", "#{Statement.bare(@update.table)}.#{changed}") if changed
-        end
-        yield.tap { remember(rows.keys) }
+        cells = select(@update.condition)
+        known, unread = cells.partition { |cell| @read.get(cell.key, cell.column) }
+        compare(known, "conflict")
+        result = yield
+        remember(cells.map(&:key).uniq)
+        # An unread value may be a client's, so the write must not have changed it. Ending the run rolls the write back.
+        compare(unread.select { |cell| @risk.derived.include?(cell.column) && !cell.is_unfilled }, "unchecked")
+        result
       end
     end
 
     private
+
+    def compare(cells, failure)
+      changed = cells.find { |cell| @read.get(cell.key, cell.column) != cell.value.hash }
+      LockstepJob.end_run(failure, "#{@risk.table}.#{changed.column}") if changed && !@risk.is_locked
+    end
 
     # The migration's own transaction if it has one, and otherwise a new one.
     def transaction
@@ -207,19 +263,23 @@ module LockstepJob
       end
     end
 
-    # Locks rows, and returns their values by key.
+    # Locks rows, and returns their cells.
     def select(condition)
-      names = @read.key + @read.names.values_at(*@columns)
+      names = @read.quoted.values_at(*@read.key, *@risk.columns) + @read.is_unfilled.values_at(*@risk.columns)
       lock = LockstepJob.mysql?(@connection) ? "FOR UPDATE" : "FOR NO KEY UPDATE"
       rows = @connection.exec_query("SELECT #{names.join(', ')} FROM #{@update.table} #{condition}\n#{lock}").rows
-      rows.to_h { |row| [row.take(@read.key.size), @columns.zip(row.drop(@read.key.size)).to_h] }
+      rows.flat_map do |row|
+        @risk.columns.zip(row.drop(@read.key.size), row.last(@risk.columns.size)).map do |column, value, is_unfilled|
+          Cell.new(row.take(@read.key.size), column, value, [true, 1].include?(is_unfilled))
+        end
+      end
     end
 
     # The migration's own write is no conflict for its next UPDATE.
     def remember(keys)
       keys.each_slice(KEYS_PER_QUERY) do |batch|
-        of_rows = batch.map { |key| @read.key.zip(key).map { |name, value| "#{name} = #{literal(value)}" }.join(" AND ") }
-        select("WHERE #{of_rows.join(' OR ')}").each { |key, values| @read.add(key, values.slice(*@written), replaces: true) }
+        of_rows = batch.map { |key| @read.key.zip(key).map { |name, value| "#{@read.quoted[name]} = #{literal(value)}" }.join(" AND ") }
+        select("WHERE #{of_rows.join(' OR ')}").each { |cell| @read.add(cell.key, { cell.column => cell.value }, replaces: true) }
       end
     end
 
@@ -233,6 +293,8 @@ module LockstepJob
   class Guard
     # The adapter's methods that take SQL. Some call others, depending on the version of Rails.
     METHODS = %i[select query execute exec_query exec_insert exec_insert_all exec_update exec_delete].freeze
+    DRIVERS = %w[PG::Connection Mysql2::Client Trilogy].freeze
+    DRIVER_METHODS = /\A(a?sync_|send_)?(exec|query|prepare)(_params|_with_flags)?\z/
 
     def self.install(own)
       guard = new(own)
@@ -244,19 +306,49 @@ module LockstepJob
         end
       end
       own.class.prepend(hooks)
+      DRIVERS.filter_map(&:safe_constantize).each { |driver| watch_driver(driver, guard) }
       # A write to another kind of database must not be repeated either.
       ActiveSupport::Notifications.subscribe("sql.active_record") do |*, payload|
         guard.note(payload[:connection], payload[:sql]) unless payload[:connection].is_a?(own.class)
       end
     end
 
+    def self.watch_driver(driver, guard)
+      hooks = Module.new do
+        driver.instance_methods.grep(DRIVER_METHODS).each do |name|
+          define_method(name) do |*arguments, &block|
+            # PostgreSQL's `prepare` takes a name before the SQL.
+            guard.note_direct(arguments.grep(String).last.to_s) unless Thread.current[:lockstep_guard]
+            super(*arguments, &block)
+          end
+          ruby2_keywords name
+        end
+      end
+      driver.prepend(hooks)
+    end
+
     def initialize(own)
-      @locks = ReadLocks.new(own)
+      @is_mysql = LockstepJob.mysql?(own)
+      @locks = Locks.new(own)
+      @catalog = Catalog.new(own)
       @tables = {}
+      @read_tables = []
     end
 
     def note(connection, sql)
-      @locks.protect(connection, Statement.new(sql, is_mysql: false), [])
+      @locks.protect(connection, Statement.new(sql, is_mysql: false))
+    end
+
+    # A statement that bypasses Rails can be neither traced nor checked.
+    def note_direct(sql)
+      statement = Statement.new(sql, is_mysql: @is_mysql)
+      tables, columns = statement.overwritten
+      table = (tables & @catalog.relations).first
+      target = table ? "#{table}.#{columns.min}" : @catalog.hidden_write(statement)
+      LockstepJob.end_run("unchecked", target) if target
+      @read_tables |= [UNKNOWN_TABLES] if @catalog.read_by(statement).any?
+      # It may be on another connection, where no rollback would undo it.
+      @locks.can_start_over = false if statement.match?(/\A\s*(insert|copy)\b/i)
     end
 
     # Nested calls, and the guard's own statements, pass unchanged.
@@ -275,18 +367,41 @@ module LockstepJob
     private
 
     def execute(connection, statement, binds)
+      target = @read_tables.any? && @catalog.hidden_write(statement)
+      LockstepJob.end_run("unchecked", target) if target
       tables, columns = statement.overwritten
-      sql = @locks.protect(connection, statement, tables)
-      @tables.slice(*tables).each do |table, read|
-        traced, untraced = read.at_risk(columns - TIMESTAMPS, statement.filters.first)
-        next if traced.empty? && untraced.empty?
-        next read.rewritten |= columns if @locks.hold?(table)
+      known = tables.select { |table| @tables.key?(table) || @catalog.relations.include?(table) }
+      risk = known.filter_map { |table| assess(connection, statement, table, columns - TIMESTAMPS) }.first
+      sql = @locks.protect(connection, statement)
+      @read_tables |= @catalog.read_by(statement)
+      return yield sql unless risk
 
-        update = statement.update { |index| literal(connection, binds[index]) }
-        LockstepJob.end_run("unchecked", "#{table}.#{(columns - TIMESTAMPS).min}") if untraced.any? || update.nil?
-        return CheckedUpdate.new(connection, update, read, traced).run { yield sql }
-      end
-      yield sql
+      update = statement.update { |index| literal(connection, binds[index]) }
+      CheckedUpdate.new(connection, update, @tables[risk.table], risk).run { yield sql }
+    end
+
+    # Ends the run unless the write is independent of all reads, covered by locks, or checkable.
+    def assess(connection, statement, table, written)
+      name = statement.spelling(table)
+      read = values_of(connection, name)
+      rechecked = statement.names_in(statement.condition)
+      supplied = written - statement.computed_by_server
+      read_elsewhere = (@read_tables - [table]).any?
+      may_derive = (read_elsewhere || read.has_values) && !statement.match?(/\A\s*delete\b/i)
+      derived = may_derive ? supplied - statement.required("=", "IN", "IS NULL") - (rechecked & read.filters) : []
+      hidden = @read_tables.include?(UNKNOWN_TABLES) ? supplied : []
+      uncheckable = hidden | read.uncheckable(written, rechecked)
+      checked = derived | (read.traced(written) - TIMESTAMPS)
+      return if uncheckable.empty? && checked.empty?
+
+      is_locked = @locks.cover?(connection, name, whole_table: read_elsewhere && (derived | hidden).any?)
+      is_plain = read.key.any? && (checked - read.quoted.keys).empty? && statement.update { "" }
+      LockstepJob.end_run("unchecked", "#{table}.#{uncheckable.min || checked.min}") if !is_locked && (uncheckable.any? || !is_plain)
+      Risk.new(table, checked, derived, is_locked) if is_plain && checked.any?
+    end
+
+    def values_of(connection, name)
+      @tables[Statement.bare(name)] ||= ReadValues.new(LockstepJob.look_up(connection, "columns", name))
     end
 
     # The result is that of Rails or of a driver.
@@ -294,7 +409,7 @@ module LockstepJob
       return if statement.sources.empty?
 
       report = ->(headings, rows) { remember(statement, headings, rows) if rows.any? }
-      statement.sources.each { |source| @tables[Statement.bare(source.name)] ||= ReadValues.new(connection, source.name) }
+      statement.sources.each { |source| values_of(connection, source.name) }
       case result.class.name
       when "ActiveRecord::Result" then report.call(result.columns, result.rows)
       when "PG::Result" then report.call(result.fields, result.values)
@@ -312,23 +427,7 @@ module LockstepJob
     end
 
     def remember(statement, headings, rows)
-      plain, others = statement.selected(headings)
-      filters, nulls = statement.filters
-      inferred = nulls.to_h { |name| [Statement.bare(name), nil] }
-      # A migration that reads a row again under a lock uses the new values.
-      is_locking = statement.match?(/\bfor\s+(no\s+key\s+)?update\b/i)
-      statement.sources.each do |source|
-        read = @tables.fetch(Statement.bare(source.name))
-        positions = plain.fetch(source, {}).transform_keys { |name| Statement.bare(name) }
-        key = positions.values_at(*read.key.map { |name| Statement.bare(name) })
-        read.untraced |= others
-        next read.untraced |= positions.keys if key.empty? || !key.all?
-
-        read.note_selection(plain[source].keys, filters, nulls)
-        rows.each do |row|
-          read.add(row.values_at(*key), inferred.merge(positions.transform_values { |at| row[at] }), replaces: is_locking)
-        end
-      end
+      statement.sources.each { |source| @tables.fetch(Statement.bare(source.name)).note_result(statement, source, headings, rows) }
     end
 
     def literal(connection, bind)

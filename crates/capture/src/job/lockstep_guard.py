@@ -6,17 +6,32 @@ import re
 from array import array
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager, nullcontext, suppress
 from functools import lru_cache
+from itertools import compress
 from pathlib import Path
-from typing import Any, NoReturn
+from typing import Any, NamedTuple, NoReturn
 
-from lockstep_statement import ALL_COLUMNS, PLACEHOLDER, Statement, Update, bare
+from lockstep_drivers import listeners, unreported
+from lockstep_statement import (
+    ALL_COLUMNS,
+    FLAGS,
+    LITERAL,
+    NAME,
+    PLACEHOLDER,
+    Statement,
+    Update,
+    bare,
+    names_in,
+)
 
 FOLDER = Path(__file__).resolve().parent
+QUERIES = dict(part.split("\n", 1) for part in (FOLDER / "catalog.sql").read_text(encoding="utf-8").split("-- name: "))
+# Stands for the tables behind a view, a routine or a statement that bypassed the framework.
+UNKNOWN_TABLES = "*"
 # A query that may take no locking clause, or whose clause would lock the wrong rows.
-UNLOCKABLE = r"\(.*\bfrom\b|;\s*\S|\b(distinct|except|for|group|intersect|join|lock|union)\b"
-UNLOCKABLE_ON_MYSQL = r"\(\s*select\b|;\s*\S|\b(except|for|intersect|lock|union)\b"
+UNLOCKABLE = r"\(.*\bfrom\b|;\s*\S|\b(distinct|except|for(?! update$)|group|intersect|join|lock|returning|union)\b"
+UNLOCKABLE_ON_MYSQL = r"\(\s*select\b|;\s*\S|\b(count|sum)\(|\b(except|for(?! update$)|intersect|lock|returning|union)\b"
 KEYS_PER_QUERY = 200
 UNREAD = 0
 
@@ -66,25 +81,15 @@ class Connection:
             return True
         return False
 
-    def key_of(self, table: str) -> list[str]:
-        """The quoted columns of the primary key. Empty if the table has none, or if its rows cannot be locked."""
-        if self.is_sqlite:
-            return [f'"{name}"' for _, name, *_, is_key in self.send(f'PRAGMA table_info("{bare(table)}")') if is_key]
-        if self.is_mysql:
-            name = table.rsplit(".", 1)[-1].strip('"`')
-            of_table = f"table_schema = database() AND table_name = '{name}'"
-            query = f"""SELECT concat('`', column_name, '`') FROM information_schema.statistics
-                WHERE {of_table} AND index_name = 'PRIMARY'
-                AND EXISTS (SELECT 1 FROM information_schema.tables WHERE {of_table} AND engine = 'InnoDB')"""
-        else:
-            query = f"""SELECT quote_ident(attname) FROM pg_index JOIN pg_attribute ON attrelid = indrelid
-                WHERE indrelid = to_regclass('{table}') AND indisprimary AND attnum = ANY (indkey)"""
-        return [column for (column,) in self.send(query)]
+    def look_up(self, query: str, table: str = "") -> list[Any]:
+        """Runs a query of `catalog.sql`."""
+        engine = "mysql" if self.is_mysql else "sqlite" if self.is_sqlite else "postgresql"
+        name = table if engine == "postgresql" else table.rsplit(".", 1)[-1].strip('"`')
+        return self.send(QUERIES[f"{engine} {query}"].replace(":table", "'" + name.replace("'", "''") + "'"))
 
-    def columns_of(self, table: str) -> set[str]:
-        with closing(self.cursor()) as cursor:
-            cursor.execute(f"SELECT * FROM {table} WHERE 1 = 0")
-            return {column[0].lower() for column in cursor.description}
+    def full_name(self, table: str) -> str:
+        rows = [] if self.is_mysql or self.is_sqlite else self.look_up("full_name", table)
+        return str(rows[0][0]) if rows else table
 
     def tables_without_transactions(self) -> set[str]:
         query = "SELECT table_name FROM information_schema.tables WHERE table_schema = database() AND engine <> 'InnoDB'"
@@ -125,95 +130,127 @@ class Connection:
         self.send("COMMIT")
 
     def lock_table(self, table: str) -> None:
+        """Keeps out all writes, including inserts. MySQL needs the gap locks of REPEATABLE READ for that."""
         if self.is_sqlite:
             self.send(f"DELETE FROM {table} WHERE 0")
-        else:
-            self.send(f"SELECT count(*) FROM (SELECT 1 FROM {table} {self.lock_clause}) AS locked_rows")
+            return
+        if not self.is_mysql:
+            # This mode admits foreign key checks. Without the row locks, a client's FOR UPDATE would lead to a deadlock.
+            self.send(f"LOCK TABLE {table} IN SHARE ROW EXCLUSIVE MODE")
+        self.send(f"SELECT count(*) FROM (SELECT 1 FROM {table} {self.lock_clause}) AS locked_rows")
 
 
-class ReadLocks:
-    """Locks the rows that the migration reads from tables that it updates."""
+class Catalog:
+    """The application's tables, views and routines."""
+
+    def __init__(self, own: Connection) -> None:
+        objects = own.look_up("objects")
+        self.relations = {name for name, kind, _ in objects if kind != "routine"} - {"alembic_version"}
+        self.views = {name for name, kind, _ in objects if kind == "view"}
+        self.routines = {name for name, kind, _ in objects if kind == "routine"}
+        writes = r"\b(update|delete|merge|execute|call|replace(?!\s*\())\b"
+        self.writers = {name for name, _, body in objects if re.search(writes, body, FLAGS) or self.calls(body)}
+
+    def calls(self, code: str) -> set[str]:
+        return self.routines.intersection(map(bare, re.findall(rf"(?<!\w)({NAME})\s*\(", code)))
+
+    def read_by(self, statement: Statement) -> set[str]:
+        sources = {bare(source.name) for source in statement.sources()}
+        calls_routine = (sources or statement.has(r"^[\s(]*(select|with|values)\b")) and self.calls(statement.code)
+        is_unusual = statement.has(r"^\s*(call|execute|table|handler|copy\b.*\bto)\b|(^\s*(declare|set|values)\b.*|;\s*)\bselect\b.*\bfrom\b")
+        return (sources & self.relations) | ({UNKNOWN_TABLES} if sources & self.views or calls_routine or is_unusual else set())
+
+    def hidden_write(self, statement: Statement) -> "str | None":
+        """Names the code, if any, that may write the statement's values out of the guard's sight."""
+        if statement.has(r"^\s*(do|execute)\b"):
+            return "rows in DO or EXECUTE"
+        writers = self.calls(statement.code) & self.writers
+        return f"rows in {min(writers)}()" if writers and statement.has(LITERAL) else None
+
+
+class Locks:
+    """Locks the tables that the migration updates, or only the rows that it reads from them."""
 
     def __init__(self, own: Connection, *, is_atomic: bool) -> None:
         self.own = own
         self.locked = set((FOLDER / "locked").read_text(encoding="utf-8").splitlines())
-        self.wholly_locked: set[str] = set()
-        self.read: set[str] = set()
+        # Tables that were read by a query that cannot lock its rows.
+        self.need_table_lock: set[str] = set()
+        tables = sorted(lock.removeprefix("table ") for lock in self.locked if lock.startswith("table "))
         if self.locked and own.is_mysql:
-            # Otherwise a query without a locking clause would read a snapshot from before the lock.
-            own.send("SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED")
+            own.send(f"SET SESSION TRANSACTION ISOLATION LEVEL {'REPEATABLE READ' if tables else 'READ COMMITTED'}")
             own.send("COMMIT AND CHAIN")
         # Any commit removes the savepoint.
         self.can_start_over = is_atomic and own.succeeds("SAVEPOINT lockstep_start")
+        for table in tables:
+            own.lock_table(table)
         self.unlockable = own.tables_without_transactions()
         self.keeps_writes = bool(self.unlockable)
-        if self.locked and own.is_sqlite:
-            # One lock covers the database. A transaction that has already read cannot wait for it.
-            own.lock_table(f'"{min(self.locked)}"')
         self.first_transaction = own.transaction_mark() if self.locked else None
 
-    def hold(self, table: str) -> bool:
-        """True if the rows that were read from this table have been locked ever since."""
-        return table in self.locked - self.unlockable and self.own.transaction_mark() == self.first_transaction
+    def cover(self, connection: Connection, name: str, *, whole_table: bool) -> bool:
+        """True if locks have kept clients out since the reads. Starts the job again if that provides the locks."""
+        table = bare(name)
+        if table in self.unlockable or not (self.locked or self.can_start_over):
+            return False
+        whole_table = whole_table or table in self.need_table_lock or self.own.is_sqlite
+        lock = f"table {self.own.full_name(name)}" if whole_table else f"rows {table}"
+        if lock not in self.locked and self.can_start_over and connection.driver is self.own.driver:
+            self.start_over({lock, f"rows {table}"})
+        return lock in self.locked and self.own.transaction_mark() == self.first_transaction
 
-    def start_over(self, tables: set[str]) -> None:
+    def start_over(self, locks: set[str]) -> None:
         """Returns only if something has been committed."""
         if self.own.succeeds("SAVEPOINT lockstep_now") and self.own.succeeds("ROLLBACK TO SAVEPOINT lockstep_start"):
-            end_run("locked", "\n".join(self.locked | tables))
+            end_run("locked", "\n".join(self.locked | locks))
         self.own.succeeds("ROLLBACK TO SAVEPOINT lockstep_now")
         self.own.succeeds("RELEASE SAVEPOINT lockstep_now")
         self.can_start_over = False
 
-    def protect(self, connection: Connection, statement: Statement, overwritten: set[str]) -> str:
+    def protect(self, connection: Connection, statement: Statement) -> str:
         """The statement to send in the place of this one."""
         is_own = connection.driver is self.own.driver
-        unprotected = (overwritten & self.read) - self.locked
-        if unprotected and is_own and self.can_start_over:
-            self.start_over(unprotected)
         if self.keeps_writes or not is_own:
             self.can_start_over &= statement.has(r"^\s*(select|set|show)\b")
 
-        tables = {bare(source.name): source.name for source in statement.sources()}
-        self.read.update(tables)
+        tables = {bare(source.name) for source in statement.sources()}
+        if statement.has(r"^\s*select\s+count\(\*\)(\s+as\s+\S+)?\s+from\s+\S+$"):
+            return statement.text
         if not is_own:
-            self.unlockable.update(tables)
-        elif self.locked.intersection(tables) and not connection.is_sqlite:
-            if not statement.has(UNLOCKABLE_ON_MYSQL if connection.is_mysql else UNLOCKABLE):
-                return f"{statement.text.rstrip().rstrip(';')}\n{connection.lock_clause}"
-            for table in self.locked.intersection(tables) - self.wholly_locked:
-                connection.lock_table(tables[table])
-                self.wholly_locked.add(table)
+            self.unlockable |= tables
+        elif connection.is_sqlite or statement.has(UNLOCKABLE_ON_MYSQL if connection.is_mysql else UNLOCKABLE):
+            self.need_table_lock |= tables
+        elif any(f"rows {table}" in self.locked for table in tables) and not statement.has(r"\bfor update$"):
+            return f"{statement.text.rstrip().rstrip(';')}\n{connection.lock_clause}"
         return statement.text
 
 
 class ReadValues:
     """Digests of the values that the migration has read from one table."""
 
-    def __init__(self, key: list[str], columns: set[str]) -> None:
-        self.key, self.columns = key, columns
-        # Each column as a query has written it.
-        self.names: dict[str, str] = {}
-        # The columns of each query.
-        self.selections: set[frozenset[str]] = set()
+    def __init__(self, columns: list[Any]) -> None:
+        # Empty if the table has no primary key, or if its rows cannot be locked.
+        self.key: list[str] = [bare(name) for name, is_key, _ in columns if is_key]
+        self.quoted: dict[str, str] = {bare(name): name for name, _, _ in columns}
+        # For each column, a test for the value that it would have if it were new.
+        self.is_unfilled = {bare(name): f"({name} IS NULL OR {is_default or '1 = 0'})" for name, _, is_default in columns}
         self.positions: dict[str, int] = {}
         self.rows: dict[int, array[int]] = defaultdict(lambda: array("q"))
+        self.traced: set[str] = set()
         # Columns that were read in an expression, or without the key of their row.
         self.untraced: set[str] = set()
         # Columns by which a query has chosen its rows.
         self.filters: set[str] = set()
-        # Those of them that it did not select, and that must have been NULL.
-        self.inferred: set[str] = set()
-        # Columns that the migration has written under locks, so that their digests may be outdated.
-        self.rewritten: set[str] = set()
+        # True once a query has returned more than keys.
+        self.has_values = False
 
-    def at_risk(self, written: set[str], rechecked: set[str]) -> tuple[set[str], set[str]]:
-        """The traced and the untraced columns on which a write depends. An unread column may be computed from any other."""
-        traced, key = set(self.names), set(map(bare, self.key))
-        was_always_read = all(written <= selection for selection in self.selections)
-        untraced = overlap(written, self.untraced) | (set() if written <= traced - self.inferred else self.untraced - key)
-        # A row may have ceased to match the query, unless the write has a condition on that column too.
-        untraced |= overlap(written, self.filters - traced - key - rechecked)
-        return overlap(written, traced) | (set() if was_always_read else traced - key), untraced
+    def own(self, names: set[str]) -> set[str]:
+        """The names that may be columns of this table."""
+        return names & {ALL_COLUMNS, *self.quoted} if self.quoted else names
+
+    def uncheckable(self, written: set[str], rechecked: set[str]) -> set[str]:
+        """A row may have ceased to match a filter, unless the write has a condition on that column too."""
+        return overlap(written, self.untraced | (self.filters - self.traced - set(self.key) - rechecked))
 
     def get(self, key: Sequence[Any], column: str) -> int:
         row, position = self.rows.get(hash(tuple(map(digest, key))), array("q")), self.positions.get(column, -1)
@@ -225,7 +262,7 @@ class ReadValues:
         for column, value in values.items():
             position = self.positions.setdefault(column, len(self.positions))
             row.extend([UNREAD] * (len(self.positions) - len(row)))
-            if replaces or row[position] == UNREAD or column in self.rewritten:
+            if replaces or row[position] == UNREAD:
                 row[position] = digest(value)
 
 
@@ -272,17 +309,41 @@ def part_of(statement: Statement, part: slice, parameters: Any, placeholder: str
     return text, tuple(parameters[searched.count(placeholder, 0, part.start) : searched.count(placeholder, 0, part.stop)])
 
 
+class Risk(NamedTuple):
+    """The columns in which a statement could overwrite a client's write."""
+
+    table: str
+    columns: set[str]
+    # The columns whose new values may come from any earlier read.
+    derived: set[str]
+    # Under locks, the digests are only kept current, because the migration may yet commit midway.
+    is_locked: bool
+
+
+class Row(NamedTuple):
+    key: Sequence[Any]
+    values: dict[str, Any]
+    # The columns that hold NULL or their default.
+    unfilled: set[str]
+
+
 class CheckedUpdate:
-    """An UPDATE or a DELETE of columns that were read without a lasting lock. It must run in a transaction."""
+    """An UPDATE or a DELETE that may depend on earlier reads. It must run in a transaction."""
 
     def __init__(self, connection: Connection, statement: Statement, update: Update, read: ReadValues) -> None:
         self.connection, self.statement, self.update, self.read = connection, statement, update, read
 
-    def select(self, columns: list[str], condition: str, parameters: Any) -> list[tuple[Any, dict[str, Any]]]:
-        """Locks rows, and returns the key and the values of each."""
-        names, width = [*self.read.key, *(self.read.names[column] for column in columns)], len(self.read.key)
-        query = f"SELECT {', '.join(names)} FROM {self.update.table} {condition}\n{self.connection.lock_clause}"
-        return [(row[:width], dict(zip(columns, row[width:]))) for row in self.connection.send(query, parameters)]
+    def select(self, columns: set[str], condition: str, parameters: Any) -> list[Row]:
+        """Locks the rows too."""
+        names, width = [self.read.quoted[column] for column in (*self.read.key, *columns)], len(self.read.key)
+        results = ", ".join(names + [self.read.is_unfilled[column] for column in columns])
+        if parameters is not None and self.connection.placeholder == "%s":
+            results = results.replace("%", "%%")
+        query = f"SELECT {results} FROM {self.update.table} {condition}\n{self.connection.lock_clause}"
+        return [
+            Row(row[:width], dict(zip(columns, row[width:])), set(compress(columns, row[len(names) :])))
+            for row in self.connection.send(query, parameters)
+        ]
 
     def new_digests(self, column: str, parameters: Any) -> set[int]:
         """Empty unless the column's new value is a parameter or NULL."""
@@ -297,40 +358,45 @@ class CheckedUpdate:
         text = self.statement.text
         for column, value in reversed(self.update.values.items()):
             if column in columns:
-                unchanged = f" CASE WHEN 1 = 0 THEN {text[value]} ELSE {self.update.names[column]} END "
+                unchanged = f" CASE WHEN 1 = 0 THEN {text[value]} ELSE {self.read.quoted[column]} END "
                 text = text[: value.start] + unchanged + text[value.stop :]
         return text
 
-    def remember(self, columns: list[str], keys: list[Any]) -> None:
+    def remember(self, columns: set[str], keys: list[Any]) -> None:
         """The migration's own write is no conflict for its next UPDATE."""
         for start in range(0, len(keys) if columns else 0, KEYS_PER_QUERY):
             batch = keys[start : start + KEYS_PER_QUERY]
-            of_row = " AND ".join(f"{name} = {self.connection.placeholder}" for name in self.read.key)
+            of_row = " AND ".join(f"{self.read.quoted[name]} = {self.connection.placeholder}" for name in self.read.key)
             parameters = tuple(value for key in batch for value in key)
             condition = " OR ".join([of_row] * len(batch)).format(*range(1, len(parameters) + 1))
-            for key, values in self.select(columns, f"WHERE {condition}", parameters):
+            for key, values, _ in self.select(columns, f"WHERE {condition}", parameters):
                 self.read.add(key, values, replaces=True)
 
-    def run(self, written: set[str], columns: list[str], parameter_sets: Sequence[Any], send: Callable[[str], Any]) -> Any:
+    def run(self, risk: Risk, parameter_sets: Sequence[Any], send: Callable[[str], Any]) -> Any:
         if self.connection.is_sqlite:
             self.connection.lock_table(self.update.table)
-        rows, kept = [], set()
+        rows, kept, unread = [], set(), []
         for parameters in parameter_sets:
             condition = part_of(self.statement, self.update.condition, parameters, self.connection.placeholder)
-            rows += self.select(columns, *condition)
-        for key, values in rows:
-            is_blind = any(self.read.get(key, column) == UNREAD or column in self.read.inferred for column in written)
-            for column in columns if is_blind else written:
-                earlier, current = self.read.get(key, column), digest(values[column])
+            rows += self.select(risk.columns, *condition)
+        for row in [] if risk.is_locked else rows:
+            for column in sorted(risk.columns):
+                earlier, current = self.read.get(row.key, column), digest(row.values[column])
+                if earlier == UNREAD and column in risk.derived and column not in row.unfilled:
+                    unread.append((row.key, column, current))
                 if earlier in (UNREAD, current):
                     continue
-                is_single = len(rows) == len(parameter_sets) == 1
-                if is_blind or not is_single or self.new_digests(column, parameter_sets[0]).isdisjoint((earlier, current)):
-                    end_run("conflict", f"{bare(self.update.table)}.{column}")
+                is_single = len(rows) == len(parameter_sets) == 1 and column in self.update.values
+                if not is_single or self.new_digests(column, parameter_sets[0]).isdisjoint((earlier, current)):
+                    end_run("conflict", f"{risk.table}.{column}")
                 # Django's `save` writes every column, even those that the migration has not changed.
                 kept.add(column)
         result = send(self.keeping(kept))
-        self.remember(sorted(written.intersection(columns) - kept), [key for key, _ in rows])
+        self.remember(risk.columns - kept, [row.key for row in rows])
+        # An unread value may be a client's, so the write must not have changed it. Ending the run rolls the write back.
+        for key, column, before in unread:
+            if self.read.get(key, column) != before:
+                end_run("unchecked", f"{risk.table}.{column}")
         return result
 
 
@@ -338,65 +404,99 @@ class Guard:
     """Every statement of the migration passes through it, on any connection."""
 
     def __init__(self, own: Connection, *, is_atomic: bool) -> None:
-        self.locks = ReadLocks(own, is_atomic=is_atomic)
+        self.locks = Locks(own, is_atomic=is_atomic)
         self.tables: dict[str, ReadValues] = {}
+        self.read_tables: set[str] = set()
         # By table, the columns that the framework sets to the current time.
         self.timestamps: dict[str, set[str]] = {}
+        self.is_on = os.environ["LOCKSTEP_JOB_GUARD"] != "off" and own.is_supported
+        if self.is_on:
+            self.catalog = Catalog(own)
+            listeners.append(self.note_direct)
 
+    def note_direct(self, sql: str) -> None:
+        """A statement that bypasses the framework can be neither traced nor checked."""
+        statement = Statement(sql, is_mysql=self.locks.own.is_mysql)
+        tables, columns = statement.overwritten()
+        for table in tables & self.catalog.relations:
+            end_run("unchecked", f"{table}.{min(columns, default=ALL_COLUMNS)}")
+        if self.catalog.hidden_write(statement) or statement.has(r"^\s*call\b"):
+            end_run("unchecked", "rows in a stored routine")
+        if self.catalog.read_by(statement):
+            self.read_tables.add(UNKNOWN_TABLES)
+        # It may be on another connection, where no rollback would undo it.
+        self.locks.can_start_over &= not statement.has(r"^\s*(insert|copy)\b")
+
+    @unreported()
     def execute(
         self, connection: Connection, holder: Any, sql: str, parameter_sets: Sequence[Any], send: Callable[[str], Any]
     ) -> Any:
         """The framework fetches the result from `holder.cursor`."""
-        if os.environ["LOCKSTEP_JOB_GUARD"] == "off" or not connection.is_supported:
+        if not self.is_on or not connection.is_supported:
             return send(sql)
         statement = Statement(sql, is_mysql=connection.is_mysql)
+        if self.read_tables and (target := self.catalog.hidden_write(statement)):
+            end_run("unchecked", target)
         tables, columns = statement.overwritten()
-        sql = self.locks.protect(connection, statement, tables)
+        known = sorted(table for table in tables if table in self.catalog.relations or table in self.tables)
+        risks = [risk for table in known if (risk := self.assess(connection, statement, table, columns))]
+        sql = self.locks.protect(connection, statement)
         self.watch(connection, holder, statement)
 
-        for table in tables.intersection(self.tables):
-            read, timestamps = self.tables[table], self.timestamps.get(table, set())
-            traced, untraced = read.at_risk(columns - timestamps, statement.filters()[0])
-            if not traced and not untraced:
-                continue
-            if self.locks.hold(table):
-                read.rewritten |= overlap(columns, traced)
-                continue
-            update = statement.update()
-            if untraced or update is None:
-                end_run("unchecked", f"{table}.{min(columns - timestamps)}")
-            with connection.transaction():
-                checked = CheckedUpdate(connection, statement, update, read)
-                return checked.run(set(update.values or columns) - timestamps, sorted(traced - timestamps), parameter_sets, send)
-        return send(sql)
+        if not risks or not (update := statement.update()):
+            return send(sql)
+        with nullcontext() if risks[0].is_locked else connection.transaction():
+            return CheckedUpdate(connection, statement, update, self.tables[risks[0].table]).run(risks[0], parameter_sets, send)
+
+    def assess(self, connection: Connection, statement: Statement, table: str, columns: set[str]) -> "Risk | None":
+        """Ends the run unless the write is independent of all reads, covered by locks, or checkable."""
+        name, timestamps = statement.spelling(table), self.timestamps.get(table, set())
+        read, written, rechecked = self.values_of(connection, name), columns - timestamps, names_in(statement.condition())
+        supplied = written - statement.computed_by_server()
+        read_elsewhere = bool(self.read_tables - {table})
+        derived = set()
+        if (read_elsewhere or read.has_values) and not statement.has(r"^\s*delete\b"):
+            derived = supplied - statement.required(r"=|\b(?:in|is\s+null)\b") - (rechecked & read.filters)
+        hidden = supplied if UNKNOWN_TABLES in self.read_tables else set()
+        uncheckable = hidden | read.uncheckable(written, rechecked)
+        checked = derived | (overlap(written, read.traced) - timestamps)
+        if not uncheckable and not checked:
+            return None
+
+        is_locked = self.locks.cover(connection, name, whole_table=read_elsewhere and bool(derived or hidden))
+        is_plain = read.key and checked.issubset(read.quoted) and statement.update()
+        if not is_locked and (uncheckable or not is_plain):
+            end_run("unchecked", f"{table}.{min(uncheckable or checked)}")
+        return Risk(table, checked, derived, is_locked) if is_plain and checked else None
+
+    def values_of(self, connection: Connection, name: str) -> ReadValues:
+        if bare(name) not in self.tables:
+            self.tables[bare(name)] = ReadValues(connection.look_up("columns", name))
+        return self.tables[bare(name)]
 
     def watch(self, connection: Connection, holder: Any, statement: Statement) -> None:
-        sources = statement.sources()
-        for source in sources:
-            if bare(source.name) not in self.tables:
-                key = connection.key_of(source.name)
-                self.tables[bare(source.name)] = ReadValues(key, connection.columns_of(source.name) if key else set())
-        # A migration that reads a row again under a lock uses the new values.
-        is_locking = statement.has(r"\bfor\s+(no\s+key\s+)?update\b")
-        selected, (filters, nulls) = lru_cache(statement.selected), statement.filters()
+        self.read_tables |= self.catalog.read_by(statement)
+        sources = {source: self.values_of(connection, source.name) for source in statement.sources()}
+        selected, filters = lru_cache(statement.selected), statement.filters()
+        nulls = statement.required(r"\bis\s+null\b") if len(sources) == 1 else set()
 
         def remember(description: Any, rows: Sequence[Any]) -> None:
             plain, others = selected(tuple(column[0] for column in description))
-            for source in sources:
-                read = self.tables[bare(source.name)]
+            for source, read in sources.items():
                 positions = {bare(name): position for name, position in plain.get(source, {}).items()}
-                read.untraced |= others
-                key = [bare(name) for name in read.key]
-                if not key or not all(name in positions for name in key):
-                    read.untraced.update(positions)
+                returned = {*positions, *others} if plain or others else names_in(statement.code)
+                # A table's name stands for its whole row.
+                read.has_values |= bool(read.own(returned).difference(read.key) or others & {source.alias, bare(source.name)})
+                read.untraced |= read.own(others)
+                read.filters |= (filters - nulls).intersection(read.quoted)
+                if not read.key or not all(name in positions for name in read.key):
+                    read.untraced |= read.own(set(positions))
+                    read.has_values |= bool(nulls)
                     continue
-                read.filters |= filters & read.columns
-                read.inferred |= set(map(bare, nulls)) - set(positions)
-                read.names.update({bare(name): name for name in (*nulls, *plain[source])})
-                read.selections.add(frozenset(positions))
+                read.traced |= {*nulls, *positions}.intersection(read.quoted)
                 for row in rows:
-                    values = dict.fromkeys(map(bare, nulls)) | {column: row[position] for column, position in positions.items()}
-                    read.add([values[name] for name in key], values, replaces=is_locking)
+                    values = dict.fromkeys(nulls) | {column: row[position] for column, position in positions.items()}
+                    read.add([values[name] for name in read.key], values, replaces=False)
 
         holder.cursor = WatchedCursor(holder.cursor, remember)
 

@@ -9,6 +9,8 @@ SOURCE = rf"({NAME})(?:\s+(?:as\s+)?({NAME}))?"
 # Begins a word that is not a quoted or qualified name, such as that of a column "order".
 KEYWORD = r'(?<![\w."`])'
 PLACEHOLDER = r"%s|%\([^)]+\)s|\?|\$\d+"
+# A value that the migration may have computed. In `Statement.code`, a string is a single quote.
+LITERAL = rf"{PLACEHOLDER}|'|{KEYWORD}(\d|(true|false|null)\b)"
 FLAGS = re.IGNORECASE | re.DOTALL
 ALL_COLUMNS = "*"
 
@@ -23,8 +25,13 @@ def bare(name: str) -> str:
 
 
 def names_in(code: str) -> set[str]:
+    code = re.sub(PLACEHOLDER, "?", code)
     has_star = re.search(r"(^|\bselect|\bdistinct|[,.])\s*\*", code, FLAGS)
     return {bare(name) for name in re.findall(NAME, code)} | ({ALL_COLUMNS} if has_star else set())
+
+
+def blank(found: re.Match[str]) -> str:
+    return ("" if found[0][0] in "-/" else "'").ljust(len(found[0]))
 
 
 class Source(NamedTuple):
@@ -40,8 +47,6 @@ class Update(NamedTuple):
     table: str
     # For each column, the position of its new value in the statement.
     values: dict[str, slice]
-    # Each column as written.
-    names: dict[str, str]
     condition: slice
 
 
@@ -52,7 +57,7 @@ class Statement:
         escaped = r"'(?:[^'\\]|\\.)*'"
         string = escaped if is_mysql else rf"\be{escaped}|'[^']*'|(\$(?:[a-z_]\w*)?\$).*?\1"
         self.text, self.quote = text, "`" if is_mysql else '"'
-        self.code = re.sub(rf"{string}|--[^\n]*|/\*.*?\*/", lambda found: " " * len(found[0]), text, flags=FLAGS)
+        self.code = re.sub(rf"{string}|--[^\n]*|/\*.*?\*/", blank, text, flags=FLAGS)
         depth, parts = 0, []
         for part in re.split(r"([()])", self.code):
             depth -= part == ")"
@@ -68,10 +73,12 @@ class Statement:
         return [slice(*item.span()) for item in re.compile("[^,]+").finditer(self.outline, start, end)]
 
     def sources(self, *, nested: bool = True) -> list[Source]:
-        """The tables of a query that returns values of rows."""
-        if not self.has(r"^[\s(]*(with|select)\b(?!\s+(count\(\*\)|1)(\s+as\s+\S+)?\s+from\b)"):
+        """The tables of a statement that returns values of rows. The generated key of a new row is no such value."""
+        returns = self.has(rf"{KEYWORD}returning\b") and not self.has(r"^\s*insert\b.*\breturning\s+(\S+\.)?\W?id\W*$")
+        if not returns and not self.has(r"^[\s(]*(with|select)\b"):
             return []
-        pattern = rf"{KEYWORD}(?:from|join)\b[\s(]*(?:only\s+)?(?=({SOURCE}(?:\s*,\s*{SOURCE})*))"
+        starts = "from|join|update|into|using" if returns else "from|join"
+        pattern = rf"{KEYWORD}(?:{starts})\b[\s(]*(?:only\s+)?(?=({SOURCE}(?:\s*,\s*{SOURCE})*))"
         lists = [found[1] for found in re.finditer(pattern, self.code if nested else self.outline, FLAGS)]
         # A comma can also follow a join or a subquery.
         for clause in re.findall(rf"{KEYWORD}from\b(.*?)(?:{KEYWORD}(?:where|group|order|limit|select)\b|$)", self.outline, FLAGS):
@@ -81,6 +88,9 @@ class Statement:
 
     def selected(self, headings: tuple[str, ...]) -> tuple[dict[Source, dict[str, int]], set[str]]:
         """The position of each plain column in the result, and the names in all other parts of the result."""
+        returning = re.search(rf"{KEYWORD}returning\b", self.outline, FLAGS)
+        if returning:
+            return {}, names_in(self.code[returning.end() :])
         found = re.match(rf"\s*select\s+(?:distinct\s+)?(.*?){KEYWORD}from\b", self.outline, FLAGS)
         # The bounds of batches are not the values of any one row.
         results = self.code[slice(*found.span(1))] if found else ""
@@ -106,29 +116,53 @@ class Statement:
                 others |= names_in(self.code[item])
         return plain, others
 
-    def filters(self) -> tuple[set[str], list[str]]:
-        """The names in the conditions, and the columns, as written, that are NULL in each row of the result."""
-        found = re.search(rf"{KEYWORD}where\b(.*?)({KEYWORD}order\s+by\b[^()]*)?$", self.code, FLAGS)
-        condition = found[1] if found else ""
-        is_conjunction = not re.search(rf"{KEYWORD}(or|not(?!\s+null\b)|case|select)\b", condition, FLAGS)
-        nulls = re.findall(rf"({NAME})\s+is\s+null\b", condition, FLAGS) if is_conjunction and len(self.sources()) == 1 else []
-        return names_in(condition) - {ALL_COLUMNS}, [name.rsplit(".", 1)[-1] for name in nulls]
+    def condition(self) -> str:
+        """The outermost WHERE clause."""
+        found = re.search(rf"{KEYWORD}where\b(.*?)({KEYWORD}order\s+by\b.*)?$", self.outline, FLAGS)
+        return self.code[slice(*found.span(1))] if found else ""
+
+    def filters(self) -> set[str]:
+        """The names in all conditions."""
+        found = re.search(rf"{KEYWORD}(?:where|on|using|having)\b(.*?)({KEYWORD}order\s+by\b[^()]*)?$", self.code, FLAGS)
+        return names_in(found[1] if found else "") - {ALL_COLUMNS}
+
+    def required(self, test: str) -> set[str]:
+        """The columns that must pass this test in each matching row."""
+        if re.search(rf"{KEYWORD}(or|not(?!\s+null\b)|case|select)\b", self.condition(), FLAGS):
+            return set()
+        return set(map(bare, re.findall(rf"({NAME})\s*(?:{test})", self.condition(), FLAGS)))
+
+    def computed_by_server(self) -> set[str]:
+        """The columns that an UPDATE computes from their own value, with a subquery, or from other columns alone."""
+        found = re.search(rf"{KEYWORD}set\b(.*?)({KEYWORD}(from|where|returning)\b|$)", self.outline, FLAGS)
+        if not found or self.has(rf"{KEYWORD}(insert|values|unnest|union|json\w+(recordset|table|each))\b|;\s*\S"):
+            return set()
+        columns = set()
+        for item in self.items(*found.span(1)):
+            target, _, value = self.code[item].partition("=")
+            is_relative = names_in(target) <= names_in(value) and not {"case", "if"} & names_in(value)
+            if is_relative or {"select", "from"} <= names_in(value) or not re.search(LITERAL, value, FLAGS):
+                columns |= names_in(target)
+        return columns
+
+    def spelling(self, table: str) -> str:
+        """A table's name as written."""
+        return next((name for name in re.findall(NAME, self.code) if bare(name) == table), table)
 
     def update(self) -> "Update | None":
         delete = re.fullmatch(rf"\s*delete\s+from\s+({NAME})\s*((?:where|order|limit)\b[^;]*|)(?:;\s*)?", self.outline, FLAGS)
         if delete and not self.has(r"\breturning\s"):
-            return Update(delete[1], values={}, names={}, condition=slice(*delete.span(2)))
+            return Update(delete[1], values={}, condition=slice(*delete.span(2)))
         pattern = rf"\s*update\s+({NAME})\s+set\b(.*?)({KEYWORD}(?:where|order|limit)\b[^;]*|)(?:;\s*)?"
         found = re.fullmatch(pattern, self.outline, FLAGS)
         if not found or re.search(rf"(?<!distinct ){KEYWORD}from\s|\breturning\s|;\s*\S", self.outline, FLAGS):
             return None
-        update = Update(found[1], values={}, names={}, condition=slice(*found.span(3)))
+        update = Update(found[1], values={}, condition=slice(*found.span(3)))
         for item in self.items(*found.span(2)):
             target = re.match(rf"\s*({NAME})\s*=", self.outline[item])
             if not target:
                 return None
             update.values[bare(target[1])] = slice(item.start + target.end(), item.stop)
-            update.names[bare(target[1])] = target[1]
         return update
 
     def overwritten(self) -> tuple[set[str], set[str]]:

@@ -1,15 +1,16 @@
 //! Runs the code of one captured migration on a database: the framework's own command, with a runner that leaves out all DDL and all
 //! other migrations.
 //!
-//! Code that reads a row and then updates it would overwrite what a client has written in between. So the runner sends an UPDATE of a
-//! table whose values it has read only in two cases, and otherwise ends the job:
+//! Code that reads a row and then updates it would overwrite what a client has written in between. So the runner sends an UPDATE that
+//! may depend on a read only in two cases, and otherwise ends the job:
 //!
-//! * **The rows have been locked since the read.** Locking every read would block the writers of tables that the code only reads. So at
-//!   the first UPDATE of a table that it has read without locks, the runner adds that table to a list and exits, unless something has
-//!   been committed. The next run locks the rows that it reads of the listed tables. This protects one transaction on one connection.
-//! * **The values are still those that were read.** The runner keeps a digest of each fetched value, by primary key. It locks the rows
-//!   of the UPDATE, compares them, and writes, all in one transaction. It compares the written columns, or, if one of those was not
-//!   read, all columns that were.
+//! * **Locks have kept clients out since the read.** Locking every read would block the writers of tables that the code only reads. So
+//!   at the first UPDATE that lacks a lock, the runner adds that lock to a list and exits, unless something has been committed. If the
+//!   code has read only that table, with simple queries, the next run locks the rows that it reads. After any other read, the next run
+//!   locks the table before the code starts, so the origin of a value does not matter. This protects one transaction on one connection.
+//! * **The overwritten values are still those of the first read.** The runner keeps a digest of each fetched value, by primary key. It
+//!   locks the rows of the UPDATE, compares them, and writes, all in one transaction. An unread value may be replaced only if it is
+//!   NULL or the default, as in a new column. No check is possible after a read through a view, a routine or the driver.
 //!
 //! A DELETE counts as an UPDATE of all columns.
 //!
@@ -24,8 +25,10 @@ use crate::{Command, Error, folder};
 use lockstep_core::{Engine, Source};
 use lockstep_planner::source::Change;
 
-const RUNNERS: [(&str, &str); 6] = [
+const RUNNERS: [(&str, &str); 8] = [
+    ("catalog.sql", include_str!("catalog.sql")),
     ("sitecustomize.py", include_str!("runner.py")),
+    ("lockstep_drivers.py", include_str!("lockstep_drivers.py")),
     ("lockstep_guard.py", include_str!("lockstep_guard.py")),
     ("lockstep_statement.py", include_str!("lockstep_statement.py")),
     ("runner.rb", include_str!("runner.rb")),
@@ -42,7 +45,7 @@ const NO_DATABASE: &str = "lockstep_job_without_its_runner";
 /// Begins the comment above a job that a capture has written.
 const COMMENT: &str = "-- This job runs the migration's own code, which";
 
-/// The file that lists the tables whose reads take locks, one a line.
+/// The file that lists the locks of the next run, one a line: `rows NAME` or `table NAME`.
 const LOCKED_TABLES: &str = "locked";
 
 const NAME_CHARS_MAX: usize = 63;

@@ -14,6 +14,7 @@ from types import ModuleType
 from typing import Any
 from urllib.parse import quote
 
+from lockstep_drivers import DRIVERS
 from lockstep_guard import FOLDER, Connection, Guard
 from lockstep_statement import bare, words
 
@@ -175,10 +176,11 @@ def run_alembic(context: Any, **options: Any) -> None:
     exit_after_environment(context)
 
 
-# For each module: the class and the method through which all migrations are applied, and what takes its place.
-PATCHES: dict[str, tuple[str, str, Callable[..., None]]] = {
-    "django.db.migrations.executor": ("MigrationExecutor", "migrate", run_django),
-    "alembic.runtime.migration": ("MigrationContext", "run_migrations", run_alembic),
+# For each module, the function that patches it. In a framework, it replaces the method through which all migrations are applied.
+PATCHES: dict[str, Callable[[Any], None]] = {
+    "django.db.migrations.executor": lambda module: setattr(module.MigrationExecutor, "migrate", run_django),
+    "alembic.runtime.migration": lambda module: setattr(module.MigrationContext, "run_migrations", run_alembic),
+    **DRIVERS,
 }
 
 
@@ -189,11 +191,11 @@ class Patcher:
         spec = PathFinder.find_spec(name, path) if name in PATCHES else None
         if spec is None or spec.loader is None:
             return None
-        load, (owner, method, replacement) = spec.loader.exec_module, PATCHES[name]
+        load = spec.loader.exec_module
 
         def load_and_patch(module: ModuleType) -> None:
             load(module)
-            setattr(getattr(module, owner), method, replacement)
+            PATCHES[name](module)
 
         vars(spec.loader)["exec_module"] = load_and_patch
         return spec
@@ -214,7 +216,7 @@ def with_database(text: str) -> str:
 
 
 NO_DATABASE = os.environ["LOCKSTEP_JOB_NO_DATABASE"]
-load_hidden_module()
 sys.meta_path.insert(0, Patcher())
+load_hidden_module()
 sys.argv[:] = map(with_database, sys.argv)
 os.environ.update({name: with_database(text) for name, text in os.environ.items() if "LOCKSTEP_JOB" not in name})

@@ -7,19 +7,21 @@ module LockstepJob
     # Begins a word that is not a quoted or qualified name, such as that of a column "order".
     KEYWORD = /(?<![\w."`])/
     ESCAPED_STRING = /'(?:[^'\\]|\\.)*'/m
+    # A value that the migration may have computed. In `code`, a string is a single quote.
+    LITERAL = /[?']|#{KEYWORD}(\d|(true|false|null)\b)/i
     ALL_COLUMNS = "*".freeze
 
     # A table in a query.
     Source = Struct.new(:name, :alias)
     # An UPDATE or a DELETE of one table.
-    Update = Struct.new(:table, :columns, :condition)
+    Update = Struct.new(:table, :condition)
 
     # The last part of a name, in lower case and without quotes.
     def self.bare(name)
       name.to_s.split(".").last.to_s.delete('"`').downcase
     end
 
-    attr_reader :text
+    attr_reader :text, :code
 
     # `@code` is the text with its strings and comments blanked out. `@outline` also lacks the contents of parentheses.
     def initialize(text, is_mysql:)
@@ -27,7 +29,9 @@ module LockstepJob
       @text = text
       @quote = is_mysql ? "`" : '"'
       @placeholder = is_mysql ? /\?/ : /\$(\d+)/
-      @code = text.scrub { |bytes| " " * bytes.size }.gsub(%r{#{string}|--[^\n]*|/\*.*?\*/}m) { |found| " " * found.size }
+      @code = text.scrub { |bytes| " " * bytes.size }.gsub(%r{#{string}|--[^\n]*|/\*.*?\*/}m) do |found|
+        (found.start_with?("-", "/") ? "" : "'").ljust(found.size)
+      end
       depth = 0
       @outline = @code.gsub(/[()]|[^()]+/) do |part|
         depth -= 1 if part == ")"
@@ -41,10 +45,12 @@ module LockstepJob
       @code.match?(pattern)
     end
 
-    # The tables of a query that returns values of rows.
+    # The tables of a statement that returns values of rows. The generated key of a new row is no such value.
     def sources(code = @code)
-      return [] unless match?(/\A[\s(]*(with|select)\b(?!\s+(count\(\*\)|1)(\s+as\s+\S+)?\s+from\b)/i)
+      returns = match?(/#{KEYWORD}returning\b/io) && !match?(/\A\s*insert\b.*\breturning\s+\W?id\W*\z/im)
+      return [] unless returns || match?(/\A[\s(]*(with|select)\b/i)
 
+      code = code.gsub(/#{KEYWORD}(update|into|using)\b/io, "from") if returns
       lists = code.scan(/#{KEYWORD}(?:from|join)\b[\s(]*(?:only\s+)?(?=(#{SOURCE}(?:\s*,\s*#{SOURCE})*))/io).map(&:first)
       # A comma can also follow a join or a subquery.
       clauses = @outline.scan(/#{KEYWORD}from\b(.*?)(?:#{KEYWORD}(?:where|group|order|limit|select)\b|\z)/imo)
@@ -54,6 +60,9 @@ module LockstepJob
 
     # The position of each plain column in the result, and the names in all other parts of the result.
     def selected(headings)
+      returning = @outline.match(/#{KEYWORD}returning\b/io)
+      return [{}, names_in(@code[returning.end(0)..])] if returning
+
       found = @outline.match(/\A\s*select\s+(?:distinct\s+)?(.*?)#{KEYWORD}from\b/imo)
       # The bounds of batches are not the values of any one row.
       is_total = found && @code[found.begin(1)...found.end(1)].match?(/\A(?!.*\bselect\b).*\b(count|min|max)\(/im)
@@ -78,18 +87,46 @@ module LockstepJob
       [plain, others]
     end
 
-    # The names in the conditions, and the columns, as written, that are NULL in each row of the result.
+    # The outermost WHERE clause.
+    def condition
+      found = @outline.match(/#{KEYWORD}where\b(.*?)(?:#{KEYWORD}order\s+by\b.*)?\z/imo)
+      found ? @code[found.begin(1)...found.end(1)] : ""
+    end
+
+    # The names in all conditions.
     def filters
-      condition = @code[/#{KEYWORD}where\b(.*?)(?:#{KEYWORD}order\s+by\b[^()]*)?\z/imo, 1].to_s
-      is_conjunction = !condition.match?(/#{KEYWORD}(or|not(?!\s+null\b)|case|select)\b/io)
-      nulls = is_conjunction && sources.one? ? condition.scan(/(#{PART})\s+is\s+null\b/io).flatten : []
-      [names_in(condition), nulls]
+      names_in(@code[/#{KEYWORD}(?:where|on|using|having)\b(.*?)(?:#{KEYWORD}order\s+by\b[^()]*)?\z/imo, 1].to_s)
+    end
+
+    # The columns that must pass one of these tests in each matching row.
+    def required(*tests)
+      return [] if condition.match?(/#{KEYWORD}(or|not(?!\s+null\b)|case|select)\b/io)
+
+      condition.scan(/(#{PART})\s*(=|\bin\b|\bis null\b)/io).filter_map { |name, test| bare(name) if tests.include?(test.upcase) }
+    end
+
+    # The columns that an UPDATE computes from their own value, with a subquery, or from other columns alone.
+    def computed_by_server
+      found = @outline.match(/#{KEYWORD}set\b(.*?)(#{KEYWORD}(from|where|returning)\b|\z)/imo)
+      return [] if !found || match?(/#{KEYWORD}(insert|values|unnest|union|json\w+(recordset|table|each))\b|;\s*\S/io)
+
+      items(*found.offset(1)).flat_map do |item|
+        target, _, value = item.partition("=")
+        names = names_in(value)
+        is_relative = (names_in(target) - names).empty? && (names & %w[case if]).empty?
+        is_relative || (%w[select from] - names).empty? || !value.match?(LITERAL) ? names_in(target) : []
+      end
+    end
+
+    # A table's name as written.
+    def spelling(table)
+      @code.scan(NAME).find { |name| bare(name) == table } || table
     end
 
     # The block gives the literal for the parameter with an index.
     def update(&literal)
       delete = @outline.match(/\A\s*delete\s+from\s+(#{NAME})\s*((?:where|order|limit)\b[^;]*|)(?:;\s*)?\z/imo)
-      return Update.new(delete[1], [ALL_COLUMNS], with_literals(*delete.offset(2), &literal)) if delete && !match?(/\breturning\s/i)
+      return Update.new(delete[1], with_literals(*delete.offset(2), &literal)) if delete && !match?(/\breturning\s/i)
 
       found = @outline.match(/\A\s*update\s+(#{NAME})\s+set\b(.*?)(#{KEYWORD}(?:where|order|limit)\b[^;]*|)(?:;\s*)?\z/imo)
       return if !found || @outline.gsub(/distinct\s+from/i, "").match?(/#{KEYWORD}(from|returning)\s|;\s*\S/io)
@@ -97,7 +134,7 @@ module LockstepJob
       names = items(*found.offset(2)).map { |item| item[/\A\s*(#{NAME})\s*=/, 1] }
       return unless names.all?
 
-      Update.new(found[1], names.map { |name| bare(name) }, with_literals(*found.offset(3), &literal))
+      Update.new(found[1], with_literals(*found.offset(3), &literal))
     end
 
     # The tables and the columns that any kind of UPDATE, DELETE or upsert may overwrite.
@@ -115,6 +152,10 @@ module LockstepJob
       [tables, names_in(code.scan(/(?:#{KEYWORD}set|\bupdate|,)\s*(#{NAME}|\([^()]*\))\s*[=\[]/io).join(" "))]
     end
 
+    def names_in(code)
+      code.scan(NAME).map { |name| bare(name) } | (code.match?(/(\A|\bselect|\bdistinct|[,.])\s*\*/i) ? [ALL_COLUMNS] : [])
+    end
+
     private
 
     def bare(name)
@@ -129,10 +170,6 @@ module LockstepJob
         condition[placeholder.begin(0) - start, placeholder[0].size] = yield(placeholder[1] ? placeholder[1].to_i - 1 : index)
       end
       condition
-    end
-
-    def names_in(code)
-      code.scan(NAME).map { |name| bare(name) } | (code.match?(/(\A|\bselect|\bdistinct|[,.])\s*\*/i) ? [ALL_COLUMNS] : [])
     end
 
     # The parts of a list with commas.

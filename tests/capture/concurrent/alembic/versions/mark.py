@@ -98,7 +98,7 @@ def read_twice(connection):
 
 
 def lock_each(connection):
-    for row in read(connection):
+    for row in read(connection, "SELECT id, id FROM users ORDER BY id"):
         connection.execute(sa.text("BEGIN"))
         connection.execute(UPDATE, read(connection, f"SELECT id, name FROM users WHERE id = {row['key']} FOR UPDATE"))
         connection.execute(sa.text("COMMIT"))
@@ -163,6 +163,77 @@ def gap(connection):
     connection.dialect.do_execute = pause_and_execute
     for row in read(connection):
         connection.execute(UPDATE, row)
+
+
+def write_late(connection, rows):
+    """It pauses before its first UPDATE."""
+    pause()
+    write(connection, rows)
+
+
+def view(connection):
+    write_late(connection, read(connection, "SELECT id, name FROM user_names ORDER BY id"))
+
+
+def atomic_view(connection):
+    write(connection, read(connection, "SELECT id, name FROM user_names ORDER BY id"))
+
+
+def function(connection):
+    write_late(connection, read(connection, "SELECT 3, name_of(3)"))
+
+
+def function_write(connection):
+    rows = read(connection)
+    pause()
+    connection.execute(sa.text("SELECT set_name(3, :name)"), rows[-1])
+
+
+def returning(connection):
+    write_late(connection, read(connection, "UPDATE users SET mail = 'x' RETURNING id, name"))
+
+
+def stale_after_lock(connection):
+    stale = read(connection)
+    pause()
+    read(connection, "SELECT id, name FROM users FOR UPDATE")
+    write(connection, stale)
+
+
+def driver_read(connection):
+    cursor = connection.connection.cursor()
+    cursor.execute("SELECT id, name FROM users")
+    write_late(connection, [{"key": key, "name": f"{name}!"} for key, name in cursor.fetchall()])
+
+
+def driver_write(connection):
+    name = read(connection)[-1]["name"]
+    pause()
+    connection.connection.cursor().execute(f"UPDATE users SET name = '{name}' WHERE id = 3")
+
+
+def join_filter(connection):
+    write_late(connection, read(connection, "SELECT a.id, b.id FROM users a JOIN users b ON b.id = a.id AND a.name = 'c'"))
+
+
+def having(connection):
+    write_late(connection, read(connection, "SELECT id, id FROM users GROUP BY id HAVING max(name) = 'c'"))
+
+
+def from_parent(connection):
+    for row in read(connection, "SELECT id, title FROM teams ORDER BY id"):
+        connection.execute(sa.text("UPDATE users SET mail = :name, label = 'x' WHERE id = :key"), row)
+        pause()
+
+
+def atomic_from_parent(connection):
+    from_parent(connection)
+
+
+def subquery(connection):
+    read(connection, "SELECT id, title FROM teams")
+    pause()
+    connection.execute(sa.text("UPDATE users SET name = (SELECT title FROM teams WHERE id = 1) WHERE id < 3"))
 
 
 def upgrade():

@@ -79,7 +79,7 @@ class Mark < ActiveRecord::Migration[6.1]
   end
 
   def lock_each
-    User.find_each do |user|
+    User.select(:id).find_each do |user|
       user.with_lock { user.update!(name: "#{user.name}!") }
       pause
     end
@@ -140,6 +140,73 @@ class Mark < ActiveRecord::Migration[6.1]
 
   def upsert
     User.upsert_all(User.all.map { |user| user.slice(:id, :name) })
+  end
+
+  # It pauses before its first UPDATE.
+  def mark_late(rows)
+    pause
+    mark(User, rows)
+  end
+
+  def view
+    mark_late(select_rows("SELECT id, name FROM user_names ORDER BY id"))
+  end
+
+  def atomic_view
+    mark(User, select_rows("SELECT id, name FROM user_names ORDER BY id"))
+  end
+
+  def function
+    mark_late(select_rows("SELECT 3, name_of(3)"))
+  end
+
+  def function_write
+    name = User.find(3).name
+    pause
+    execute "SELECT set_name(3, '#{name}!')"
+  end
+
+  def returning
+    mark_late(select_rows("UPDATE users SET mail = 'x' RETURNING id, name"))
+  end
+
+  def stale_after_lock
+    stale = User.order(:id).to_a
+    pause
+    User.lock.load
+    save(stale)
+  end
+
+  def driver_read
+    mark_late(connection.raw_connection.query("SELECT id, name FROM users").map { |row| row.is_a?(Hash) ? row.values : row })
+  end
+
+  def driver_write
+    name = User.find(3).name
+    pause
+    connection.raw_connection.query("UPDATE users SET name = '#{name}!' WHERE id = 3")
+  end
+
+  def join_filter
+    mark_late(User.joins("JOIN users b ON b.id = users.id AND users.name = 'c'").ids)
+  end
+
+  def having
+    mark_late(User.group(:id).having("max(name) = 'c'").ids)
+  end
+
+  def from_parent
+    select_rows("SELECT id, title FROM teams ORDER BY id").each do |id, title|
+      User.where(id: id).update_all(mail: title, label: title)
+      pause
+    end
+  end
+  alias atomic_from_parent from_parent
+
+  def subquery
+    select_rows("SELECT id, title FROM teams")
+    pause
+    User.where(id: 1..2).update_all("name = (SELECT title FROM teams WHERE id = 1)")
   end
 
   # It pauses between the runner's check of the last row and the UPDATE.

@@ -74,7 +74,7 @@ def read_twice(users):
 
 
 def lock_each(users):
-    for user in users:
+    for user in users.only("pk"):
         with transaction.atomic():
             locked = users.select_for_update().get(pk=user.pk)
             locked.name += "!"
@@ -143,6 +143,14 @@ def atomic_delete(users):
 def upsert(users):
     key = None if connection.vendor == "mysql" else ["id"]
     users.bulk_create(list(users), update_conflicts=True, update_fields=["name"], unique_fields=key)
+
+
+def driver_read(users):
+    cursor = connection.connection.cursor()
+    cursor.execute("SELECT name FROM users WHERE id = 3")
+    [(name,)] = cursor.fetchall()
+    pause()
+    users.filter(pk=3).update(name=f"{name}!")
 
 
 def run(apps, _editor):
