@@ -200,7 +200,8 @@ fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked
         before.find_map(|(at, earlier)| Some((schedule.operations[blocked].reused_name(earlier)?, at)))
     {
         let (line, absent) = (&drafted[at].0.line, Some(name).filter(|name| name.table.is_none()));
-        return message!(GapCause NameStillInUse { name, line, split: split_after(line, absent.or(schedule.absent_after(at))) });
+        let split = split_after(line, drafted[at].1.is_rebuild(), absent.or(schedule.absent_after(at)));
+        return message!(GapCause NameStillInUse { name, line, split });
     }
 
     let [earlier, later] = [blocker, blocked].map(|at| &schedule.operations[at]);
@@ -216,5 +217,6 @@ fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked
     let step = steps.min_by_key(|draft| arrange::is_switch(draft)).map_or("", |draft| &draft.step.name);
     let edit = if compatible::only_drops_indexes(earlier.drafts) { DROP_KEY_EARLY } else { "" };
     let repeat = if earlier.keeps_filling() { REPEAT_FILL } else { "" };
-    message!(GapCause DependsOnLateStep { step, line, edit, split: split_after(line, schedule.absent_after(blocker)), repeat })
+    let split = split_after(line, earlier.drafts.is_rebuild(), schedule.absent_after(blocker));
+    message!(GapCause DependsOnLateStep { step, line, edit, split, repeat })
 }

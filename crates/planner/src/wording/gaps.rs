@@ -33,10 +33,15 @@ pub(crate) fn one_label(old: &str, new: &str) -> String {
 }
 
 /// The `split` of a gap. `absent` is an object that the files drop up to that line, and create again after it.
-pub(crate) fn split_after(line: impl std::fmt::Display, absent: Option<impl std::fmt::Display>) -> String {
+pub(crate) fn split_after(
+    line: impl std::fmt::Display,
+    begins_rebuild: bool,
+    absent: Option<impl std::fmt::Display>,
+) -> String {
+    let rebuild = if begins_rebuild { "the rebuild that begins at " } else { "" };
     match absent {
         None => format!(
-            "split the files after line {line}: deploy the first part with one release, and the rest with the next"
+            "split the files after {rebuild}line {line}: deploy the first part with one release, and the rest with the next"
         ),
         Some(object) => format!(
             "stop the old release for this upgrade: if the files were split, a release would run without {object}"

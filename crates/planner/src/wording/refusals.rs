@@ -525,9 +525,12 @@ messages! {
     RenameUniqueWithDefault { name }:
         "{name} is in a unique key and has a default: a new row would collide with others by the name that it leaves out",
         "rebuild the table without that default first, in a change of its own";
+    TableReplaced { user, name }:
+        "`{name}` is replaced by a table that is no row-by-row copy of it, so the running release's writes cannot be carried over, and {user} needs it throughout",
+        "change or delete the rows in statements of their own; then write CREATE TABLE new, INSERT INTO new SELECT FROM {name} without \
+         grouping, DROP TABLE {name}, ALTER TABLE new RENAME TO {name}";
     TableNamed { user, name }: "{user} names `{name}`: its users would fail once `{name}` is gone",
-        "drop that one first, in the same file or in an earlier change; to rebuild `{name}`, write in one file: \
-         CREATE TABLE new, INSERT INTO new SELECT FROM {name} without a join, DROP TABLE {name}, ALTER TABLE new RENAME TO {name}";
+        "drop that one first, in the same file or in an earlier change";
     Unwritable { what }: "the table would have to be written again, and the planner cannot carry `{what}` over",
         "write the rebuild yourself (CREATE TABLE new, INSERT INTO new SELECT, DROP TABLE, ALTER TABLE new RENAME TO), \
          or do it {IN_A_WINDOW}";

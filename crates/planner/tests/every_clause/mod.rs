@@ -72,7 +72,7 @@ impl Findings {
             });
             for (situation, mutation) in variants(&original, &statement) {
                 let word = reach::Word::of(target.engine, &mutation);
-                let must_count = word.map(|word| word.counts(stem, &statement, &catalog_at_its_turn));
+                let must_count = word.map(|word| word.counts(stem, &statement, &mutation, &catalog_at_its_turn));
                 if !self.tried.insert(situation) && must_count != Some(true) {
                     continue;
                 }

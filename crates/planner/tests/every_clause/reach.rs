@@ -66,11 +66,17 @@ impl Word {
     }
 
     /// False when the server does the same with and without the word.
-    pub(super) fn counts(self, golden: &str, statement: &script::Statement, catalog: &Catalog) -> bool {
+    pub(super) fn counts(
+        self,
+        golden: &str,
+        statement: &script::Statement,
+        mutation: &Mutation,
+        catalog: &Catalog,
+    ) -> bool {
         let Kind::Postgres(statement) = &statement.kind else { return true };
         match self {
             Self::Only => reaches_heirs(statement, catalog),
-            Self::Cascade => golden != NAMESAKES && has_dependents(statement, catalog),
+            Self::Cascade => golden != NAMESAKES && has_dependents(statement, mutation, catalog),
         }
     }
 }
@@ -112,7 +118,16 @@ fn is_inherited(table: &Table, action: &TableAction) -> bool {
     }
 }
 
-fn has_dependents(statement: &Statement, catalog: &Catalog) -> bool {
+/// The DROP CONSTRAINT that the word follows, or else all actions.
+fn meant_actions<'a>(actions: &'a [TableAction], mutation: &Mutation) -> &'a [TableAction] {
+    let precedes = |action: &&TableAction| {
+        matches!(action, TableAction::DropConstraint { name, .. }
+            if mutation.before.ends_with(&format!("DROP CONSTRAINT {}", name.to_uppercase())))
+    };
+    actions.iter().find(precedes).map_or(actions, std::slice::from_ref)
+}
+
+fn has_dependents(statement: &Statement, mutation: &Mutation, catalog: &Catalog) -> bool {
     match statement {
         Statement::DropObjects(drop) => {
             let dropped = Vec::from_iter(drop.objects.iter().map(|object| object.name.printed()));
@@ -124,22 +139,24 @@ fn has_dependents(statement: &Statement, catalog: &Catalog) -> bool {
             };
             !matches!(drop.kind, ObjectKind::Index | ObjectKind::Statistics) && drop.objects.iter().any(has_any)
         }
-        Statement::AlterTable(alter) => alter.actions.iter().any(|action| match action {
-            TableAction::DropColumn { column, .. } => {
-                users(catalog, &alter.table, Some(column)).any(|user| !is_part_of(&user, &[alter.table.printed()]))
-            }
-            // A foreign key may rely on a key.
-            TableAction::DropConstraint { name, .. } => {
-                let known = catalog
-                    .schema
-                    .tables
-                    .get(&alter.table.printed())
-                    .and_then(|table| table.constraints.get(name));
-                known
-                    .is_some_and(|known| matches!(known.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique))
-            }
-            _ => true,
-        }),
+        Statement::AlterTable(alter) => {
+            meant_actions(&alter.actions, mutation).iter().any(|action| match action {
+                TableAction::DropColumn { column, .. } => users(catalog, &alter.table, Some(column))
+                    .any(|user| !is_part_of(&user, &[alter.table.printed()])),
+                // A foreign key may rely on a key.
+                TableAction::DropConstraint { name, .. } => {
+                    let known = catalog
+                        .schema
+                        .tables
+                        .get(&alter.table.printed())
+                        .and_then(|table| table.constraints.get(name));
+                    known.is_some_and(|known| {
+                        matches!(known.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique)
+                    })
+                }
+                _ => true,
+            })
+        }
         Statement::DropPolicy { .. }
         | Statement::DropPublication { .. }
         | Statement::DropRule { .. }

@@ -120,6 +120,12 @@ impl RuleContext<'_> {
         })
     }
 
+    /// Refuses a rewrite of the table during which writes would wait.
+    pub(crate) fn refuse_blocking_rewrite(&self, found: &TableInfo) -> Result<(), Refused> {
+        let key = schema::keys(&found.table).find(|key| key.kind == KeyKind::Fulltext);
+        key.map_or(Ok(()), |key| Err(refusal!(RewriteWithFulltext { table: found, definition: key.written() })))
+    }
+
     /// Refuses a new column where `ALGORITHM=INSTANT` would fail.
     pub(crate) fn refuse_unless_instant(&self, found: &TableInfo) -> Result<(), Refused> {
         if schema::keys(&found.table).any(|key| key.kind == KeyKind::Fulltext) {

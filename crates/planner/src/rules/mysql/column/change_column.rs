@@ -105,6 +105,9 @@ fn needed(change: &Redefinition<'_>) -> Result<Algorithm, Refused> {
         needed => needed,
     };
     let rewrites = there.nullable != made.nullable || (needed == Algorithm::NoCopy && new.position.is_some());
+    if rewrites && needed != Algorithm::Copy {
+        rule.refuse_blocking_rewrite(found)?;
+    }
     Ok(if rewrites { needed.max(Algorithm::Inplace) } else { needed })
 }
 

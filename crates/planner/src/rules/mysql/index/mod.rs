@@ -148,8 +148,8 @@ pub(crate) fn dropped(rule: &RuleContext<'_>, found: &TableInfo, name: &str, kno
 
 /// Dropped and added under the same name, in one statement.
 pub(crate) fn replaced(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key) -> Planned {
-    let is_online = refuse_blocking(rule, found, key).is_ok();
-    let Some((name, known)) = schema::index(&found.table, &key.name).filter(|_| is_online) else {
+    refuse_blocking(rule, found, key)?;
+    let Some((name, known)) = schema::index(&found.table, &key.name) else {
         return add(rule, found, key);
     };
     rule.table_mut(found).indexes.remove(name);
@@ -183,6 +183,7 @@ pub(crate) fn add_primary(rule: &mut RuleContext<'_>, found: &TableInfo, key: &K
     if old.is_some() && !is_replaced {
         return Err(refusal!(HasPrimaryKey { table: found }));
     }
+    rule.refuse_blocking_rewrite(found)?;
     let columns = key.columns();
     for column in &columns {
         if found.column(column)?.nullable {

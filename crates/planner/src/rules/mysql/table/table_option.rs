@@ -3,12 +3,11 @@
 use crate::catalog::table::{Method, Options};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{Algorithm, ONLINE};
-use crate::rules::mysql::{apply_clause, refused, revert_clause, schema};
+use crate::rules::mysql::{apply_clause, refused, revert_clause};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{Hazard, hazard, notice, refusal};
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::mysql::clause::{PartitionAction, PartitionClause};
-use lockstep_sql::mysql::key::KeyKind;
 use lockstep_sql::mysql::table_option::{OptionKind, TableOption};
 use lockstep_sql::mysql::text::{quoted_list, same};
 
@@ -51,9 +50,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, option: &Table
 
 /// FORCE: the table is rewritten as it is. MySQL forgets the row versions of columns that came and went.
 pub(crate) fn rebuilt(rule: &RuleContext<'_>, found: &TableInfo) -> Planned {
-    if let Some(key) = schema::keys(&found.table).find(|key| key.kind == KeyKind::Fulltext) {
-        return Err(refusal!(RewriteWithFulltext { table: found, definition: key.written() }));
-    }
+    rule.refuse_blocking_rewrite(found)?;
     let step =
         step(format!("rewrite {found}"), Phase::Expand, rule.alter(found, "FORCE", Algorithm::Inplace), None);
     let step = step.holds(found, ONLINE).goes_through(found.rows).reverted_by(Action::Nothing);

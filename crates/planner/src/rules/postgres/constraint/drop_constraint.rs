@@ -30,7 +30,8 @@ pub(crate) fn plan(
         return Ok(nothing(found, notice!(Absent { kind: "constraint", name: format!("{name} of {found}") })));
     }
     let known = found.constraint(name)?.clone();
-    if cascade {
+    // No step says CASCADE. Nothing can depend on a check or a foreign key.
+    if cascade && is_key(&known) {
         return Err(refusal!(Cascade { name }));
     }
     dependents::refuse_identity(found, name)?;

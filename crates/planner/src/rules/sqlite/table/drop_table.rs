@@ -14,6 +14,7 @@ use crate::rules::strategy::removal;
 use crate::script::Statement;
 use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
+use lockstep_sql::sqlite;
 use lockstep_sql::sqlite::object::Object;
 use lockstep_sql::sqlite::text::renaming;
 
@@ -25,7 +26,12 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
     };
     let name = found.name.as_str();
     if let Some(user) = user(rule.catalog, name, rule.later) {
-        return Err(refusal!(TableNamed { user, name }));
+        let returns = rule.later.iter().filter_map(unless_opaque).any(|later| takes_name(&later, name));
+        return Err(if returns {
+            refusal!(TableReplaced { user, name })
+        } else {
+            refusal!(TableNamed { user, name })
+        });
     }
     let (title, drop) = (format!("drop {name}"), |table: &str| format!("DROP TABLE {}", quote(table)));
     let why = "Its rows are gone for good after this: approve it when nobody missed the table for long enough.";
@@ -54,6 +60,11 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
         .with_hazards((!found.is_new).then(|| hazard!(RowsLost { table: found })))
         .with_hazards((!rule.catalog.is_complete).then(|| hazard!(UnknownUsers { name })));
     Ok(removal::with_constraints_named(&found, None, drafts))
+}
+
+fn takes_name(statement: &sqlite::Statement, table: &str) -> bool {
+    matches!(statement, sqlite::Statement::CreateTable(create) if create.object.name.eq_ignore_ascii_case(table))
+        || table_rename(statement).is_some_and(|(_, to)| to.eq_ignore_ascii_case(table))
 }
 
 /// A foreign key, view or trigger that would outlive the table, as a message shows it.
