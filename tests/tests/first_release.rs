@@ -1,6 +1,7 @@
 //! `init`, `capture`, `prepare`, `deployed` and `finish`, on servers with default settings and one user of the application.
 
 use crate::project::{Shop, check};
+use crate::prompts::converse;
 use lockstep_core::Engine;
 use lockstep_database::plain::{self, Value};
 use lockstep_rehearsal::local_mysql::chosen;
@@ -202,7 +203,9 @@ async fn django_code_becomes_jobs(engine: Engine) {
     let write = "UPDATE shop_customer SET mail = 'Late@example.org' WHERE mail = 'SHOP@EXAMPLE.ORG'";
     if engine == Engine::Sqlite {
         shop.sql(&["us"], write).await;
-        shop.run("change job shop.0004_lower --again", 0, "");
+        // The second job inserts a row, and is not safe to repeat.
+        let answers = [("job shop.0004_lower has missed", "y"), ("job shop.0005_first_order has missed", "n")];
+        converse(&shop, "release finish 2", &answers, 0).await;
     } else {
         repeat_job_during(&shop, "shop.0004_lower", write).await;
     }

@@ -9,7 +9,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
 /// Types each answer once its question is shown. Returns all output.
-async fn converse(shop: &Shop, line: &str, answers: &[(&str, &str)], code: i32) -> String {
+pub(crate) async fn converse(shop: &Shop, line: &str, answers: &[(&str, &str)], code: i32) -> String {
     let (lockstep, output) = (shop.command(), tempfile::NamedTempFile::new().unwrap());
     let mut script = Command::new("script");
     script.args(["--quiet", "--flush", "--return", "--command", &format!("\"$PROGRAM\" {line}"), "/dev/null"]);
@@ -58,4 +58,19 @@ async fn a_release_follows_the_answers() {
         let said = converse(&shop, "release finish 2 --now --reason done", &answers, 0).await;
         assert_eq!(has_column("mail").await, keeps_old_column, "{said}");
     }
+}
+
+#[tokio::test]
+async fn a_release_that_no_node_has_seen_must_be_confirmed_as_stopped() {
+    let shop = Shop::new(Engine::Postgres, &["eu"]).await;
+    shop.init(&["--release", "1", "--user", "shop_app"], 0, "");
+    shop.write("migrations/0001_email.sql", "ALTER TABLE users RENAME COLUMN mail TO email;");
+    converse(&shop, "release prepare 2", &[("prepare shop 2? [y/N]", "y")], 0).await;
+    shop.run("release deployed 2", 0, "");
+
+    let finish = "release finish 2 --now --reason done";
+    shop.run(finish, 0, "waiting will not help");
+    shop.run("release check 1", 0, "");
+    converse(&shop, finish, &[("has shop 1 stopped everywhere? [y/N]", "y")], 0).await;
+    shop.run("release check 1", 4, "");
 }

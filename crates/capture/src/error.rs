@@ -41,7 +41,7 @@ pub enum Error {
     /// A job was about to overwrite a value that had changed since the job read it.
     #[error(
         "{column} changed after the migration read it, so the job stopped before writing that row\n\
-         Its committed writes remain, and the next run starts from the beginning. If the conflict recurs, lock each batch \
+         Its committed writes remain, and the next run starts from the beginning. If the conflict recurs, select only keys and lock each batch \
          with SELECT ... FOR UPDATE in a transaction, or stop the table's writers and set {WRITERS_STOPPED}={job}"
     )]
     WriteConflict {

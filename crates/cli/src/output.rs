@@ -85,8 +85,9 @@ impl Output {
 /// What text on stdout may look like.
 pub(crate) fn stdout_look() -> Look {
     let is_terminal = std::io::stdout().is_terminal();
-    // An empty table knows the width of the terminal on stdout, and none when there is no terminal.
-    Look { has_colour: is_terminal && is_colour_wanted(), width: comfy_table::Table::new().width() }
+    // An empty table knows the width of the terminal on stdout, and none when there is no terminal. One without a size reports 0.
+    let width = comfy_table::Table::new().width().filter(|width| *width > 0);
+    Look { has_colour: is_terminal && is_colour_wanted(), width }
 }
 
 /// What text on stderr may look like.

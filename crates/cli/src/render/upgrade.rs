@@ -114,10 +114,8 @@ pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> Strin
     };
     let approved = count(approved.len() as u64, "step");
     let mut lines = Vec::from_iter(retired.iter().map(|older| format!("{older} is retired")));
-    lines.push(format!(
-        "{release} keeps no older release, {approved} approved; {state}{}",
-        gates(waiting, look, now)
-    ));
+    let keeps = if unconfirmed.is_empty() { "keeps no older release" } else { "waits for an older release" };
+    lines.push(format!("{release} {keeps}, {approved} approved; {state}{}", gates(waiting, look, now)));
     if !jobs.is_empty() {
         lines.push(look.paint(Tone::Care, wording::JOBS_MISSED_WRITES));
         lines.extend(jobs.iter().map(|job| sentence!(RepeatJob { job })));

@@ -257,7 +257,7 @@ impl Hazard {
                 of("no rollback is possible after", step)
             }
             Self::Job { name } => of(
-                "code changes rows under the old release, misses its later writes, and is not reverted in job",
+                "code locks and changes rows for good; the new release may fail on rows that the old one writes after job",
                 name,
             ),
             Self::KeyActionStarts { name, table, action, .. } => of(

@@ -40,6 +40,9 @@ sentences! {
         "once it has stopped everywhere: lockstep release finish {release} --old-release-stopped";
     UnknownBlockFinish { logins }: "connections of {logins} belong to no release, and block the finish";
     WaitingWillNotHelp { older }: "waiting will not help: the databases cannot prove that {older} has stopped";
+    OfferJobRepeat { job }:
+        "job {job} has missed the old release's later writes. A second run also sees the finished rows, and those of the \
+         new release.\nrun it again";
     RepeatJob { job }: "  lockstep change job {job} --again";
     Detached { name }:
         "detached: the change goes on without this terminal\nhint: lockstep change watch {name} comes back to \

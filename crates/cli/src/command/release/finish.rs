@@ -2,7 +2,7 @@
 
 use super::add::share_users;
 use super::{Name, is_live, lineage, needed_changes, older, refuse_request_id};
-use crate::command::change::{approve, ask, missing};
+use crate::command::change::{approve, ask, job, missing};
 use crate::context::{Context, now};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -13,7 +13,7 @@ use lockstep_client::Client;
 use lockstep_core::change::{Status, StepStatus};
 use lockstep_core::in_flight::{ObstacleKind, Preparation, Stage};
 use lockstep_core::objects::listed;
-use lockstep_core::release::{Declaration, Mark, ReleaseName};
+use lockstep_core::release::{Declaration, Liveness, Mark, ReleaseName};
 use lockstep_core::step::ClientRequirement;
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{ChangeSummary, Connections, Release};
@@ -32,7 +32,7 @@ pub(crate) struct Arguments {
     /// Confirm that older releases have stopped everywhere, and retire them. One that is still connected, or marked as released, still blocks
     #[arg(long)]
     old_release_stopped: bool,
-    /// Do not ask whether the old release has stopped. This is no answer: --old-release-stopped is
+    /// Ask nothing. This does not confirm that the old release has stopped: --old-release-stopped does
     #[arg(short, long)]
     yes: bool,
 }
@@ -48,7 +48,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             .hint(sentence!(RecordDeployment { name })));
     }
     let mut changes = needed_changes(&client, release).await?;
-    let jobs = settled_jobs(&client, &changes, &name).await?;
+    let mut jobs = settled_jobs(&client, &changes, &name).await?;
     changes.retain(missing::is_unfinished);
     changes.reverse();
     changes.iter().try_for_each(refuse_stopped)?;
@@ -63,11 +63,26 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             }
         }
     }
-    if release.declaration.keeps > 0 {
+
+    let has_shared_users =
+        context.project()?.is_some_and(|project| project.app == name.app && !project.users.is_empty());
+    let (stopped, unconfirmed) =
+        confirm_stopped(arguments, &client, release, &releases[position + 1..], has_shared_users).await?;
+    if unconfirmed.is_empty() && !arguments.yes {
+        jobs = job::offer_repeats(jobs, context).await?;
+    }
+    // Nothing else protects a release whose connections no node has seen.
+    let must_keep = unconfirmed.iter().any(|older| older.liveness == Some(Liveness::Kept));
+    if release.declaration.keeps > 0 && !must_keep {
         client.add_release(&name, Declaration { keeps: 0, ..release.declaration.clone() }).await?;
     }
-
-    let (retired, unconfirmed) = retire_older(arguments, &client, &name, &releases[position + 1..]).await?;
+    let [retired, unconfirmed] =
+        [stopped, unconfirmed].map(|releases| Vec::from_iter(releases.iter().map(|older| older.name.clone())));
+    for older in &retired {
+        client
+            .mark_release(older, Mark::Retired, &format!("confirmed as stopped at the finish of {name}"))
+            .await?;
+    }
 
     let (mut waiting, mut needs_repair) = (Vec::new(), false);
     for ChangeSummary { name, .. } in &changes {
@@ -103,33 +118,26 @@ pub(super) async fn settled_jobs(
     Ok(jobs)
 }
 
-/// Retires the `older` releases if somebody confirms that they have stopped. Returns those, and the ones that block until somebody does.
-async fn retire_older(
+/// The `older` releases that somebody confirms as stopped, and those that block until somebody does.
+async fn confirm_stopped<'a>(
     arguments: &Arguments,
     client: &Client,
-    name: &ReleaseName,
-    older: &[Release],
-) -> Result<(Vec<ReleaseName>, Vec<ReleaseName>), Failure> {
-    let connections = client.connections().await?.connections;
-    let is_beyond_proof = |release: &&Release| older::is_beyond_proof(release, name, &connections);
-    let unproved =
-        Vec::from_iter(older::unmarked(older).filter(is_beyond_proof).map(|release| release.name.clone()));
-    let stopped = if arguments.old_release_stopped {
-        older::unmarked(older).map(|release| release.name.clone()).collect()
-    } else if !unproved.is_empty()
-        && !arguments.yes
-        && ask(&format!("has {} stopped everywhere", listed(&unproved))) == Some(true)
-    {
-        unproved
-    } else {
-        return Ok((Vec::new(), unproved));
-    };
-    for release in &stopped {
-        client
-            .mark_release(release, Mark::Retired, &format!("confirmed as stopped at the finish of {name}"))
-            .await?;
+    new: &Release,
+    older: &'a [Release],
+    has_shared_users: bool,
+) -> Result<(Vec<&'a Release>, Vec<&'a Release>), Failure> {
+    if arguments.old_release_stopped {
+        return Ok((older::unmarked(older).collect(), Vec::new()));
     }
-    Ok((stopped, Vec::new()))
+    let connections = client.connections().await?.connections;
+    let is_beyond_proof = |release: &&Release| {
+        older::is_beyond_proof(release, &new.name, &connections)
+            || (has_shared_users && older::may_be_unseen(release, new))
+    };
+    let unproved = Vec::from_iter(older::unmarked(older).filter(is_beyond_proof));
+    let question = format!("has {} stopped everywhere", listed(unproved.iter().map(|release| &release.name)));
+    let is_confirmed = !unproved.is_empty() && !arguments.yes && ask(&question) == Some(true);
+    Ok(if is_confirmed { (unproved, Vec::new()) } else { (Vec::new(), unproved) })
 }
 
 /// True when rows or objects of a node block the step. No waiting repairs them.

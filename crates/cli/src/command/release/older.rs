@@ -26,3 +26,9 @@ pub(super) fn is_beyond_proof(release: &Release, new: &ReleaseName, connections:
     let shares_user = users_of(&release.name).iter().any(|user| users_of(new).contains(user));
     !release.blocks.is_empty() && (release.liveness == Some(Liveness::Unconfirmed) || shares_user)
 }
+
+/// True when a release blocks a change, and is declared with a user of the `new` one. Nodes may never see that user: its connections
+/// can be brief, or be taken for the agent's own.
+pub(super) fn may_be_unseen(release: &Release, new: &Release) -> bool {
+    !release.blocks.is_empty() && !release.declaration.logins.is_disjoint(&new.declaration.logins)
+}

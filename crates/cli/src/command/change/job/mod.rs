@@ -63,9 +63,22 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
 /// Runs the job if a capture has written it into the project here, and otherwise returns `None`.
 pub(crate) async fn run_captured(name: &str, context: &Context) -> Result<Option<Exit>, Failure> {
     let Some(captured) = Captured::find(name, context)? else { return Ok(None) };
-    let (name, parallel) = (name.to_owned(), NonZeroUsize::MIN);
-    let arguments = Arguments { name, node: Vec::new(), parallel, again: false, command: Vec::new() };
-    run_with(&arguments, Some(&captured), context).await.map(Some)
+    run_with(&Arguments::of(name), Some(&captured), context).await.map(Some)
+}
+
+/// In a terminal, offers to repeat each captured job. Returns the jobs that have not run again.
+pub(crate) async fn offer_repeats(jobs: Vec<String>, context: &Context) -> Result<Vec<String>, Failure> {
+    let mut left = Vec::new();
+    for job in &jobs {
+        // A pipeline may finish a release without readable migration files.
+        match Captured::find(job, context).ok().flatten() {
+            Some(captured) if super::ask(&sentence!(OfferJobRepeat { job })) == Some(true) => {
+                run_with(&Arguments { again: true, ..Arguments::of(job) }, Some(&captured), context).await?;
+            }
+            _ => left.push(job.clone()),
+        }
+    }
+    Ok(left)
 }
 
 async fn run_with(
@@ -143,10 +156,16 @@ async fn repeat(runner: &Runner<'_>, job: &Job, primaries: &[&Node]) -> Result<E
             Failure::new(Exit::Failed, problems.join("\n")).hint("fix that, and repeat this command with --node")
         );
     }
+    context.output.say(&format!("job {name} is done"));
     Ok(Exit::Ok)
 }
 
 impl Arguments {
+    fn of(name: &str) -> Self {
+        let (name, parallel) = (name.to_owned(), NonZeroUsize::MIN);
+        Self { name, node: Vec::new(), parallel, again: false, command: Vec::new() }
+    }
+
     fn selects(&self, node: &String) -> bool {
         self.node.is_empty() || self.node.contains(node)
     }
