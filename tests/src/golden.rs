@@ -630,6 +630,7 @@ impl Stand {
             kind,
             targets: vec![],
             part: None,
+            substeps: Vec::new(),
             subscribers: self.subscribers,
             scope: Default::default(),
             patience: Patience::default(),

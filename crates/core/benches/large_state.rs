@@ -121,6 +121,7 @@ fn change(number: usize) -> Spec {
         is_scaffolding: false,
         restores_at_once: false,
         is_point_of_no_return: false,
+        substeps: Vec::new(),
         stays_after_rollback: false,
         part: None,
         job: None,

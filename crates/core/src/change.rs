@@ -573,6 +573,9 @@ impl Spec {
         let mut names = BTreeSet::new();
         self.steps.iter().enumerate().find_map(|(index, step)| {
             let problem = if names.insert(&step.name) { step.problem() } else { Some(Flaw::NameTaken) };
+            let substeps_fit =
+                step.substeps.is_empty() || (self.engine == Engine::Postgres && step.substeps_fit());
+            let problem = problem.or((!substeps_fit).then_some(Flaw::Substeps));
             problem.map(|flaw| Flaw::Step { number: index + 1, step: step.name.clone(), flaw: flaw.into() })
         })
     }

@@ -46,6 +46,7 @@ pub mod session;
 pub mod source;
 pub mod state;
 pub mod step;
+pub mod substep;
 pub mod tenant_schema;
 pub mod text;
 pub mod token;

@@ -1,6 +1,7 @@
 //! A step: the smallest unit that a cluster executes, settles or reverts as one.
 
 use crate::message::Flaw;
+use crate::substep::Substep;
 use crate::tenant_schema::Part;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -108,6 +109,9 @@ pub struct Step {
     /// Set where each tenant has a schema. Needs format 14.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub part: Option<Part>,
+    /// Empty unless it is a [merged step](crate::substep). Needs PostgreSQL and format 17.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub substeps: Vec<Substep>,
 }
 
 /// What a step takes of one node's database, projected from what it took on a sample of that node's rows.
@@ -143,6 +147,7 @@ impl Step {
             is_point_of_no_return: false,
             stays_after_rollback: false,
             part: None,
+            substeps: Vec::new(),
             job: None,
             can_follow_release: false,
             is_housekeeping: false,

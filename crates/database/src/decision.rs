@@ -189,6 +189,7 @@ mod tests {
             kind: Kind::from_name(kind).unwrap(),
             targets: vec![],
             part: None,
+            substeps: Vec::new(),
             subscribers: Default::default(),
             scope: Default::default(),
             patience: Patience::default(),

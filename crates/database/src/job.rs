@@ -3,6 +3,7 @@
 use crate::ledger::State;
 use lockstep_core::footprint::Scope;
 use lockstep_core::step::Action;
+use lockstep_core::substep::Substep;
 use lockstep_core::tenant_schema::Part;
 use lockstep_core::{Fence, Version};
 use std::time::Duration;
@@ -20,6 +21,8 @@ pub struct Job {
     pub step_name: String,
     /// What to do.
     pub action: Action,
+    /// Of a merged step, with `action` as their forward action.
+    pub substeps: Vec<Substep>,
     /// The decision under which it is done.
     pub fence: Fence,
     /// To or fro.

@@ -11,6 +11,7 @@ mod once;
 mod pgbouncer;
 mod pooler;
 mod standby;
+mod substeps;
 mod tenants;
 mod tls;
 

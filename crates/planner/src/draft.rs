@@ -203,6 +203,8 @@ pub(crate) struct Draft {
     pub(crate) joins: bool,
     /// True: it only inserts rows that stand in the file.
     pub(crate) inserts_values: bool,
+    /// True: its preconditions only look at new columns that are NULL in every row, and so cannot fail.
+    pub(crate) only_checks_nulls: bool,
     /// True: it only removes what the same change created, so it needs no approval.
     pub(crate) is_of_own: bool,
     /// The hazards because of which it needs approval. Empty if it also has a reason of its own.
@@ -321,6 +323,8 @@ pub(crate) enum Effect {
 /// A unique or foreign key that rejects no row with NULL in all its columns.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct NewKey {
+    /// The preconditions that look for rows which violate it.
+    pub(crate) checks: Vec<Assertion>,
     /// Says that it can reject writes.
     pub(crate) hazard: Hazard,
     /// As the catalog names it.
@@ -392,6 +396,7 @@ impl Draft {
             why: String::new(),
             joins: false,
             inserts_values: false,
+            only_checks_nulls: false,
             is_of_own: false,
             approves: Vec::new(),
             creates: None,
@@ -654,7 +659,9 @@ impl Drafts {
     /// Adds the hazard of a constraint that can reject writes. `columns` are those of a [`NewKey`], and empty for any other constraint.
     pub(crate) fn with_new_rule(mut self, hazard: Hazard, table: impl Display, columns: Vec<String>) -> Self {
         if !columns.is_empty() {
-            self.new_keys.push(NewKey { hazard: hazard.clone(), table: table.to_string(), columns });
+            let preconditions = self.steps.iter().flat_map(|draft| &draft.step.preconditions);
+            let checks = preconditions.filter(|check| !check.names_remedies).cloned().collect();
+            self.new_keys.push(NewKey { hazard: hazard.clone(), table: table.to_string(), columns, checks });
         }
         self.with_hazard(hazard)
     }

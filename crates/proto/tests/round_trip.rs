@@ -88,6 +88,7 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
         is_scaffolding: true,
         restores_at_once: true,
         is_point_of_no_return: true,
+        substeps: vec![lockstep_core::substep::Substep { forward: 1, revert: 2, targets: vec![0] }],
         stays_after_rollback: true,
         part: Some(Part::Tenants { template: "template".into() }),
         job: Some("fill_slugs".to_owned()),

@@ -150,6 +150,7 @@ impl Copy {
             hash: self.version.to_string(),
             step_name: step.name.clone(),
             action: action.clone(),
+            substeps: if *action == step.forward { step.substeps.clone() } else { step.substeps_of_revert() },
             fence: Fence(self.version),
             kind: Kind::Forward,
             targets: Vec::new(),

@@ -5,7 +5,7 @@ use crate::unfinished::Unfinished;
 use crate::{Basis, ClusterCheck, Conflict, Plan, Problem, Rejection, RevertByHand};
 use lockstep_core::Engine;
 use lockstep_core::change::{NAME_BYTES_MAX, Spec, Status};
-use lockstep_core::command::STAYING_STEPS_FORMAT;
+use lockstep_core::command::{MERGED_STEPS_FORMAT, STAYING_STEPS_FORMAT};
 use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::rehearsal::Recording;
 use lockstep_core::step::ClientRequirement;
@@ -16,6 +16,9 @@ use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{self, ChangeSummary, Grouping};
 use std::collections::BTreeSet;
 use std::sync::Arc;
+
+/// A smaller cluster gains little time from merged steps, and separate ones are easier to follow.
+const FLEET_NODES_MIN: usize = 10;
 
 /// What a cluster has, as far as plans depend on it.
 #[derive(Clone, Debug)]
@@ -34,6 +37,10 @@ pub struct Cluster {
     pub giving_way: BTreeSet<String>,
     /// True when some node has indexes of its own.
     pub has_own_indexes: bool,
+    /// The number of its nodes.
+    pub node_count: usize,
+    /// True when some node is a logical subscriber.
+    pub has_subscribers: bool,
     /// Its releases.
     pub releases: Vec<view::Release>,
     /// The connections that its nodes have seen lately.
@@ -43,6 +50,14 @@ pub struct Cluster {
 }
 
 impl Cluster {
+    /// A subscriber tries each step beforehand, which it cannot do for a substep.
+    fn merges_steps(&self) -> bool {
+        self.engine == Engine::Postgres
+            && self.format >= MERGED_STEPS_FORMAT
+            && self.node_count >= FLEET_NODES_MIN
+            && !self.has_subscribers
+    }
+
     /// The releases and unknown connections that a change will wait for.
     fn awaited_by(&self, change: &Spec, files: &[UpgradeFile]) -> Vec<String> {
         if change.steps.iter().all(|step| step.requires == ClientRequirement::Nothing) {
@@ -184,6 +199,7 @@ impl PlanContext {
         (catalog.observed, catalog.coming) = (Some(Arc::new(common)), coming);
         catalog.has_own_indexes = cluster.has_own_indexes;
         catalog.rollback_needs_reverts = cluster.format < STAYING_STEPS_FORMAT;
+        catalog.merges_steps = cluster.merges_steps();
         catalog.mysql = found.mysql;
         catalog.ignored.patterns = found.ignored;
         catalog.silences_triggers = found.silences_triggers;

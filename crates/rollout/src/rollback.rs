@@ -61,7 +61,7 @@ pub fn refuse_irreversible(release: &ReleaseName, changes: &[view::Change]) -> R
             };
             is_executed && (record.step.blocks_rollback() || record.step.is_point_of_no_return)
         };
-        let lost = found.change.steps.iter().filter(is_lost);
+        let lost = found.change.steps.iter().filter(|record| !record.is_rollback()).filter(is_lost);
         causes.extend(lost.map(|record| sentence!(IrreversibleStep { name, step: record.step.name })));
         if found.status == Status::Accepted {
             causes.push(sentence!(StepWasAccepted { name }));

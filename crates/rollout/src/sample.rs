@@ -19,6 +19,8 @@ pub(crate) fn cluster(changes: Vec<ChangeSummary>) -> Cluster {
         engine: Engine::Sqlite,
         warnings: Vec::new(),
         changes,
+        node_count: 1,
+        has_subscribers: false,
         has_own_indexes: false,
         giving_way: [].into(),
         releases: Vec::new(),

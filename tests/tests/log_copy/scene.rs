@@ -71,6 +71,7 @@ impl Scene {
             action: action.clone(),
             targets: step.targets.clone(),
             part: None,
+            substeps: Vec::new(),
             subscribers: Default::default(),
             scope: Default::default(),
             fence: Fence(self.version),

@@ -84,6 +84,44 @@ async fn an_upgrade_changes_shared_tables_once_and_each_tenant_also_a_new_one() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_large_fleet_runs_short_steps_as_one_and_rolls_them_back() {
+    let cluster = start().await;
+    for number in 0..7 {
+        cluster.create_schema(&format!("tenant_{number}"), SCHEMA).await;
+    }
+    // This tenant builds the index concurrently.
+    cluster.sql(&node(1), "INSERT INTO acme.users (id) SELECT generate_series(2, 5000)").await;
+    cluster.wait_active(10).await;
+    let folder = cluster.shards.directory().join("migrations");
+    std::fs::create_dir(&folder).unwrap();
+    let upgrade = "
+        CREATE TABLE teams (id int PRIMARY KEY);
+        ALTER TABLE users ADD team int REFERENCES teams;
+        CREATE UNIQUE INDEX by_team ON users (team);";
+    std::fs::write(folder.join("1_teams.sql"), upgrade).unwrap();
+    let made = async || {
+        count(&cluster, "pg_class WHERE relname IN ('teams', 'by_team')").await
+            + count(&cluster, "pg_constraint WHERE conname = 'users_team_fkey' AND convalidated").await
+    };
+
+    run(&cluster, "release add shop 1", 0).await;
+    run(&cluster, "release deployed shop 1", 0).await;
+    let prepare = format!("release prepare shop 2 {} --yes --allow prepared_select_all", folder.display());
+    run(&cluster, &prepare, 0).await;
+    assert_eq!((made().await, count(&cluster, "acme.lockstep_ledger").await), (30, 1));
+
+    // A foreign key stops one tenant half-way, after the others have dropped their table.
+    cluster.sql(&node(1), "CREATE TABLE acme.own (team int REFERENCES acme.teams)").await;
+    run(&cluster, "change rollback upgrade-1_teams --reason test", 0).await;
+    wait_blocker(&cluster, "cannot execute").await;
+    assert!(run(&cluster, "change cancel upgrade-1_teams --reason test", 1).await.contains("has no revert"));
+    cluster.sql(&node(1), "DROP TABLE acme.own").await;
+    run(&cluster, "release rollback shop 2 --yes --reason test", 0).await;
+    assert_eq!((made().await, count(&cluster, "acme.users").await), (0, 5000));
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_template_may_be_called_like_a_column_or_a_value() {
     let schema = "
         CREATE TYPE kind AS ENUM ('template');

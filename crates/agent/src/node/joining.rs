@@ -282,6 +282,7 @@ fn history(state: &State, offer: &Offer) -> Option<Vec<Job>> {
             action: Action::Nothing,
             targets: Vec::new(),
             part: None,
+            substeps: Vec::new(),
             subscribers: Subscribers::None,
             scope: state.scope_of(entry.change),
             fence: Fence(state.confirmation(entry)?.0),

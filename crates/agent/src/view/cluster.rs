@@ -56,6 +56,8 @@ pub(crate) fn for_planning(state: &State, around: &Surroundings) -> Option<Clust
         id: status.cluster_id,
         format: state.format(),
         engine: status.engine,
+        node_count: status.members.len(),
+        has_subscribers: status.members.iter().any(|member| member.node.subscriber.is_some()),
         has_own_indexes: status.members.iter().any(|member| !member.node.own_indexes.is_empty()),
         warnings: status.warnings,
         changes: super::change::summaries(state),

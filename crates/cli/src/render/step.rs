@@ -13,7 +13,7 @@ use lockstep_proto::view::StepSql;
 pub(crate) fn forward(step: &Step) -> String {
     let mut lines: Vec<String> =
         step.preconditions.iter().map(|assertion| format!("first proves: {}", assertion.name)).collect();
-    lines.extend(action(&step.forward));
+    lines.extend(action(step, &step.forward));
     lines.join("\n")
 }
 
@@ -23,7 +23,7 @@ pub(crate) fn revert(step: &Step) -> (Tone, String) {
         None if step.stays_after_rollback => (Tone::Faint, "it stays after a rollback".to_owned()),
         None => (Tone::Bad, "IRREVERSIBLE: it has no revert".to_owned()),
         Some(Action::Nothing) => (Tone::Faint, "nothing to revert".to_owned()),
-        Some(revert) => (Tone::Plain, action(revert).join("\n")),
+        Some(revert) => (Tone::Plain, action(step, revert).join("\n")),
     }
 }
 
@@ -83,11 +83,14 @@ pub(crate) fn version(record: &StepRecord) -> String {
     }
 }
 
-fn action(action: &Action) -> Vec<String> {
+fn action(step: &Step, action: &Action) -> Vec<String> {
     match action {
         Action::Nothing => vec!["no statement: the version itself is the signal".to_owned()],
         Action::Statements { statements, transactional } => {
-            let note = (!transactional).then(|| "outside a transaction:".to_owned());
+            let note = match step.substeps.len() {
+                0 => (!transactional).then(|| "outside a transaction:".to_owned()),
+                count => Some(format!("in {count} substeps that commit separately:")),
+            };
             note.into_iter().chain(statements.iter().map(|statement| one_line(statement))).collect()
         }
         Action::Backfill(backfill) => vec![batches(backfill)],

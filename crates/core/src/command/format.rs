@@ -30,6 +30,9 @@ pub const LARGE_FLEETS_FORMAT: u32 = 16;
 /// The first format that has [`crate::Step::stays_after_rollback`].
 pub const STAYING_STEPS_FORMAT: u32 = 17;
 
+/// The first format that has [`crate::Step::substeps`].
+pub const MERGED_STEPS_FORMAT: u32 = 17;
+
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
 
@@ -70,6 +73,11 @@ impl Command {
                 if spec.steps.iter().any(|step| step.stays_after_rollback) =>
             {
                 STAYING_STEPS_FORMAT
+            }
+            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
+                if spec.steps.iter().any(|step| !step.substeps.is_empty()) =>
+            {
+                MERGED_STEPS_FORMAT
             }
             Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
                 if !spec.waves.is_empty() || spec.steps.iter().any(|step| step.part.is_some()) =>

@@ -184,7 +184,8 @@ impl Step {
             name: format!("{verb} {}", self.name),
             phase: self.phase,
             forward,
-            revert: Some(revert),
+            // Reverting it would bring back the tables and columns of a whole release, but empty.
+            revert: self.substeps.is_empty().then_some(revert),
             preconditions: Vec::new(),
             targets: self.targets.clone(),
             requires: ClientRequirement::Nothing,
@@ -195,6 +196,7 @@ impl Step {
             is_point_of_no_return: false,
             stays_after_rollback: false,
             part: self.part.clone(),
+            substeps: self.substeps_of_revert(),
             job: None,
             can_follow_release: false,
             is_housekeeping: false,

@@ -52,6 +52,8 @@ pub enum Flaw {
     SwitchWithStatements { phase: Phase },
     #[display("a job has no statements, and its name has up to 63 letters, digits, `_`, `-` and `.`")]
     Job,
+    #[display("substeps need PostgreSQL, and must match the step's targets and non-transactional statements")]
+    Substeps,
     #[display("statement {number} is empty")]
     EmptyStatement { number: usize },
     #[display("it has no statements")]

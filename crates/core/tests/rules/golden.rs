@@ -57,6 +57,7 @@ dd10e8e2ae4e685454dd98cd7d696ee859078a7b8e382e03216cd70a3d7584a0  types-17-2.txt
 1c5dd6f0087c625fccdcc3a1bd454ad40ffafa548c1f7ea243635497daa0f302  types-17-3.txt
 45731d55398b02b6ce2d05c8a04a4953df7728a45e255742dc98addcab0cf9bd  types-17-4.txt
 5fb6cad2c4ca9e60de4c78722e50e3b243c9638170c6d34588267402ac6437f6  subscriber-17.json
+1a549c2abd05114c81ab30f838790f3f479beba03ba5640a8fdc5f1ac24487cd  types-17-5.txt
 ";
 
 fn released() -> BTreeMap<String, String> {

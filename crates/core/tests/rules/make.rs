@@ -108,6 +108,7 @@ pub(crate) fn step(text: &str) -> Step {
         is_scaffolding: marks.contains('^'),
         restores_at_once: marks.contains('*'),
         is_point_of_no_return: marks.contains('$'),
+        substeps: Vec::new(),
         stays_after_rollback: marks.contains('#'),
         part: marks.contains('&').then(|| Part::Tenants { template: "tpl".to_owned() }),
         job: marks.contains('@').then(|| name.to_owned()),

@@ -6,7 +6,7 @@ use super::lock_mode::LockMode;
 use super::logical::publisher::{Publisher, send_assertions};
 use super::schemas::shared_writes;
 use super::transaction::{Here, Run, Work};
-use super::{analyze, backfill, commits, one_by_one, preflight};
+use super::{analyze, backfill, commits, one_by_one, preflight, substeps};
 use crate::control::Control;
 use crate::decision::{self, Decision};
 use crate::error::Error;
@@ -43,6 +43,7 @@ async fn carry_out(run: &mut Run<'_>) -> Result<Measurement, Error> {
     match &job.action {
         Action::Nothing => one_transaction(run, &[]).await,
         Action::Statements { statements, transactional: true } => one_transaction(run, statements).await,
+        Action::Statements { statements, .. } if !job.substeps.is_empty() => substeps::run(run, statements).await,
         Action::Statements { statements, transactional: false } => one_by_one::run(run, statements).await,
         Action::Backfill(backfill) => backfill::run(run, backfill).await,
         Action::Assert { assertions } => {
@@ -93,7 +94,7 @@ impl Work for OneTransaction<'_> {
         let in_doubt = decision.undoes_unfinished_work(here.job);
         let published = self.publisher.map(|publisher| publisher.around(self.statements, in_doubt));
         let statements = published.as_deref().unwrap_or(self.statements);
-        if decision == Decision::Run && self.only_defines() && !self.may_write_shared(here) {
+        if decision == Decision::Run && only_define(self.statements) && !self.may_write_shared(here) {
             here.finish(0).await?;
             return here.run_and_commit(statements).await;
         }
@@ -103,14 +104,12 @@ impl Work for OneTransaction<'_> {
     }
 }
 
-impl OneTransaction<'_> {
-    /// True when the number of rows is known beforehand: none.
-    fn only_defines(&self) -> bool {
-        let defines = |statement: &String| {
-            LockMode::of(&[statement]) != Some(LockMode::RowExclusive) && can_be_sent_ahead(statement)
-        };
-        !self.statements.is_empty() && self.statements.iter().all(defines)
-    }
+/// True when the number of rows is known beforehand: none.
+pub(super) fn only_define(statements: &[String]) -> bool {
+    let defines = |statement: &String| {
+        LockMode::of(&[statement]) != Some(LockMode::RowExclusive) && can_be_sent_ahead(statement)
+    };
+    !statements.is_empty() && statements.iter().all(defines)
 }
 
 /// Returns the number of written rows.

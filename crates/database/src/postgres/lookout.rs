@@ -46,6 +46,12 @@ pub(super) async fn awaited_by(watcher: &Client, process: i32) -> Vec<LockHolder
     rows.iter().map(|row| holder(row).blocker).collect()
 }
 
+/// See [`IS_ANY_HELD`].
+pub(super) async fn is_any_held(place: &str, client: &Client, tables: &[String]) -> Result<bool, Error> {
+    let rows = client.query_typed(&format!("SELECT WHERE {IS_ANY_HELD}"), &[(&tables, Type::TEXT_ARRAY)]).await;
+    Ok(!rows.map_err(|error| meaning(place, "looking who holds the tables", &error))?.is_empty())
+}
+
 /// An automatic vacuum is asked to give way when it is still there at so many looks.
 const LOOKS_BEFORE_ASKING: u32 = 3;
 
@@ -66,11 +72,7 @@ impl<'a> TableHolders<'a> {
 
     async fn look(&self) -> Result<Vec<Row>, Error> {
         let failed = |error| meaning(self.place, "looking who holds the tables", &error);
-        let any = self
-            .client
-            .query_typed(&format!("SELECT WHERE {IS_ANY_HELD}"), &[(&self.targets, Type::TEXT_ARRAY)])
-            .await;
-        if any.map_err(failed)?.is_empty() {
+        if !is_any_held(self.place, self.client, self.targets).await? {
             return Ok(Vec::new());
         }
         self.client.query(SQL, &[&self.targets, &self.mode.conflicts()]).await.map_err(failed)

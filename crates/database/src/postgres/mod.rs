@@ -40,6 +40,7 @@ mod schemas;
 mod sizes;
 mod small_index;
 mod standbys;
+mod substeps;
 mod template;
 mod tenants;
 mod tls;

@@ -80,9 +80,9 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
 }
 
 /// Notes how far the step is, in one transaction with a message to subscribers.
-struct Note {
-    message: Vec<String>,
-    reached: Reached,
+pub(super) struct Note {
+    pub(super) message: Vec<String>,
+    pub(super) reached: Reached,
 }
 
 #[async_trait::async_trait]
@@ -153,7 +153,7 @@ fn refuses_transactions(sql: &str) -> bool {
 }
 
 /// Runs one statement until it had its locks. From the second attempt on, the one before may have left something.
-async fn run_one(run: &mut Run<'_>, sql: &str, in_doubt: bool) -> Result<(), Error> {
+pub(super) async fn run_one(run: &mut Run<'_>, sql: &str, in_doubt: bool) -> Result<(), Error> {
     let is_concurrent = is_concurrent(sql);
     if is_concurrent {
         // The short timeout would only throw the work of the build away again and again: it counts each wait for an old transaction.
@@ -231,7 +231,7 @@ async fn is_built(run: &Run<'_>, index: &ConcurrentIndex) -> Result<bool, Error>
 }
 
 /// A concurrent build waits for old transactions, and nobody waits behind it.
-fn is_concurrent(sql: &str) -> bool {
+pub(super) fn is_concurrent(sql: &str) -> bool {
     tokens(Engine::Postgres, sql).iter().any(|token| token.is_word("concurrently"))
 }
 

@@ -38,19 +38,26 @@ impl Work for Build<'_> {
     }
 
     async fn run(&self, mut here: &Here<'_>) -> Result<bool, Error> {
-        let tiny = here.transaction.query_typed_opt(IS_TINY, &[(&self.table, Type::TEXT)]).await;
-        if tiny.map_err(|error| here.meaning(IS_TINY, &error))?.is_none() || here.decide().await? != Decision::Run
-        {
+        if !is_tiny(here, self.table).await? || here.decide().await? != Decision::Run {
             return Ok(false);
         }
         here.finish(0).await?;
-        let statements = [
-            format!("SET LOCAL statement_timeout = {}", milliseconds(here.job.patience.lock_timeout)),
-            format!("LOCK TABLE ONLY {} IN SHARE MODE NOWAIT", self.table),
-            without_concurrently(self.sql),
-        ];
-        here.run_and_commit(&statements).await.map(|_| true)
+        here.run_and_commit(&statements(here, self.sql, self.table)).await.map(|_| true)
     }
+}
+
+pub(super) async fn is_tiny(here: &Here<'_>, table: &str) -> Result<bool, Error> {
+    let found = here.transaction.query_typed_opt(IS_TINY, &[(&table, Type::TEXT)]).await;
+    Ok(found.map_err(|error| here.meaning(IS_TINY, &error))?.is_some())
+}
+
+/// The statements that take the place of the concurrent build `sql`.
+pub(super) fn statements(here: &Here<'_>, sql: &str, table: &str) -> [String; 3] {
+    [
+        format!("SET LOCAL statement_timeout = {}", milliseconds(here.job.patience.lock_timeout)),
+        format!("LOCK TABLE ONLY {table} IN SHARE MODE NOWAIT"),
+        without_concurrently(sql),
+    ]
 }
 
 pub(super) fn without_concurrently(sql: &str) -> String {

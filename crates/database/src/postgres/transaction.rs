@@ -227,9 +227,18 @@ impl<'a> Run<'a> {
 
     /// Waits until nobody has been holding a target for long that cannot be held beside `mode`.
     pub(super) async fn wait_for_holders(&mut self, mode: Option<LockMode>) -> Result<(), Error> {
-        let Some(mode) = mode.filter(|_| !self.job.targets.is_empty()) else { return Ok(()) };
+        self.wait_for_holders_of(&self.job.targets, mode).await
+    }
+
+    /// As [`Run::wait_for_holders`], for some of the targets.
+    pub(super) async fn wait_for_holders_of(
+        &mut self,
+        tables: &[String],
+        mode: Option<LockMode>,
+    ) -> Result<(), Error> {
+        let Some(mode) = mode.filter(|_| !tables.is_empty()) else { return Ok(()) };
         let (place, job) = (self.server.place.as_str(), self.job);
-        let mut lookout = TableHolders::new(place, &self.client, &job.targets, mode);
+        let mut lookout = TableHolders::new(place, &self.client, tables, mode);
         holders::wait_out(&mut self.attempts, &job.patience, place, &job.step_name, &mut lookout).await.map(drop)
     }
 

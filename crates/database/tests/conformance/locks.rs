@@ -23,6 +23,7 @@ pub(crate) fn step(preconditions: Vec<Assertion>) -> Step {
         is_scaffolding: false,
         restores_at_once: false,
         is_point_of_no_return: false,
+        substeps: Vec::new(),
         stays_after_rollback: false,
         part: None,
         job: None,

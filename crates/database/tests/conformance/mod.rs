@@ -132,6 +132,7 @@ pub(crate) fn forward(version: u64, action: Action) -> Job {
         kind: Kind::Forward,
         targets: vec!["users".to_owned()],
         part: None,
+        substeps: Vec::new(),
         subscribers: Default::default(),
         scope: Default::default(),
         patience: patience(),

@@ -43,6 +43,7 @@ fn job(state: &State, entry: &Entry, kind: Kind, action: Action, fence: Fence) -
         step_name: step.name.clone(),
         kind,
         action,
+        substeps: if kind == Kind::Revert { step.substeps_of_revert() } else { step.substeps.clone() },
         targets: step.targets.clone(),
         part: step.part.clone(),
         subscribers: Subscribers::None,

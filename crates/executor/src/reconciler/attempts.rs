@@ -133,6 +133,7 @@ mod tests {
             action: Action::Nothing,
             targets: Vec::new(),
             part: None,
+            substeps: Vec::new(),
             subscribers: Default::default(),
             scope: Default::default(),
             patience: Default::default(),

@@ -47,7 +47,8 @@ impl Running {
         let control = Control { cancel: cancel.clone(), hold, parallelism };
         let shutdown = self.shutdown.clone();
         // The server looks at every file, which in a large schema takes longer than a short step.
-        let is_short = matches!(job.action, Action::Nothing | Action::Statements { transactional: true, .. });
+        let is_short = matches!(job.action, Action::Nothing | Action::Statements { transactional: true, .. })
+            || !job.substeps.is_empty();
         let measured = Some(&database).filter(|_| !(is_short && self.reads_scope_only()));
         let mut executing = std::pin::pin!(async {
             if let Some(rollback) = &rollback {

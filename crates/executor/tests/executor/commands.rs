@@ -119,6 +119,7 @@ pub(crate) fn step(name: &str, phase: Phase, forward: Action, revert: Option<Act
         is_scaffolding: false,
         restores_at_once: false,
         is_point_of_no_return: false,
+        substeps: Vec::new(),
         stays_after_rollback: false,
         part: None,
         job: None,

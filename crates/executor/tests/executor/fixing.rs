@@ -55,6 +55,7 @@ async fn execute_behind_the_clusters_back(cluster: &Cluster, index: usize) {
         kind: Kind::Forward,
         targets: vec![],
         part: None,
+        substeps: Vec::new(),
         subscribers: Default::default(),
         scope: Default::default(),
         patience: Patience::default(),

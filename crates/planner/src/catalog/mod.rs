@@ -54,6 +54,8 @@ pub struct Catalog {
     pub has_own_indexes: bool,
     /// True: the cluster is too old for a step that [stays after a rollback](lockstep_core::Step::stays_after_rollback).
     pub rollback_needs_reverts: bool,
+    /// True: short steps become [substeps](lockstep_core::substep) of one. Only for PostgreSQL.
+    pub merges_steps: bool,
     /// Tables that this change makes: empty, and nobody uses them yet.
     created: BTreeSet<String>,
     /// Columns that this change adds, with their tables: no client uses them yet.

@@ -14,8 +14,7 @@ pub(super) fn complete(steps: Vec<Draft>) -> Vec<Draft> {
     steps.skip_while(|step| step.is_housekeeping).for_each(|step| step.is_housekeeping = false);
     let_releases_overlap(&mut done);
     keep_needed_steps_first(&mut done);
-    done.iter_mut().for_each(|draft| shorten(&mut draft.step.name));
-    number_equal_names(&mut done);
+    settle_names(done.iter_mut().map(|draft| &mut draft.step));
     done
 }
 
@@ -130,7 +129,7 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
     is_alike && fit && !needs_new_view && !drops_key && one.job.is_none() && other.job.is_none()
 }
 
-/// The name of a step must fit into the command that approves it, with the number that [`number_equal_names`] may add.
+/// The name of a step must fit into the command that approves it, with the number that [`settle_names`] may add.
 const NAME_BYTES_MAX: usize = lockstep_core::change::NAME_BYTES_MAX - " (99999)".len();
 
 /// The approval reason of a merged step must fit in one line.
@@ -151,8 +150,14 @@ fn join_in_line(into: &mut String, separator: &str, more: &str, bytes_max: usize
     }
 }
 
+pub(super) fn add_to_name(name: &mut String, more: &str) {
+    join_in_line(name, ", ", more, NAME_BYTES_MAX - ", ".len() - AND_MORE.len());
+}
+
 /// Makes one step of two.
 pub(super) fn merge(before: &mut Draft, after: Draft) {
+    before.only_checks_nulls =
+        [&*before, &after].iter().all(|draft| draft.only_checks_nulls || draft.step.preconditions.is_empty());
     let Draft { step, impact, why, statements, approves, .. } = after;
     if approves.is_empty() || before.approves.is_empty() {
         before.approves.clear();
@@ -178,7 +183,7 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
     }
     into.can_follow_release &= step.can_follow_release;
     if !keeps_name {
-        join_in_line(&mut into.name, ", ", &step.name, NAME_BYTES_MAX - ", ".len() - AND_MORE.len());
+        add_to_name(&mut into.name, &step.name);
     }
     add_missing(&mut into.preconditions, step.preconditions);
     before.add_targets(&step.targets);
@@ -224,10 +229,11 @@ fn shorten(name: &mut String) {
     }
 }
 
-/// The steps of a change need distinct names.
-fn number_equal_names(steps: &mut [Draft]) {
+/// The steps of a change need short and distinct names.
+pub(super) fn settle_names<'a>(steps: impl IntoIterator<Item = &'a mut Step>) {
     let (mut taken, mut last_numbers) = (BTreeSet::new(), BTreeMap::new());
-    for Draft { step, .. } in steps {
+    for step in steps {
+        shorten(&mut step.name);
         let plain = step.name.clone();
         let number = last_numbers.entry(plain.clone()).or_insert(1);
         while !taken.insert(step.name.clone()) {

@@ -1,5 +1,6 @@
 //! One way to run the statements: its steps in order, and what there is to say of them.
 
+use super::fleet::Place;
 use super::graph::Graph;
 use super::{Explained, Gap, Note, Target, explain, new_keys, shared_code, shared_columns};
 use crate::catalog::Catalog;
@@ -15,6 +16,7 @@ use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
 pub(super) struct Candidate {
     pub(super) steps: Vec<Step>,
     pub(super) notes: Vec<Note>,
+    pub(super) places: Vec<Place>,
     pub(super) statements: Vec<Explained>,
     pub(super) footprint: Option<Footprint>,
     pub(super) gaps: Vec<Gap>,
@@ -69,9 +71,10 @@ impl Candidate {
             steps.push(nothing.why("The database is as the statements want it."));
             lines.push(vec![written.first().map_or(Line::from(1), |statement| statement.line.clone())]);
         }
+        let places = steps.iter().map(Place::of).collect();
         let (steps, notes): (Vec<_>, Vec<_>) = steps.into_iter().zip(lines).map(with_note).unzip();
         let gaps = Vec::from_iter(first_gap(&steps, &notes));
-        Self { steps, notes, statements, footprint, gaps, catalog: after }
+        Self { steps, notes, places, statements, footprint, gaps, catalog: after }
     }
 }
 

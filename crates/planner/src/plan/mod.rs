@@ -10,6 +10,7 @@ mod data_hazards;
 mod drafting;
 mod exchanged_keys;
 mod explain;
+mod fleet;
 mod graph;
 mod insert_runs;
 mod narrowed_view;
@@ -321,11 +322,12 @@ pub(crate) fn plan_script(
 
     let chosen =
         overlap::search(target, &written, catalog).map_err(|refusals| Error::refused(target, file, refusals))?;
-    let Candidate { steps, notes, statements, footprint, gaps, catalog: after } = chosen;
+    let Candidate { steps, notes, places, statements, footprint, gaps, catalog: after } = chosen;
     let subscriber_sql = match target.engine {
         Engine::Postgres => SubscriberSql::of(&steps, &statements, catalog, &after),
         _ => None,
     };
+    let (steps, notes) = if catalog.merges_steps { fleet::merge(steps, notes, &places) } else { (steps, notes) };
     *catalog = after;
     let change = Spec { footprint, ..Spec::new(name, target.engine, steps) };
     let mut left_out = left_out.clone();

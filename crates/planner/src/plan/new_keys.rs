@@ -27,7 +27,7 @@ pub(super) fn warn(engine: Engine, drafted: &mut Drafted<'_>, before: &Catalog, 
 /// columns are new.
 pub(super) fn excuse(engine: Engine, drafted: &mut Drafted<'_>, after: &Catalog) {
     for at in 0..drafted.len() {
-        for NewKey { hazard, table, columns } in std::mem::take(&mut drafted[at].1.new_keys) {
+        for NewKey { hazard, table, columns, checks } in std::mem::take(&mut drafted[at].1.new_keys) {
             let Some(known) = after.schema.tables.get(&table) else { continue };
             let stays_null = |name: &String| {
                 let is_new =
@@ -45,6 +45,10 @@ pub(super) fn excuse(engine: Engine, drafted: &mut Drafted<'_>, after: &Catalog)
                 continue;
             }
 
+            for draft in &mut drafted[at].1.steps {
+                let own = &draft.step.preconditions;
+                draft.only_checks_nulls |= !own.is_empty() && own.iter().all(|check| checks.contains(check));
+            }
             let is_on_them = |(_, key): &(&String, &Constraint)| key.columns == columns;
             let notes = known.constraints.iter().filter(is_on_them);
             let notes = notes

@@ -6,6 +6,7 @@ use crate::v1::action::Kind;
 use crate::v1::backfill_action::Write;
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, Prediction, RowWrite, Step};
+use lockstep_core::substep::Substep;
 use lockstep_core::tenant_schema::Part;
 
 same_variants!(v1::Engine, Engine, Sqlite, Postgres, Mariadb, Mysql);
@@ -52,10 +53,23 @@ impl From<Step> for v1::Step {
             is_housekeeping: step.is_housekeeping,
             is_heavy: step.is_heavy,
             job: step.job,
+            substeps: step.substeps.into_iter().map(Into::into).collect(),
             part: step.part.map(|part| v1::Part { template: part.template().unwrap_or_default().to_owned() }),
             approval_reason: step.approval_reason,
             prediction: step.prediction.map(Into::into),
         }
+    }
+}
+
+impl From<Substep> for v1::Substep {
+    fn from(Substep { forward, revert, targets }: Substep) -> Self {
+        Self { forward, revert, targets }
+    }
+}
+
+impl From<v1::Substep> for Substep {
+    fn from(v1::Substep { forward, revert, targets }: v1::Substep) -> Self {
+        Self { forward, revert, targets }
     }
 }
 
@@ -91,6 +105,7 @@ impl TryFrom<v1::Step> for Step {
             is_housekeeping: step.is_housekeeping,
             is_heavy: step.is_heavy,
             job: step.job,
+            substeps: step.substeps.into_iter().map(Into::into).collect(),
             part: step.part.map(
                 |v1::Part { template }| {
                     if template.is_empty() { Part::Shared } else { Part::Tenants { template } }

@@ -53,6 +53,8 @@ impl Host for Remote<'_> {
             id: status.cluster_id,
             format: status.format.map_or(OLDEST_FORMAT, |format| format.current),
             engine: status.engine,
+            node_count: status.members.len(),
+            has_subscribers: status.members.iter().any(|member| member.node.subscriber.is_some()),
             has_own_indexes: status.members.iter().any(|member| !member.node.own_indexes.is_empty()),
             warnings: status.warnings,
             changes,

@@ -2,14 +2,15 @@
 
 use crate::error::Error;
 use crate::postgres::connect::{Server, meaning};
+use crate::postgres::pipeline;
 use crate::statement::quote;
 use lockstep_core::Engine;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::Action;
 use lockstep_sql::token::{Token, tokens};
 use std::collections::BTreeMap;
-use tokio_postgres::Client;
 use tokio_postgres::types::{ToSql, Type};
+use tokio_postgres::{Client, Row};
 
 const COLUMNS_MAX: i64 = 1_600;
 
@@ -43,15 +44,10 @@ pub(super) async fn full_tables(
     for (table, columns) in statements.iter().filter_map(|sql| added_columns(sql)) {
         added.entry(table).or_default().extend(columns);
     }
+    let looks = Vec::from_iter(added.iter().map(|(table, columns)| full_table(client, table, columns)));
+    let found = pipeline::all(looks).await.map_err(|error| meaning(&server.place, "counting columns", &error))?;
     let mut obstacles = Vec::new();
-    for (table, columns) in &added {
-        let values: [(&(dyn ToSql + Sync), Type); 3] =
-            [(table, Type::TEXT), (columns, Type::TEXT_ARRAY), (&COLUMNS_MAX, Type::INT8)];
-        let failed = |error| meaning(&server.place, "counting columns", &error);
-        if client.query_typed(MAY_BE_FULL, &values).await.map_err(failed)?.is_empty() {
-            continue;
-        }
-        let Some(full) = client.query_typed_opt(FULL_TABLES, &values).await.map_err(failed)? else { continue };
+    for full in found.into_iter().flatten() {
         let (name, used, dropped, added): (&str, i64, i64, i64) =
             (full.get("name"), full.get("used"), full.get("dropped"), full.get("added"));
         let remedy = if used - dropped + added > COLUMNS_MAX {
@@ -68,6 +64,19 @@ pub(super) async fn full_tables(
         });
     }
     Ok(obstacles)
+}
+
+async fn full_table(
+    client: &Client,
+    table: &str,
+    columns: &[String],
+) -> Result<Option<Row>, tokio_postgres::Error> {
+    let values: [(&(dyn ToSql + Sync), Type); 3] =
+        [(&table, Type::TEXT), (&columns, Type::TEXT_ARRAY), (&COLUMNS_MAX, Type::INT8)];
+    if client.query_typed(MAY_BE_FULL, &values).await?.is_empty() {
+        return Ok(None);
+    }
+    client.query_typed_opt(FULL_TABLES, &values).await
 }
 
 /// The quoted table of an `ALTER TABLE` that adds columns, and their names.

@@ -1,7 +1,7 @@
 //! ADD COLUMN: what changes the catalog only is done at once; everything else is split off.
 
 use crate::catalog::column::generated_clause;
-use crate::draft::{Draft, Impact, Sql, switch};
+use crate::draft::{Draft, Drafts, Impact, Sql, switch};
 use crate::name::{joined, quote};
 use crate::rules::postgres::column::{
     self, Identity, NewColumn, Numbering, fill, move_sequence, not_null, time_zone,
@@ -47,11 +47,14 @@ pub(crate) fn plan(
     note(rule, found, &NewColumn { constraints: Vec::new(), ..new.clone() })?;
     rule.catalog.create_column(&found.name.key(), &new.name);
     let as_written = cost(rule, found, &new);
+    let mut new_keys = Vec::new();
     for constraint in &new.constraints {
         let now = TableInfo { is_new: false, ..rule.found(found.name.clone())? };
-        steps.extend(add_constraint::plan(rule, &now, constraint)?.steps);
+        let added = add_constraint::plan(rule, &now, constraint)?;
+        steps.extend(added.steps);
+        new_keys.extend(added.new_keys);
     }
-    Ok(on(found, steps)
+    Ok(Drafts { new_keys, ..on(found, steps) }
         .instead_of(as_written)
         .with_hazard(hazard!(PreparedSelectAll { table: found }))
         .with_hazards(follows)
