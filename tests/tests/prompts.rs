@@ -64,6 +64,7 @@ async fn a_release_follows_the_answers() {
 async fn a_release_that_no_node_has_seen_must_be_confirmed_as_stopped() {
     let shop = Shop::new(Engine::Postgres, &["eu"]).await;
     shop.init(&["--release", "1", "--user", "shop_app"], 0, "");
+    shop.run("connection ignore --user postgres --reason setup", 0, "");
     shop.write("migrations/0001_email.sql", "ALTER TABLE users RENAME COLUMN mail TO email;");
     converse(&shop, "release prepare 2", &[("prepare shop 2? [y/N]", "y")], 0).await;
     shop.run("release deployed 2", 0, "");
@@ -71,6 +72,7 @@ async fn a_release_that_no_node_has_seen_must_be_confirmed_as_stopped() {
     let finish = "release finish 2 --now --reason done";
     shop.run(finish, 0, "waiting will not help");
     shop.run("release check 1", 0, "");
-    converse(&shop, finish, &[("has shop 1 stopped everywhere? [y/N]", "y")], 0).await;
+    let said = converse(&shop, finish, &[("has shop 1 stopped everywhere? [y/N]", "y")], 0).await;
+    assert!(said.contains("all its changes have settled"), "{said}");
     shop.run("release check 1", 4, "");
 }
