@@ -5,7 +5,7 @@ use super::operation::waits_for_clients;
 use super::{Redefinition, arrange};
 use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
-use crate::draft::{Drafted, Drafts};
+use crate::draft::{Draft, Drafted, Drafts, Finish};
 use crate::name::{bare, first_word, has_word, is_same};
 use crate::rules::placeholder;
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
@@ -39,6 +39,8 @@ pub(super) fn warn(engine: Engine, drafted: &mut Drafted<'_>, before: &Catalog, 
             statements: statements.map(|(statement, drafts)| (*statement, drafts)).collect(),
         };
         old.columns.iter().for_each(|column| shared.compare_column(column, new));
+        let is_added = |column: &&Column| old.columns.iter().all(|own| !is_same(engine, &own.name, &column.name));
+        new.columns.iter().filter(is_added).for_each(|column| shared.check_added_column(column));
         shared.compare_triggers(old, new);
     }
 }
@@ -109,6 +111,24 @@ impl SharedTable<'_> {
                 hazard!(DefinitionShared { what: format!("the collation of {column}") }),
                 |sql, _| names_it(sql),
             );
+        }
+    }
+
+    /// A required column keeps its default for the old release, even if a later statement makes the column optional.
+    fn check_added_column(&mut self, new: &Column) {
+        let engine = self.engine;
+        let drops_default = |draft: &Draft| match &draft.finish {
+            Some(Finish::NoDefault { column, is_nullable: false, .. } | Finish::Placeholder { column, .. }) => {
+                is_same(engine, column, &new.name)
+            }
+            _ => false,
+        };
+        if expects_null(engine, new) {
+            let hazard = hazard!(DefaultStays {
+                column: format!("{}.{}", self.table, new.name),
+                default: "its first default"
+            });
+            self.warn(&new.name, hazard, |_, drafts| drafts.steps.iter().any(drops_default));
         }
     }
 
@@ -190,9 +210,12 @@ fn changed_default(engine: Engine, old: &Column, new: &Column) -> Option<[String
 
 /// The old default, if the new release expects NULL in its place.
 fn dropped_default<'a>(engine: Engine, old: &'a Column, new: &Column) -> Option<&'a String> {
-    let is_value = |default: &&String| normalized(engine, default) != "null";
-    let expects_null = new.nullable && new.default.as_ref().filter(is_value).is_none();
-    old.default.as_ref().filter(is_value).filter(|_| expects_null)
+    old.default.as_ref().filter(|default| normalized(engine, default) != "null" && expects_null(engine, new))
+}
+
+/// True when a row that omits the column gets NULL.
+fn expects_null(engine: Engine, column: &Column) -> bool {
+    column.nullable && column.default.as_ref().is_none_or(|default| normalized(engine, default) == "null")
 }
 
 /// Gives the written and the printed form of a default one spelling.
