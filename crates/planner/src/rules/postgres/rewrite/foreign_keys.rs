@@ -14,18 +14,21 @@ use lockstep_sql::postgres::{self as sql, ObjectKind, TableAction, quote_if_need
 use lockstep_sql::token::Reader;
 
 /// For a DROP TABLE of an upgrade: drops the foreign keys that would make the new release's deletes fail, since that release does not
-/// know the table. A table that a statement alters may have other keys by then, and keeps them.
+/// know the table. A table that may have other keys by then keeps them.
 pub(super) fn key_drops(statement: &Statement, all: &[Statement], catalog: &Catalog) -> Vec<Statement> {
     let Some(sql::Statement::DropObjects(drop)) = statement.parsed() else { return Vec::new() };
     if drop.kind != ObjectKind::Table || !statement.is_of_upgrade() || !statement.directives.is_empty() {
         return Vec::new();
     }
     let dropped = Vec::from_iter(drop.objects.iter().map(|table| Name::of(&table.name)));
-    let is_altered =
-        |table: &Name| all.iter().filter_map(alter_table).any(|alter| Name::of(&alter.table) == *table);
+    let may_have_other_keys = |table: &Name| {
+        let own = all.iter().filter_map(alter_table).filter(|alter| Name::of(&alter.table) == *table);
+        own.flat_map(|alter| &alter.actions)
+            .any(|action| !matches!(action, TableAction::AddColumn { .. } | TableAction::AlterColumn { .. }))
+    };
 
     let mut drops = Vec::new();
-    for table in dropped.iter().filter(|table| !is_altered(table)) {
+    for table in dropped.iter().filter(|table| !may_have_other_keys(table)) {
         let known = catalog.schema.tables.get(&table.key()).filter(|known| !known.is_partition());
         for (name, constraint) in known.into_iter().flat_map(|known| &known.constraints) {
             let key = KeyOutline::of(Engine::Postgres, constraint);
