@@ -51,7 +51,7 @@ pub(super) async fn is_tiny(here: &Here<'_>, table: &str) -> Result<bool, Error>
     Ok(found.map_err(|error| here.meaning(IS_TINY, &error))?.is_some())
 }
 
-/// The statements that take the place of the concurrent build `sql`.
+/// The statements that replace the concurrent build `sql`.
 pub(super) fn statements(here: &Here<'_>, sql: &str, table: &str) -> [String; 3] {
     [
         format!("SET LOCAL statement_timeout = {}", milliseconds(here.job.patience.lock_timeout)),

@@ -1,5 +1,5 @@
 //! Executes a [merged step](lockstep_core::substep). Each substep commits together with its note in the ledger, so a restart repeats
-//! nothing, and a revert touches only objects that the step has made.
+//! nothing, and a revert skips the substeps that have not begun.
 
 use super::execute::{only_define, run_all};
 use super::lock_mode::LockMode;
