@@ -199,8 +199,12 @@ impl Desk {
     ///
     /// As [`Desk::apply`].
     pub async fn roll_back(&self, name: &str) -> Result<()> {
-        let rollback =
-            Command::RollbackChange { change: name.to_owned(), reason: "to come back".to_owned(), force: false };
+        let rollback = Command::RollbackChange {
+            change: name.to_owned(),
+            reason: "to come back".to_owned(),
+            force: false,
+            drops_data: [].into(),
+        };
         self.log.apply(ActorRole::Operator, rollback)?;
         self.wait(name, Status::RolledBack).await
     }

@@ -255,7 +255,15 @@ impl ChangeService for Changes {
         request: Request<v1::RollbackChangeRequest>,
     ) -> Result<Response<v1::RollbackChangeResponse>, Status> {
         let command = |m: v1::RollbackChangeRequest| {
-            (m.request_id, Command::RollbackChange { change: m.name, reason: m.reason, force: m.force })
+            (
+                m.request_id,
+                Command::RollbackChange {
+                    change: m.name,
+                    reason: m.reason,
+                    force: m.force,
+                    drops_data: [].into(),
+                },
+            )
         };
         let (revision, unchanged) = self.order(request, command).await?;
         Ok(Response::new(v1::RollbackChangeResponse { revision, unchanged }))

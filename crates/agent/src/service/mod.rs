@@ -27,6 +27,7 @@ mod rehearsed;
 mod release;
 mod revocation;
 mod rights;
+mod rollback;
 mod schema_dump;
 pub(crate) mod server;
 mod session;
@@ -266,8 +267,12 @@ impl Context {
     }
 
     /// Proposes a command; when this returns, it took effect, which this agent's own state may not show yet.
-    async fn commit(&self, request_id: String, caller: Caller, command: Command) -> Result<Committed, Status> {
+    async fn commit(&self, request_id: String, caller: Caller, mut command: Command) -> Result<Committed, Status> {
         let request = Some(request(request_id)?);
+        if let Command::RollbackChange { change, drops_data, .. } = &mut command {
+            self.read().await?;
+            *drops_data = self.consensus.with_state(|state| rollback::steps_that_drop_data(state, change));
+        }
         let proposed =
             self.consensus.propose(Proposal { request, actor: caller.actor, proof: caller.proof, command }).await;
         let committed = proposed.map_err(|error| failure::status_of(&error))?;

@@ -225,7 +225,12 @@ fn reverted(state: &State) -> impl Iterator<Item = Warning> + '_ {
 
 fn after_failed_rollback(name: &str) -> Advice {
     let (retry, resume) = (RemedyKind::RetryChange.of(name), RemedyKind::ResumeChange.of(name));
-    advice!("fix what stopped the rollback, then: ", retry, "; or keep the change: ", resume)
+    advice!(
+        "fix what stopped the rollback, then: ",
+        retry,
+        "; or keep the change, without any data that the rollback has dropped: ",
+        resume
+    )
 }
 
 /// Nodes with objects that block the changes that use them.

@@ -147,7 +147,12 @@ pub(crate) fn rolling_back() -> State {
     apply(&mut state, Command::ReportExecuted { node: NODE, version: Version(1), execution });
     apply(
         &mut state,
-        Command::RollbackChange { change: "0001".to_owned(), reason: "no".to_owned(), force: false },
+        Command::RollbackChange {
+            change: "0001".to_owned(),
+            reason: "no".to_owned(),
+            force: false,
+            drops_data: [].into(),
+        },
     );
     apply(
         &mut state,

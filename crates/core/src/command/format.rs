@@ -33,6 +33,9 @@ pub const STAYING_STEPS_FORMAT: u32 = 17;
 /// The first format that has [`crate::Step::substeps`].
 pub const MERGED_STEPS_FORMAT: u32 = 17;
 
+/// The first format in which a rollback that drops data only goes forward.
+pub const FORWARD_ROLLBACKS_FORMAT: u32 = 17;
+
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
 
@@ -89,6 +92,7 @@ impl Command {
             {
                 17
             }
+            Self::RollbackChange { drops_data, .. } if !drops_data.is_empty() => FORWARD_ROLLBACKS_FORMAT,
             Self::ReportPromoted { .. } => 15,
             Self::Subscribe { occasions, .. } if occasions.contains(&Occasion::Parked) => FLEETS_FORMAT,
             Self::ExtendBaseline { .. }

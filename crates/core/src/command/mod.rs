@@ -27,7 +27,8 @@ mod upgrade;
 pub(crate) use breach::judge_canary;
 pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired};
 pub use format::{
-    FLEETS_FORMAT, FORMAT, LARGE_FLEETS_FORMAT, MERGED_STEPS_FORMAT, OLDEST_FORMAT, STAYING_STEPS_FORMAT,
+    FLEETS_FORMAT, FORMAT, FORWARD_ROLLBACKS_FORMAT, LARGE_FLEETS_FORMAT, MERGED_STEPS_FORMAT, OLDEST_FORMAT,
+    STAYING_STEPS_FORMAT,
 };
 pub(crate) use recover::note_proved;
 
@@ -417,6 +418,10 @@ pub enum Command {
         /// Also if other changes are built on top of it, or some of its steps have no revert: those stay. Takes an administrator.
         #[serde(default, skip_serializing_if = "crate::change::is_false")]
         force: bool,
+        /// The names of the steps whose reverts drop stored data. Undoing one only goes forward, because reverting that would
+        /// bring the table or column back empty. The agent fills this in. Needs format 17.
+        #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+        drops_data: BTreeSet<String>,
     },
     /// An operator retries what failed: at once if it is in flight, as versions of their own if it is over.
     RetryChange {
@@ -739,8 +744,8 @@ impl Command {
             Self::ReleaseChange { change, hold } => hold::release(state, context, change, hold),
             Self::CancelChange { change, reason } => change::cancel(state, context, change, reason),
             Self::AcceptChange { change, reason } => accept_step::accept(state, context, change, reason),
-            Self::RollbackChange { change, reason, force } => {
-                rollback::rollback(state, context, change, reason, *force)
+            Self::RollbackChange { change, reason, force, drops_data } => {
+                rollback::rollback(state, context, change, reason, *force, drops_data)
             }
             Self::RetryChange { change } => retry::retry(state, context, change),
             Self::RecordJob { job, node, version } => job::record(state, context, job, node, *version),

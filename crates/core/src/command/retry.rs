@@ -13,7 +13,7 @@ use crate::message::{Action, Ending, Refusal, Situation};
 use crate::node;
 use crate::state::{Context, State};
 use crate::step::{self, Step};
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 pub(super) fn retry(state: &mut State, context: &mut Context<'_>, name: &str) -> Result<Reply, Refusal> {
     let action = Action::Retry { change: name.to_owned() };
@@ -75,11 +75,15 @@ fn steps_again(state: &State, id: ChangeId, name: &str) -> Result<Vec<StepRecord
     if change.status(false) == Status::Settled {
         return Ok(Vec::new());
     }
-    let left_to_undo: BTreeSet<_> = change.left_to_undo().map(|record| record.rollback_of).collect();
+    let left_to_undo: BTreeMap<_, _> =
+        change.left_to_undo().map(|record| (record.rollback_of, &record.step)).collect();
     if !left_to_undo.is_empty() {
-        let mut steps = reverting_steps(state, id, false)?.steps;
-        steps.retain(|record| left_to_undo.contains(&record.rollback_of));
-        return Ok(steps);
+        // A step that had no revert has none in its next try either.
+        let again = |mut record: StepRecord| {
+            record.step.revert.clone_from(&left_to_undo.get(&record.rollback_of)?.revert);
+            Some(record)
+        };
+        return Ok(reverting_steps(state, id, false)?.steps.into_iter().filter_map(again).collect());
     }
     steps_forward(state, id, name)
 }

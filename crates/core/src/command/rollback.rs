@@ -11,6 +11,7 @@ use crate::ids::{ChangeId, Version};
 use crate::message::{Action, Ending, Objection, Refusal, Situation, Verb};
 use crate::state::{Context, State, require_reason};
 use crate::step::{self, ClientRequirement, Phase, Step};
+use std::collections::BTreeSet;
 
 pub(super) fn rollback(
     state: &mut State,
@@ -18,6 +19,7 @@ pub(super) fn rollback(
     name: &str,
     reason: &str,
     force: bool,
+    drops_data: &BTreeSet<String>,
 ) -> Result<Reply, Refusal> {
     let action = Action::RollBack { change: name.to_owned(), force };
     context.require(if force { Role::Admin } else { Role::Operator }, &action)?;
@@ -27,7 +29,13 @@ pub(super) fn rollback(
     if let Some(done) = undone_already(state, id) {
         return Ok(done);
     }
-    let Undoing { steps, overridden } = reverting_steps(state, id, force)?;
+    let Undoing { mut steps, overridden } = reverting_steps(state, id, force)?;
+    for record in &mut steps {
+        let undone = record.rollback_of.map(|index| &state.changes[&id].steps[index].step);
+        if undone.is_some_and(|undone| drops_data.contains(&undone.name)) {
+            record.step.revert = None;
+        }
+    }
     stop(state, context, id, reason)?;
     state.add_steps(id, steps.into_iter().map(|record| StepRecord { is_ordered: true, ..record }).collect());
     context.record(state, action, reason, overridden);
@@ -184,8 +192,7 @@ impl Step {
             name: format!("{verb} {}", self.name),
             phase: self.phase,
             forward,
-            // Reverting it would bring back the tables and columns of a whole release, but empty.
-            revert: self.substeps.is_empty().then_some(revert),
+            revert: Some(revert),
             preconditions: Vec::new(),
             targets: self.targets.clone(),
             requires: ClientRequirement::Nothing,

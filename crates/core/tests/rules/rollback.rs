@@ -175,6 +175,26 @@ fn a_rollback_can_be_cancelled_and_failed_and_tried_again() {
 }
 
 #[test]
+fn a_rollback_that_drops_data_only_goes_forward_also_in_its_second_try() {
+    check(
+        r#"
+        cluster 2                      | shard-1 v0, shard-2 v0
+        submit users expand            | ok; v1 -> preparing
+        pass v1                        | ok; v1 -> settling; clients are told v1; v1 -> settled
+        rollback users dropping expand | ok; v2 -> preparing
+        cancel users                   | ok; v2 -> reverting; v2 -> reverted
+        retry users                    | ok; v3 -> preparing
+        all ready v3                   | ok; v3 -> executing
+        executed shard-1 v3            | ok
+        failed shard-2 v3              | ok
+        cancel users                   | no: cannot cancel change users: its step in flight has no revert: once it has settled, lockstep change pause users --reason ... stops the rest; if it cannot be executed: lockstep change accept users --reason ...
+        executed shard-2 v3            | ok; v3 -> settling; clients are told v3; v3 -> settled
+        status users                   | rolled_back: expand rolled_back v1, undo expand reverted v2, undo expand settled v3
+        "#,
+    );
+}
+
+#[test]
 fn a_client_that_needs_the_change_holds_its_rollback() {
     check(
         r#"

@@ -503,7 +503,8 @@ impl World {
             "rollback" => {
                 let force = words.flag("force");
                 let role = if force { Role::Admin } else { Role::Operator };
-                return (role, Command::RollbackChange { change, reason, force });
+                let drops_data = words.after("dropping").into_iter().map(str::to_owned).collect();
+                return (role, Command::RollbackChange { change, reason, force, drops_data });
             }
             other => panic!("no event is called {other}"),
         };

@@ -176,7 +176,12 @@ async fn half_a_step_of_a_rollback_is_finished_before_it_is_reverted() {
     cluster.settled(1).await;
     let before = cluster.schema(0).await;
     cluster.swallow(|report| matches!(report, Command::ReportExecuteFailed { .. }));
-    cluster.apply(Command::RollbackChange { change: "tables".into(), reason: "no".into(), force: false });
+    cluster.apply(Command::RollbackChange {
+        change: "tables".into(),
+        reason: "no".into(),
+        force: false,
+        drops_data: [].into(),
+    });
     cluster.swallowed().await;
     cluster.stop(0).await;
     cluster.sql(0, "DELETE FROM users WHERE id = 1").await;
@@ -198,7 +203,12 @@ async fn a_cancelled_rollback_whose_first_statement_never_arrived_does_not_run()
     );
     cluster.settled(1).await;
     cluster.swallow(|report| matches!(report, Command::ReportExecuteFailed { .. }));
-    cluster.apply(Command::RollbackChange { change: "users".into(), reason: "no".into(), force: false });
+    cluster.apply(Command::RollbackChange {
+        change: "users".into(),
+        reason: "no".into(),
+        force: false,
+        drops_data: [].into(),
+    });
     cluster.swallowed().await;
     cluster.stop(0).await;
     // What the ledger of MariaDB says when the connection is lost at that moment.

@@ -21,7 +21,16 @@ async fn apply(cluster: &Cluster, table: &str, name: &str, [forward, revert]: [&
 }
 
 async fn roll_back(cluster: &Cluster, name: &str) {
-    settle(cluster, Command::RollbackChange { change: name.into(), reason: "test".into(), force: false }).await;
+    settle(
+        cluster,
+        Command::RollbackChange {
+            change: name.into(),
+            reason: "test".into(),
+            force: false,
+            drops_data: [].into(),
+        },
+    )
+    .await;
 }
 
 /// Adds a database in which two users have these names, and returns their number after it has caught up.

@@ -249,8 +249,12 @@ impl Cluster {
                 self.settle("three", 3, both);
             }
             "rolling back" => {
-                let rollback =
-                    Command::RollbackChange { change: "one".into(), reason: "test".into(), force: false };
+                let rollback = Command::RollbackChange {
+                    change: "one".into(),
+                    reason: "test".into(),
+                    force: false,
+                    drops_data: [].into(),
+                };
                 apply(&mut self.state, rollback).unwrap();
                 self.confirm(2, both);
             }

@@ -82,7 +82,12 @@ async fn rollback_of_a_settled_change_restores_the_schema() {
     let before = cluster.schema(0).await;
     cluster.submit("email", vec![leave_a_trace("email")]);
     cluster.settled(1).await;
-    let rollback = Command::RollbackChange { change: "email".to_owned(), reason: "test".to_owned(), force: false };
+    let rollback = Command::RollbackChange {
+        change: "email".to_owned(),
+        reason: "test".to_owned(),
+        force: false,
+        drops_data: [].into(),
+    };
     cluster.log.change(|state| crate::commands::apply(state, rollback)).unwrap();
     cluster.settled(2).await;
     for index in 0..2 {

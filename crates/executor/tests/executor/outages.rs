@@ -103,7 +103,12 @@ async fn a_rollback_outlasts_any_outage() {
     let cluster = node().await;
     cluster.submit("long", vec![leave_a_trace("long")]);
     cluster.settled(1).await;
-    let rollback = Command::RollbackChange { change: "long".into(), reason: "no".into(), force: false };
+    let rollback = Command::RollbackChange {
+        change: "long".into(),
+        reason: "no".into(),
+        force: false,
+        drops_data: [].into(),
+    };
     // Its deadline is whole afterwards.
     let then_busy = || wires(&cluster).fates.lock().unwrap().push_back(Fate::BusyAfter(Duration::ZERO));
     outage(&cluster, || cluster.apply(rollback), then_busy, 20 * MINUTE).await;

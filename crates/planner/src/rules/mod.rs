@@ -13,7 +13,7 @@ mod refill;
 pub(crate) mod repair;
 pub(crate) mod rewrite;
 mod rule;
-mod sqlite;
+pub(crate) mod sqlite;
 pub(crate) mod strategy;
 mod triggers;
 pub(crate) mod usage;

@@ -68,11 +68,11 @@ sentences! {
     RetryChange { name }: "lockstep change retry {name} runs it again";
     RetryOrKeep { name }:
         "the rollback failed: lockstep change retry {name} tries it again; lockstep change resume {name} keeps \
-         the change";
+         the change, but any table or column that the rollback has dropped comes back empty";
     RetryRest { name }: "lockstep change retry {name} runs what is left";
     RollBackSettled { name }: "lockstep change rollback {name} --reason ... reverts the settled steps";
     RollbackFailed { name, reason }:
-        "the rollback of {name} failed{reason}, and the change is still in effect: lockstep change show \
+        "the rollback of {name} failed{reason}, and the change is still in effect, wholly or in part: lockstep change show \
          {name}";
     ShowBlockers { name }: "hint: lockstep change show {name} says whom it waits for";
     ShowChangeInChat { change }: "hint: lockstep change show {change}";

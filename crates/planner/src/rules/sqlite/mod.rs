@@ -17,7 +17,9 @@ pub(super) mod rewrite;
 mod table;
 mod touched;
 
+pub(crate) use table::definition::column_of;
 pub(super) use table::definition::placeholder;
+pub(crate) use table::rebuild_script::new_table;
 
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
