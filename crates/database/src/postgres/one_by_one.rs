@@ -62,11 +62,8 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
                     Reached { cursor: (position > 0).then(|| position.to_string()), ..Reached::default() };
                 run.write(&Note { message: message.clone(), reached }).await?;
             }
-            run_one(run, statement, in_doubt).await?;
-            run.write(&Note { message, reached }).await?;
-            if let Some(index) = doubt::concurrent_index(statement) {
-                analyze::index(run, &index).await;
-            }
+            let untouched = Reached { cursor: Some(position.to_string()), ..Reached::default() };
+            run_and_note(run, statement, in_doubt, untouched, Note { message, reached }).await?;
         } else {
             let alone = vec![statement.clone()];
             // The message commits with the note, so a restart alone puts no subscriber in doubt.
@@ -152,8 +149,45 @@ fn refuses_transactions(sql: &str) -> bool {
         || BEGINNINGS.iter().any(|words| statement::begins(&tokens, words))
 }
 
+/// Runs a statement outside a transaction, and notes that it is `done`.
+///
+/// If an index cannot be built because its name is taken, the ledger goes back to `untouched`. A revert would otherwise drop the
+/// older index of that name.
+pub(super) async fn run_and_note(
+    run: &mut Run<'_>,
+    sql: &str,
+    in_doubt: bool,
+    untouched: Reached,
+    done: Note,
+) -> Result<(), Error> {
+    let index = doubt::concurrent_index(sql);
+    let result = run_one(run, sql, in_doubt).await;
+    run.attempts.next_transaction();
+    if let (Err(Error::Statement { .. }), Some(index)) = (&result, &index)
+        && is_name_taken(run, index).await?
+    {
+        run.write(&Confirm { state: State::Claimed, reached: untouched }).await?;
+    }
+    result?;
+
+    run.write(&done).await?;
+    if let Some(index) = index {
+        analyze::index(run, &index).await;
+    }
+    Ok(())
+}
+
+/// True when a relation has the name of the index, and is not the invalid leftover of a build.
+async fn is_name_taken(run: &Run<'_>, index: &ConcurrentIndex) -> Result<bool, Error> {
+    let sql = "SELECT FROM pg_class c JOIN pg_class t ON t.relnamespace = c.relnamespace
+               WHERE c.relname = $1 AND t.oid = to_regclass($2)
+               AND NOT EXISTS (SELECT FROM pg_index WHERE indexrelid = c.oid AND indrelid = t.oid AND NOT indisvalid)";
+    let found = run.client.query_opt(sql, &[&index.name, &index.table]).await;
+    Ok(found.map_err(|error| meaning(&run.server.place, sql, &error))?.is_some())
+}
+
 /// Runs one statement until it had its locks. From the second attempt on, the one before may have left something.
-pub(super) async fn run_one(run: &mut Run<'_>, sql: &str, in_doubt: bool) -> Result<(), Error> {
+async fn run_one(run: &mut Run<'_>, sql: &str, in_doubt: bool) -> Result<(), Error> {
     let is_concurrent = is_concurrent(sql);
     if is_concurrent {
         // The short timeout would only throw the work of the build away again and again: it counts each wait for an old transaction.

@@ -57,13 +57,8 @@ async fn run_concurrently(
     // A unique index stops rejecting rows before its drop ends, so subscribers lose it first.
     let early_message = if index.is_none() { message.clone() } else { Vec::new() };
     run.write(&Note { message: early_message, reached: begun.reached() }).await?;
-    one_by_one::run_one(run, sql, is_in_doubt).await?;
-    run.attempts.next_transaction();
-    run.write(&Note { message, reached: Position::after(done + 1).reached() }).await?;
-    if let Some(index) = index {
-        analyze::index(run, &index).await;
-    }
-    Ok(())
+    let note = Note { message, reached: Position::after(done + 1).reached() };
+    one_by_one::run_and_note(run, sql, is_in_doubt, Position::after(done).reached(), note).await
 }
 
 struct Substep<'a> {
