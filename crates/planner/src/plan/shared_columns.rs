@@ -13,6 +13,7 @@ use crate::script::Statement;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
+use lockstep_sql::mysql::data_type::replaces_null;
 use lockstep_sql::token::{Token, tokens};
 use lockstep_sql::{Kind, unquoted};
 
@@ -94,6 +95,11 @@ impl SharedTable<'_> {
             self.warn(&old.name, hazard!(RoundedUntilFinish { column, data_type: old.data_type }), |_, drafts| {
                 swaps_after_deployment(drafts, &old.name)
             });
+        }
+
+        if replaces_null(engine, old) && new.nullable {
+            let what = format!("the meaning of NULL in {column} (it stored the present time)");
+            self.warn(&old.name, hazard!(DefinitionShared { what }), |sql, _| names_it(sql));
         }
 
         let [one, other] = [old, new].map(Attributes::of);

@@ -23,6 +23,12 @@ pub(super) fn words(engine: Engine, text: &str) -> BTreeSet<String> {
     tokens(engine, text).filter_map(|piece| word(&piece)).collect()
 }
 
+/// True for a query of the server's sessions, locks or statistics, whose rows no twin can predict.
+pub(super) fn reads_server_state(engine: Engine, query: &str) -> bool {
+    const SOURCES: [&str; 3] = ["information_schema", "performance_schema", "pg_locks"];
+    words(engine, query).iter().any(|word| word.starts_with("pg_stat") || SOURCES.contains(&word.as_str()))
+}
+
 fn word(piece: &Piece<'_>) -> Option<String> {
     matches!(piece.kind, Kind::Word | Kind::Name).then(|| unquoted(piece.text).to_lowercase())
 }

@@ -23,7 +23,7 @@ use crate::Impossible;
 use crate::copy::Copy;
 use crate::stage::Stage;
 use application::Statements;
-use definition::{bare, words};
+use definition::{bare, reads_server_state, words};
 use judge::Judge;
 use lockstep_core::comparison::{self, Comparison, Difference};
 use lockstep_core::facts::Facts;
@@ -157,21 +157,22 @@ impl<'a> Release<'a> {
 
     /// The views that the files name, and those that read a touched table or another such view.
     fn views(self) -> Vec<&'a String> {
-        self.views_over(self.touched_tables(), |view| self.names(&bare(self.engine(), view)))
+        self.views_over(self.touched_tables(), |view, _| self.names(&bare(self.engine(), view)))
     }
 
-    /// The views that are picked, and those that read one of these tables or another such view.
+    /// The views that are picked by their name and query, and those that read one of these tables or another such view.
     fn views_over<'t>(
         self,
         tables: impl Iterator<Item = &'t String>,
-        is_picked: impl Fn(&str) -> bool,
+        is_picked: impl Fn(&str, &str) -> bool,
     ) -> Vec<&'a String> {
         let engine = self.engine();
         let mut reached = BTreeSet::from_iter(tables.map(|table| bare(engine, table)));
         let (mut views, mut others) =
             (Vec::new(), Vec::from_iter(self.schema().objects.get("view").into_iter().flatten()));
-        while let Some(at) =
-            others.iter().position(|(name, query)| is_picked(name) || !words(engine, query).is_disjoint(&reached))
+        while let Some(at) = others
+            .iter()
+            .position(|(name, query)| is_picked(name, query) || !words(engine, query).is_disjoint(&reached))
         {
             let (name, _) = others.remove(at);
             reached.insert(bare(engine, name));
@@ -216,7 +217,7 @@ impl Meeting {
             }));
             // One twin cannot tell a clock's values from a difference. The views are then compared, so that a second twin is asked.
             let skewed = judges.iter().filter(|_| record.is_repeated).filter_map(Judge::table_with_other_rows);
-            let skewed_views = release.views_over(skewed, |_| false);
+            let skewed_views = release.views_over(skewed, |_, query| reads_server_state(release.engine(), query));
             differences.extend(judges.iter().flat_map(|judge| judge.differences(&skewed_views)));
         }
         differences

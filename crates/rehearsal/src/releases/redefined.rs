@@ -4,6 +4,7 @@ use super::definition::{bare, words};
 use super::probe::Probe;
 use super::{Catalog, Release};
 use lockstep_core::schema::{Column, Table};
+use lockstep_sql::mysql::data_type::replaces_null;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The columns whose value a write leaves to a definition that the other release or the copy does not share.
@@ -12,12 +13,17 @@ pub(super) fn columns(release: Release<'_>, copy: &Catalog, table: &str, probe: 
     let is_redefined = |own: &&Column| {
         let mut namesakes = others.iter().flatten().flat_map(|table| &table.columns);
         namesakes.find(|other| other.name == own.name).is_some_and(|other| {
-            (other.default != own.default && !probe.needs_stored_rows)
-                || (&other.generated, &other.options) != (&own.generated, &own.options)
+            match probe.columns.contains(&own.name) {
+                true => replaces_null(release.engine(), own) != replaces_null(release.engine(), other),
+                false => {
+                    (other.default != own.default && !probe.needs_stored_rows)
+                        || (&other.generated, &other.options) != (&own.generated, &own.options)
+                }
+            }
         })
     };
-    let omitted = release.schema().tables[table].columns.iter().filter(|own| !probe.columns.contains(&own.name));
-    omitted.filter(is_redefined).map(|column| column.name.clone()).collect()
+    let columns = release.schema().tables[table].columns.iter();
+    columns.filter(is_redefined).map(|column| column.name.clone()).collect()
 }
 
 /// The triggers and functions that a write to this table may run.

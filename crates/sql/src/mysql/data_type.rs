@@ -5,6 +5,7 @@ use crate::Kind;
 use crate::name::joined;
 use crate::token::Reader;
 use lockstep_core::Engine;
+use lockstep_core::schema::Column;
 
 /// Reads a type, and returns it as the server prints it.
 pub(super) fn read(engine: Engine, reader: &mut Reader<'_>) -> Option<String> {
@@ -108,6 +109,18 @@ pub fn integer(printed: &str) -> Option<(u32, u64)> {
 
 pub fn is_integer(printed: &str) -> bool {
     integer(printed).is_some()
+}
+
+/// True when a default is the present time, and stands in no brackets.
+pub fn is_now(default: &str) -> bool {
+    let lower = default.to_lowercase();
+    let head = lower.split('(').next().unwrap_or_default().trim();
+    ["current_timestamp", "now", "localtime", "localtimestamp"].contains(&head)
+}
+
+/// True when the server stores the present time for a NULL, as MariaDB does in a required timestamp.
+pub fn replaces_null(engine: Engine, column: &Column) -> bool {
+    engine == Engine::Mariadb && !column.nullable && parts(&column.data_type).0 == "timestamp"
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Data types as the server prints them (`information_schema.COLUMNS.COLUMN_TYPE`).
 
-pub(crate) use lockstep_sql::mysql::data_type::{integer, is_integer, parts};
+pub(crate) use lockstep_sql::mysql::data_type::{integer, is_integer, is_now, parts};
 
 use crate::name::joined;
 use lockstep_core::Engine;
@@ -101,13 +101,6 @@ pub(crate) fn printed_default(engine: Engine, data_type: &str, written: &str) ->
 /// True when a default is the same for all rows of a statement: a literal, or the time at which the statement began.
 pub(crate) fn is_stable(default: Option<&str>) -> bool {
     default.map(str::trim).is_none_or(|text| !text.contains('(') || text.starts_with(['\'', '"']) || is_now(text))
-}
-
-/// True when a default is the present time, and stands in no brackets.
-pub(crate) fn is_now(default: &str) -> bool {
-    let lower = default.to_lowercase();
-    let head = lower.split('(').next().unwrap_or_default().trim();
-    ["current_timestamp", "now", "localtime", "localtimestamp"].contains(&head)
 }
 
 /// A condition that two sets of different types have the same members; `None` for other types. As texts they may differ: a set lists its
