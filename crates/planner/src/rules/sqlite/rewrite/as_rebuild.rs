@@ -10,7 +10,7 @@ use crate::rules::sqlite::dialect::named;
 use crate::rules::sqlite::table::copy::plain_values;
 use crate::rules::sqlite::table::definition::{Affinity, column_of, default_of, has_key, is_mandatory};
 use crate::rules::sqlite::table::interim::only_clears;
-use crate::rules::sqlite::table::rebuild_script::{Rebuild, rebuilt_table};
+use crate::rules::sqlite::table::rebuild_script::{Rebuild, rebuilt_table, table_rename};
 use crate::script::Statement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{ConstraintKind, Table};
@@ -159,8 +159,12 @@ fn has_binding_key(table: &Table, column: &str) -> bool {
 
 /// A rebuild that copies only some rows deletes the others first.
 fn filter_as_delete(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Vec<Statement>)> {
-    let [create, insert, drop, rename, ..] = statements else { return None };
-    drop.sqlite()?.dropped_table()?;
+    let mut rebuild = statements.first_chunk::<4>()?.clone();
+    // The old table may be renamed first.
+    let set_aside = table_rename(rebuild[0].sqlite()?).map(|(_, aside)| aside);
+    let at = 1 + usize::from(set_aside.is_some());
+    let insert = &statements[at];
+    rebuild[at + 1].sqlite()?.dropped_table()?;
     let tokens = text::tokens(&insert.sql);
     let mut rest = Reader::new(&tokens);
     let copy = insert.with_sql(Engine::Sqlite, &rest.take_until(&["where"]).text());
@@ -176,8 +180,12 @@ fn filter_as_delete(statements: &[Statement], catalog: &Catalog) -> Option<(usiz
         return None;
     }
 
-    let rebuild = [create.clone(), copy, drop.clone(), rename.clone()];
+    rebuild[at] = copy;
     let table = Rebuild::read(&rebuild, catalog)?.table;
+    // Before the rebuild, these two names mean other tables.
+    if set_aside.is_some_and(|aside| [&aside, &table].iter().any(|name| text::mentions(condition.rest, name))) {
+        return None;
+    }
     let is_plain =
         rebuild.iter().all(|one| one.directives.is_empty()) && catalog.schema.tables[&table].triggers.is_empty();
     let delete = format!("DELETE FROM {} WHERE ({}) IS NOT TRUE", quote(&table), text::render(condition.rest));

@@ -11,6 +11,7 @@ mod plain_form;
 mod rename;
 mod renames_last;
 mod reused_key_name;
+mod round_trip;
 
 use self::rename::Rename;
 use crate::catalog::Catalog;
@@ -114,6 +115,9 @@ pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Cat
 
 /// Brings the statements from this position on into a form in which the first one has a rule.
 fn normalize(statements: &mut Vec<Statement>, at: usize, catalog: &Catalog) {
+    if let Some((count, rebuild)) = round_trip::as_rebuild(&statements[at..], catalog) {
+        statements.splice(at..at + count, rebuild);
+    }
     while early_drop::postpone(&mut statements[at..], catalog) {}
     if let Some((count, rebuild)) = plain_form::of(&statements[at..], catalog) {
         statements.splice(at..at + count, rebuild);
