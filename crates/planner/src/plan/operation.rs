@@ -67,6 +67,14 @@ impl<'a> Operation<'a> {
         self.early.is_empty() && self.late.iter().all(removes)
     }
 
+    /// True when it changes nothing but the types of columns, and the new release works with the old types.
+    pub(super) fn only_widens(&self) -> bool {
+        !self.access.edits.is_empty()
+            && self.access.edits.iter().all(|edit| edit.kind == Edit::Redefined)
+            && self.drafts.changes_on_update.is_empty()
+            && self.is_usable_early()
+    }
+
     /// True when its late steps are late only by preference, as the drop of a plain index is.
     pub(super) fn can_be_early(&self) -> bool {
         !self.late.iter().any(|placed| waits_for_clients(&placed.draft))

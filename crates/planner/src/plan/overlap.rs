@@ -144,10 +144,14 @@ fn unblocked(target: Target, statements: &[Statement], operations: &[Operation<'
         _ => None,
     });
     let is_exchange = dropped.is_some() && last.drafts.steps.iter().any(|draft| draft.made() == dropped);
+    let needs_no_room =
+        first.only_widens() && rewrite::can_precede_widening(target.engine, &statements[0], statements.last()?);
     let mut moved = statements.to_vec();
     match is_exchange && !between.is_empty() {
         true if passes(first) => moved[..=between.len()].rotate_left(1),
         true if passes(last) => moved[1..].rotate_right(1),
+        _ if needs_no_room && passes(last) => moved.rotate_right(1),
+        _ if needs_no_room && passes(first) => moved.rotate_left(1),
         _ => return rewrite::unblocked(target.engine, statements, passes(last)),
     }
     Some(moved)

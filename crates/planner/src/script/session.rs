@@ -25,6 +25,7 @@ pub(super) const OWN_LIMITS: &str = "the agents set time limits of their own for
 pub(super) const NO_EFFECT: &str = "it has no bearing on what the statements make";
 const OWN_TRANSACTION: &str = "each step has a transaction of its own";
 const OWN_LOCKS: &str = "each step takes the locks that it needs, briefly";
+const MYSQL_LOCKS: &[&str] = &["lock table", "lock tables", "unlock table", "unlock tables"];
 const CHECKED_AT_COMMIT: &str = "each step is committed by itself, and that checks its constraints";
 
 /// Settings that limit how long something may take.
@@ -106,6 +107,7 @@ pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<K
             _ if controls_transaction(&piece) => Some(OWN_TRANSACTION),
             Engine::Postgres if starts(&piece, &["lock"]) => Some(OWN_LOCKS),
             Engine::Postgres if is_setting(&piece) => Some(postgres_setting(&piece, zone_matters)?),
+            Engine::Mariadb | Engine::Mysql if starts(&piece, MYSQL_LOCKS) => Some(OWN_LOCKS),
             Engine::Mariadb | Engine::Mysql => session_mysql::without_bearing(&piece, zone_matters, zero_matters)?,
             // SQLite's settings have rules of their own.
             Engine::Postgres | Engine::Sqlite => None,

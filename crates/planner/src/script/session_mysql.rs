@@ -125,11 +125,11 @@ mod tests {
             SET SQL_MODE=@OLD_SQL_MODE; /*!40000 ALTER TABLE `t` DISABLE KEYS */;
             SET SQL_MODE = 'ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES';
             SET sql_mode=(SELECT REPLACE(@@sql_mode,'ONLY_FULL_GROUP_BY',''));
-            SET @saved_cs_client = @@character_set_client;";
+            SET @saved_cs_client = @@character_set_client; LOCK TABLES `t` WRITE; UNLOCK TABLES;";
         for engine in [Engine::Mariadb, Engine::Mysql] {
             let script = parse(engine, &format!("{noise} a")).unwrap();
             assert_eq!(script.statements.iter().map(|one| one.sql.as_str()).collect::<Vec<_>>(), ["a"]);
-            assert_eq!(script.left_out.len(), 13);
+            assert_eq!(script.left_out.len(), 15);
         }
     }
 

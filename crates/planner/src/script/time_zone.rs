@@ -2,6 +2,9 @@
 
 use lockstep_core::Engine;
 use lockstep_sql::Kind;
+use lockstep_sql::mysql;
+use lockstep_sql::mysql::clause::Clause;
+use lockstep_sql::mysql::data_type::{self, is_now};
 use lockstep_sql::postgres::{self, ColumnChange, Statement, TableAction};
 use lockstep_sql::token::{Token, tokens};
 
@@ -29,6 +32,7 @@ pub(super) fn matters(engine: Engine, sql: &str) -> bool {
         || match verb.as_deref() {
             // What is selected is computed now.
             Some("create") => says("materialized") || (says("table") && says("select")),
+            Some("alter") if only_adds_moments(engine, sql) => false,
             Some("alter") => says("type") || says("using") || (says_times() && says("default")),
             Some("insert") => says("select") || says_times(),
             Some("update" | "delete" | "select" | "with" | "do" | "call" | "merge" | "refresh") => true,
@@ -52,6 +56,20 @@ pub(super) fn only_converts(sql: &str) -> bool {
     };
     alter.actions.iter().all(converts)
         && !tokens(Engine::Postgres, sql).iter().any(|token| token.kind == Kind::Text)
+}
+
+/// True for an ALTER TABLE of MariaDB or MySQL that only adds timestamps without a default, or with the present time. That is the
+/// same moment in every zone.
+fn only_adds_moments(engine: Engine, sql: &str) -> bool {
+    let adds_moment = |clause: &Clause| {
+        let Clause::AddColumn { new, .. } = clause else { return false };
+        data_type::parts(&new.data_type).0 == "timestamp"
+            && new.default.as_deref().is_none_or(is_now)
+            && new.generated.is_none()
+            && new.check.is_none()
+    };
+    lockstep_sql::is_mysql(engine)
+        && matches!(mysql::parse(engine, sql), Ok(mysql::Statement::AlterTable(alter)) if alter.clauses.iter().all(adds_moment))
 }
 
 /// True for a text that may be a time and does not say its zone.
@@ -96,6 +114,14 @@ mod tests {
             "COMMENT ON TABLE a IS 'x'",
         ] {
             assert!(!matters(Engine::Postgres, sql), "{sql}");
+        }
+    }
+
+    #[test]
+    fn a_new_timestamp_of_mysql_holds_the_same_moment_in_every_zone() {
+        for (data_type, expected) in [("timestamp(6)", false), ("datetime(6)", true)] {
+            let sql = format!("ALTER TABLE a ADD b {data_type} NOT NULL DEFAULT CURRENT_TIMESTAMP(6)");
+            assert_eq!(matters(Engine::Mysql, &sql), expected, "{sql}");
         }
     }
 }

@@ -194,7 +194,8 @@ messages! {
     UpsertsRace { column }: "{column} has a second unique index until the old column is dropped: of two concurrent `INSERT ... \
          ON CONFLICT` that name this key and have the same new value, one can fail with a duplicate key (23505) or a \
          deadlock (40P01), and must be retried";
-    UniqueUntilDropped: "until the finish, the old unique key rejects the new release's duplicates";
+    UniqueUntilDropped: "until the finish, the old unique key rejects the new release's duplicates, or lets its upsert or \
+         REPLACE overwrite the existing row";
     ViolationsBlockRollback { name }: "rows that violate {name} block a rollback";
     ViolationsFail { name }: "from here on, a write fails if it violates {name}";
     WidensLater { column, from, to }: "the new release starts before the swap, and must work with {column} as {from} and as {to}";

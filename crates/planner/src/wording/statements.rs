@@ -10,8 +10,6 @@ const BY_HAND_WHEN_IDLE: &str = "do it by hand on every node, while no change is
 const OF_SERVER: &str = "it is a matter of the server, not of a change";
 const REWRITES: &str = "it rewrites the whole table while nobody can read it";
 const MAINTENANCE: &str = "it is maintenance of one server, not a change of the schema";
-const LOCKS: &str = "a lock on a table makes everybody wait";
-const OWN_LOCKS: &str = "leave it out: each step takes the lock that it needs, shortly";
 const TRUNCATE: Entry = (
     &["TRUNCATE"],
     "it takes all rows away at once, and nothing brings them back",
@@ -104,8 +102,6 @@ pub(crate) const POSTGRES: &[Entry] = &[
 pub(crate) const MYSQL: &[Entry] = &[
     TRUNCATE,
     (&["OPTIMIZE", "ANALYZE", "REPAIR", "CHECK TABLE", "FLUSH"], MAINTENANCE, "run it by hand, or leave it out"),
-    (&["LOCK TABLE", "LOCK TABLES"], LOCKS, OWN_LOCKS),
-    (&["UNLOCK TABLES"], "a step holds no lock between its statements", "leave it out"),
     (&["USE"], "each agent works in its own database", "leave it out"),
     (&["SELECT", "DO"], "a query changes nothing, and what its functions do is not known", "leave it out"),
     (&["WITH"], "what its parts do is not known", "write one INSERT, UPDATE or DELETE"),

@@ -47,6 +47,11 @@ pub(crate) fn rearranged(target: Target, statements: &[Statement], catalog: &Cat
         .then(|| simplified(target, &rearranged, catalog))
 }
 
+/// True when `later` does the same before a statement that only widens columns.
+pub(crate) fn can_precede_widening(engine: Engine, widening: &Statement, later: &Statement) -> bool {
+    matches!(engine, Engine::Mariadb | Engine::Mysql) && mysql::rewrite::can_precede_widening(widening, later)
+}
+
 /// Statements in which the last of these need not wait for the first. `passes_others`: it depends on none of those between.
 pub(crate) fn unblocked(engine: Engine, statements: &[Statement], passes_others: bool) -> Option<Vec<Statement>> {
     match engine {

@@ -41,9 +41,14 @@ impl Rename {
                 "alter table" => {
                     let is_of_table = is_own(&table_name(&mut reader)?);
                     // The server derives the name of an unnamed key from its column. A new column has the position that it would have had.
-                    let names_column =
-                        reader.rest.iter().any(|token| token.names(&self.to) || token.names(&self.from));
+                    let is_position = |pair: &[Token]| pair[0].is_word("after");
+                    let names_column = reader
+                        .rest
+                        .windows(2)
+                        .any(|pair| (pair[1].names(&self.to) || pair[1].names(&self.from)) && !is_position(pair));
+                    let sets_default = reader.is_word("alter") && reader.find(&["set default"]).is_some();
                     let is_clear = !is_of_table
+                        || sets_default
                         || reader.is_word("add constraint")
                         || (reader.is_word("add") && !names_column);
                     if !is_clear || reader.items().len() > 1 {

@@ -24,36 +24,44 @@ use lockstep_sql::mysql::text::{literal, quote};
 /// The comment that marks a placeholder.
 const PLACEHOLDER: &str = "'Lockstep placeholder'";
 
-/// The labels that an upgrade takes from an enum to which it adds none, quoted.
-fn lost_labels(change: &Redefinition<'_>) -> Vec<String> {
-    let Redefinition { rule, there, made, .. } = change;
-    let labels = |column: &Column| match types::parts(&column.data_type) {
-        ("enum", arguments, _) => types::enum_values(arguments),
-        _ => Vec::new(),
-    };
-    let (mut old, new) = (labels(there), labels(made));
-    let only_loses =
-        !new.is_empty() && new.iter().all(|label| old.contains(label)) && change.in_old_charset().is_none();
-    old.retain(|label| only_loses && rule.statement.is_of_upgrade() && !new.contains(label));
-    old
+/// How an upgrade changes an enum to which it adds no label.
+struct Relabelling {
+    /// Quoted.
+    lost: Vec<String>,
+    is_reordered: bool,
 }
 
-/// As [`swapped`]. A label goes only after the old release has left, and once no row has it.
-pub(crate) fn plan(change: &Redefinition<'_>) -> Planned {
-    let (mut drafts, lost) = (swapped(change)?, lost_labels(change).join(", "));
-    if lost.is_empty() {
-        return Ok(drafts);
+impl Relabelling {
+    fn of(change: &Redefinition<'_>) -> Option<Self> {
+        let Redefinition { rule, there, made, .. } = change;
+        let [("enum", old, _), ("enum", new, _)] = [*there, made].map(|column| types::parts(&column.data_type))
+        else {
+            return None;
+        };
+        let [old, new] = [old, new].map(types::enum_values);
+        let adds_none = old != new && new.iter().all(|label| old.contains(label));
+        let (kept, lost): (Vec<_>, _) = old.into_iter().partition(|label| new.contains(label));
+        (adds_none && rule.statement.is_of_upgrade() && change.in_old_charset().is_none())
+            .then_some(Self { lost, is_reordered: kept != new })
     }
+}
+
+/// As [`swapped`]. Labels move or go only after the old release has left, and go only once no row has them.
+pub(crate) fn plan(change: &Redefinition<'_>) -> Planned {
+    let mut drafts = swapped(change)?;
+    let Some(Relabelling { lost, is_reordered }) = Relabelling::of(change) else { return Ok(drafts) };
     let Redefinition { found, there, shown, .. } = change;
-    let has_lost_label = format!("{} IN ({lost})", quote(&there.name));
-    drafts.steps[0].require([found.no_row(format!("no row has {lost} in {shown}"), has_lost_label)]);
-    drafts.steps.insert(0, switch(Phase::SwitchWrites, format!("write no old label into {shown}")));
     drafts.hazards.retain(|hazard| {
         !matches!(hazard, Hazard::WiderAfterSwap { .. } | Hazard::WiderAfterDrop { .. } | Hazard::BothTypes { .. })
     });
-    Ok(drafts
-        .can_follow_release_if(true)
-        .with_hazard(hazard!(LabelsGoLater { name: format!("of {shown}"), labels: lost })))
+    let (name, labels) = (format!("of {shown}"), lost.join(", "));
+    if !lost.is_empty() {
+        let has_lost_label = format!("{} IN ({labels})", quote(&there.name));
+        drafts.steps[0].require([found.no_row(format!("no row has {labels} in {shown}"), has_lost_label)]);
+        drafts.steps.insert(0, switch(Phase::SwitchWrites, format!("write no old label into {shown}")));
+        drafts.warn(hazard!(LabelsGoLater { name, labels }));
+    }
+    Ok(drafts.can_follow_release_if(true).with_hazards(is_reordered.then(|| hazard!(LabelsMoveLater { name }))))
 }
 
 /// The new form takes the name over. Clients say one name all the time; the server converts what they write.
@@ -186,7 +194,7 @@ fn refuse(change: &Redefinition<'_>) -> Result<(), Refused> {
     if let Some(key) = schema::foreign_keys_on(&found.table, &there.name).next() {
         return Err(refusal!(ForeignKeyNeedsType { key: key.name, column: shown, parent: key.target }));
     }
-    if lost_labels(change).is_empty() {
+    if Relabelling::of(change).is_none() {
         conversion::check(found, there, &found.table, made)?;
     }
     if new.not_null {

@@ -1,5 +1,5 @@
 //! A MODIFY waits for the old release if it takes something away or copies the column. The new release needs the rest of it at once:
-//! NULL, a default, or more room. So the column first gets a definition that serves both releases.
+//! NULL, a default, more room or a label. So the column first gets a definition that serves both releases.
 
 use super::alteration;
 use crate::catalog::Catalog;
@@ -15,7 +15,7 @@ use lockstep_sql::mysql;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::key::KeyKind;
-use lockstep_sql::mysql::text::{quote, same};
+use lockstep_sql::mysql::text::{content, quote, same};
 
 /// The statements, with the interim definitions before each such one.
 pub(super) fn loosened_first(engine: Engine, mut statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
@@ -60,26 +60,55 @@ fn between(engine: Engine, table: &Table, new: &NewColumn) -> Option<NewColumn> 
         .filter(|old| old.generated.is_none() && !schema::is_of_key(table, &old.name))?;
     let old = NewColumn { comment: new.comment.clone(), ..as_written(known) };
     let bytes = bytes_max(schema::collation(table, known).map_or("utf8mb4", charset_of));
-    let is_in_place = old.data_type == new.data_type || is_widening(&old.data_type, &new.data_type, bytes);
+    let fits_in_place = |wider: &String| old.data_type == *wider || is_widening(&old.data_type, wider, bytes);
+    let is_in_place = fits_in_place(&new.data_type);
+    let roomy =
+        if is_in_place { Some(new.data_type.clone()) } else { with_new_labels(&old, new).filter(fits_in_place) };
     let takes_away = (new.not_null && !old.not_null)
         || (old.default.is_some() && new.default.is_none())
         || (old.on_update.is_some() && new.on_update.is_none());
-    let waits = if is_in_place { takes_away } else { types::are_of_one_family(&old.data_type, &new.data_type) };
-
-    // Every integer type holds these.
-    let is_small = |value: &str| {
-        types::is_integer(types::parts(&old.data_type).0)
-            && matches!(value.trim_matches('\'').parse::<i8>(), Ok(0..))
+    let waits = match is_in_place {
+        true => takes_away,
+        false => roomy.is_some() || types::are_of_one_family(&old.data_type, &new.data_type),
     };
+
     let is_other = in_catalog(new, engine, None).default != known.default;
-    let default = new.default.clone().filter(|value| is_other && (is_in_place || is_small(value)));
+    let in_interim_type =
+        |value: &String| if roomy.is_some() { Some(value.clone()) } else { in_type(&old.data_type, value) };
     let interim = NewColumn {
-        data_type: if is_in_place { new } else { &old }.data_type.clone(),
+        default: new.default.as_ref().filter(|_| is_other).and_then(in_interim_type).or(old.default.clone()),
+        data_type: roomy.unwrap_or(old.data_type.clone()),
         not_null: old.not_null && new.not_null,
-        default: default.or(old.default.clone()),
         ..old.clone()
     };
     (waits && interim != old).then_some(interim)
+}
+
+/// The old enum, with the labels that only the new one has at its end.
+fn with_new_labels(old: &NewColumn, new: &NewColumn) -> Option<String> {
+    let [("enum", kept, _), ("enum", wanted, _)] = [old, new].map(|column| types::parts(&column.data_type)) else {
+        return None;
+    };
+    let kept = types::enum_values(kept);
+    let added = Vec::from_iter(types::enum_values(wanted).into_iter().filter(|label| !kept.contains(label)));
+    // Most collations take two such labels for one.
+    let is_respelled = |label: &String| kept.iter().any(|other| other.to_lowercase() == label.to_lowercase());
+    (!added.iter().any(is_respelled)).then(|| format!("enum({})", [kept, added].concat().join(",")))
+}
+
+/// A default as the old type holds it. `None` unless it is certain to fit.
+fn in_type(data_type: &str, default: &str) -> Option<String> {
+    let (name, size, _) = types::parts(data_type);
+    let fits = match name {
+        "datetime" | "timestamp" if types::is_now(default) => return Some(format!("CURRENT_TIMESTAMP({size})")),
+        "char" | "varchar" => {
+            let is_short = size.parse().is_ok_and(|room: usize| content(default).len() <= room);
+            default.starts_with('\'') && default.is_ascii() && is_short
+        }
+        // Every integer type holds these.
+        _ => types::is_integer(name) && matches!(default.trim_matches('\'').parse::<i8>(), Ok(0..)),
+    };
+    fits.then(|| default.to_owned())
 }
 
 /// The table and the new definition, if the statement is one plain MODIFY.
@@ -88,7 +117,7 @@ fn modified(statement: &Statement) -> Option<(&String, &NewColumn)> {
     (*from == new.name && *new == new.without_keys() && statement.directives.is_empty()).then_some((table, new))
 }
 
-fn may_redefine(engine: Engine, statement: &Statement, table: &str, column: &str) -> bool {
+pub(super) fn may_redefine(engine: Engine, statement: &Statement, table: &str, column: &str) -> bool {
     let is_of_other_column = |clause: &Clause| match clause {
         Clause::AddColumn { new, .. } => !same(&new.name, column),
         Clause::Change { from: other, .. } | Clause::Default { column: other, .. } => !same(other, column),

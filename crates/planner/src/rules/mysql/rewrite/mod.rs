@@ -1,12 +1,16 @@
 //! Statements with the same effect as those that were written. The rehearsal compares the two.
 
+mod column_rename;
 mod fills;
 mod foreign_keys;
 mod interim;
 mod primary_key;
+mod reused_key_name;
 mod table_rename;
+mod widening;
 
 pub(crate) use table_rename::table_renamed_last;
+pub(crate) use widening::can_precede_widening;
 
 use crate::catalog::Catalog;
 use crate::rules::rewrite::replaced_key::brought_together;
@@ -19,6 +23,9 @@ use lockstep_sql::mysql::clause::Clause;
 pub(crate) fn simplified(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
     let statements = foreign_keys::dropped_before_tables(engine, statements, catalog);
     let statements = primary_key::replaced_at_once(engine, statements);
+    let statements = reused_key_name::freed(engine, statements, catalog);
+    let statements = column_rename::spelled_out(engine, statements, catalog);
+    let statements = column_rename::after_foreign_keys(engine, statements);
     let statements = fills::as_backfills(engine, &statements);
     let statements =
         brought_together(statements, |statements| foreign_keys::replaced(engine, statements, catalog));

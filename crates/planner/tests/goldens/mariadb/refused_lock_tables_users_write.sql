@@ -1,3 +1,0 @@
-CREATE TABLE users (id int PRIMARY KEY);
--- change
-LOCK TABLES users WRITE;

@@ -1,0 +1,6 @@
+-- The old type would round the value.
+-- gap: depends_on_late_step
+CREATE TABLE t (id int PRIMARY KEY, price decimal(6,1));
+-- file
+ALTER TABLE t MODIFY price decimal(8,3);
+INSERT INTO t (id, price) VALUES (2, 1.234);
