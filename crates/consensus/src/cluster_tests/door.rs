@@ -119,7 +119,14 @@ async fn an_oversized_command_is_refused_with_its_size_and_the_limit() {
 
 #[tokio::test]
 async fn a_command_just_below_the_limit_is_replicated() {
-    let cluster = Cluster::of(3).await;
+    // The three agents share one thread. On a busy machine, encoding the command delays their heartbeats.
+    let patient = Config {
+        election_timeout_min: Duration::from_secs(10),
+        election_timeout_max: Duration::from_secs(20),
+        dead_voter_after: Duration::from_secs(60),
+        ..config()
+    };
+    let cluster = Cluster::with(3, patient).await;
     for agent in &cluster.agents {
         let command = Command::CancelChange { change: "change".to_owned(), reason: "x".repeat(959 * 1024) };
         agent.propose(admin(command)).await.expect("it is committed");
