@@ -40,10 +40,10 @@ pub(crate) fn can_precede_widening(widening: &Statement, later: &Statement) -> b
 }
 
 /// `None` unless every clause is a MODIFY that leaves its column in its place.
-fn widened_columns(statement: &Statement) -> Option<Vec<&NewColumn>> {
+fn widened_columns<'a>(statement: &'a Statement) -> Option<Vec<&'a NewColumn>> {
     let (_, clauses) = alteration(statement).filter(|_| statement.directives.is_empty())?;
-    let modified = |clause| match clause {
-        &Clause::Change { ref from, ref new, .. } if *from == new.name && new.position.is_none() => Some(new),
+    let modified = |clause: &'a Clause| match clause {
+        Clause::Change { from, new, .. } if *from == new.name && new.position.is_none() => Some(new),
         _ => None,
     };
     clauses.iter().map(modified).collect()
