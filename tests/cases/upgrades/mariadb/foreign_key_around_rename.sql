@@ -1,7 +1,7 @@
 -- The key stays in force, so both releases' deletes cascade.
 -- no hazard: absent_meanwhile
 CREATE TABLE teams (id int PRIMARY KEY);
-CREATE TABLE users (id int PRIMARY KEY, team int NOT NULL, KEY by_team (team),
+CREATE TABLE users (id int PRIMARY KEY, team int NOT NULL, UNIQUE KEY by_team (team),
   CONSTRAINT old_key FOREIGN KEY (team) REFERENCES teams (id) ON DELETE CASCADE);
 INSERT INTO teams VALUES (1), (2);
 INSERT INTO users VALUES (1, 1), (2, 2);
