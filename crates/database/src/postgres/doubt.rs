@@ -80,6 +80,7 @@ async fn is_in_catalog(here: &Here<'_>, statement: &str) -> Result<bool, Error> 
 pub(super) struct ConcurrentIndex {
     pub(super) name: String,
     pub(super) table: String,
+    pub(super) if_not_exists: bool,
 }
 
 /// Reads the statement's head. `None` for anything else, and for an index without a name.
@@ -89,12 +90,12 @@ pub(super) fn concurrent_index(sql: &str) -> Option<ConcurrentIndex> {
     skip(&mut rest, &["create"]).then_some(())?;
     skip(&mut rest, &["unique"]);
     skip(&mut rest, &["index", "concurrently"]).then_some(())?;
-    skip(&mut rest, &["if", "not", "exists"]);
+    let if_not_exists = skip(&mut rest, &["if", "not", "exists"]);
     let name = rest.first().filter(|token| !token.is_word("on")).and_then(Token::name)?;
     rest = &rest[1..];
     skip(&mut rest, &["on"]).then_some(())?;
     skip(&mut rest, &["only"]);
-    Some(ConcurrentIndex { name, table: qualified_name(rest) })
+    Some(ConcurrentIndex { name, table: qualified_name(rest), if_not_exists })
 }
 
 /// The constraint that an `ALTER TABLE ... ADD CONSTRAINT name ... USING INDEX` makes, and its table, as SQL.
@@ -167,13 +168,14 @@ mod tests {
 
     #[test]
     fn finds_the_index_of_a_concurrent_build() {
-        let index =
-            |name: &str, table: &str| Some(ConcurrentIndex { name: name.to_owned(), table: table.to_owned() });
+        let index = |name: &str, table: &str, if_not_exists| {
+            Some(ConcurrentIndex { name: name.to_owned(), table: table.to_owned(), if_not_exists })
+        };
         for (sql, wanted) in [
-            ("CREATE INDEX CONCURRENTLY by_mail ON Users (email)", index("by_mail", r#""users""#)),
+            ("CREATE INDEX CONCURRENTLY by_mail ON Users (email)", index("by_mail", r#""users""#, false)),
             (
                 r#"create unique index concurrently if not exists "By Mail" on only app."Users"(email)"#,
-                index("By Mail", r#""app"."Users""#),
+                index("By Mail", r#""app"."Users""#, true),
             ),
             ("CREATE INDEX CONCURRENTLY ON users (email)", None),
             ("CREATE INDEX by_mail ON users (email)", None),

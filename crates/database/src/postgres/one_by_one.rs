@@ -8,16 +8,17 @@ use super::commits;
 use super::connect::meaning;
 use super::doubt::{self, ConcurrentIndex};
 use super::execute::run_all;
+use super::index_name;
 use super::ledger;
 use super::lock_mode::LockMode;
 use super::logical::publisher::Publisher;
 use super::partitions;
 use super::small_index;
 use super::transaction::{Here, Run, Work, set_lock_timeout};
-use crate::decision::Begin;
+use crate::decision::{Begin, Decision};
 use crate::error::Error;
 use crate::ledger::{Reached, State};
-use crate::ledger_update::{ClaimRow, Confirm};
+use crate::ledger_update::{ClaimRow, Confirm, Decide};
 use crate::statement;
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
@@ -30,6 +31,11 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
     let publisher = Publisher::prepare(run, statements).await?;
     if publisher.is_none() && small_index::try_build(run, statements).await? {
         return Ok(run.measurement(0, 0));
+    }
+    if let Some(taken) = index_name::taken(run, statements).await?
+        && run.write(&Decide).await? == Decision::Run
+    {
+        return Err(taken);
     }
     let Some(begin) = run.write(&ClaimRow).await? else {
         return Ok(run.measurement(0, 0));
@@ -151,8 +157,7 @@ fn refuses_transactions(sql: &str) -> bool {
 
 /// Runs a statement outside a transaction, and notes that it is `done`.
 ///
-/// If an index cannot be built because its name is taken, the ledger goes back to `untouched`. A revert would otherwise drop the
-/// older index of that name.
+/// If the name of an index was taken while the statement waited, the ledger goes back to `untouched`. See [`index_name`].
 pub(super) async fn run_and_note(
     run: &mut Run<'_>,
     sql: &str,
@@ -164,7 +169,7 @@ pub(super) async fn run_and_note(
     let result = run_one(run, sql, in_doubt).await;
     run.attempts.next_transaction();
     if let (Err(Error::Statement { .. }), Some(index)) = (&result, &index)
-        && is_name_taken(run, index).await?
+        && index_name::is_taken(run, index).await?
     {
         run.write(&Confirm { state: State::Claimed, reached: untouched }).await?;
     }
@@ -175,15 +180,6 @@ pub(super) async fn run_and_note(
         analyze::index(run, &index).await;
     }
     Ok(())
-}
-
-/// True when a relation has the name of the index, and is not the invalid leftover of a build.
-async fn is_name_taken(run: &Run<'_>, index: &ConcurrentIndex) -> Result<bool, Error> {
-    let sql = "SELECT FROM pg_class c JOIN pg_class t ON t.relnamespace = c.relnamespace
-               WHERE c.relname = $1 AND t.oid = to_regclass($2)
-               AND NOT EXISTS (SELECT FROM pg_index WHERE indexrelid = c.oid AND indrelid = t.oid AND NOT indisvalid)";
-    let found = run.client.query_opt(sql, &[&index.name, &index.table]).await;
-    Ok(found.map_err(|error| meaning(&run.server.place, sql, &error))?.is_some())
 }
 
 /// Runs one statement until it had its locks. From the second attempt on, the one before may have left something.

@@ -7,7 +7,7 @@ use super::logical::publisher::Publisher;
 use super::one_by_one::{self, Note};
 use super::schemas::shared_writes;
 use super::transaction::{Here, Run, Work};
-use super::{analyze, commits, doubt, ledger, lookout, pipeline, small_index};
+use super::{analyze, commits, doubt, index_name, ledger, lookout, pipeline, small_index};
 use crate::decision::Decision;
 use crate::error::Error;
 use crate::job::Job;
@@ -52,6 +52,9 @@ async fn run_concurrently(
     Position { done, is_in_doubt }: Position,
     publisher: Option<Publisher<'_>>,
 ) -> Result<(), Error> {
+    if !is_in_doubt && let Some(taken) = index_name::taken(run, &[sql.to_owned()]).await? {
+        return Err(taken);
+    }
     let (index, begun) = (doubt::concurrent_index(sql), Position { done, is_in_doubt: true });
     let message = publisher.map(|publisher| publisher.message(sql, is_in_doubt)).unwrap_or_default();
     // A unique index stops rejecting rows before its drop ends, so subscribers lose it first.

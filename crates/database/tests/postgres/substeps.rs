@@ -64,11 +64,15 @@ async fn its_revert_spares_a_table_that_it_has_not_made() {
 async fn a_revert_spares_an_older_index_of_the_same_name() {
     let [build, drop] = SUBSTEPS[2];
     let unmerged = || [forward(1, alone(&[build])), revert(1, alone(&[drop]))];
-    for ([job, revert], table) in [(jobs(), "users"), (unmerged(), "users"), (unmerged(), "other")] {
+    let second = [forward(1, alone(&["ANALYZE users", build])), revert(1, alone(&[drop]))];
+    for ([job, revert], table) in
+        [(jobs(), "users"), (unmerged(), "users"), (unmerged(), "other"), (second, "users")]
+    {
         let stand = stand().await;
         let (plain, database) = (stand.users(1).await, stand.claimed().await);
         plain.batch(&format!("CREATE TABLE other (id int); CREATE INDEX third ON {table} (id)")).await.unwrap();
         execute(&database, &job).await.expect_err("the name is taken");
+        execute(&database, &job).await.expect_err("the older index is not its own");
         execute(&database, &revert).await.unwrap();
         assert_eq!(objects(&plain).await, 1, "the index of {table}");
     }
