@@ -3,10 +3,12 @@
 use crate::draft::statements_of;
 use crate::name::is_helper;
 use crate::rules::sqlite::{column_of, new_table};
+use crate::rules::usage::is_keyword;
 use lockstep_core::{Engine, Step};
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::postgres::TableAction;
 use lockstep_sql::sqlite::table::Alteration;
+use lockstep_sql::token::{Reader, Token, opened};
 use lockstep_sql::{mysql, postgres, sqlite};
 
 /// True when the revert drops a table, column, sequence or schema that is not one of Lockstep's helpers.
@@ -15,6 +17,7 @@ use lockstep_sql::{mysql, postgres, sqlite};
 #[must_use]
 pub fn revert_drops_data(engine: Engine, step: &Step) -> bool {
     let revert = step.revert.iter().flat_map(statements_of);
+    let in_code = revert.clone().flat_map(|sql| in_code(&opened(engine, sql)));
     let dropped: Vec<String> = match engine {
         Engine::Postgres => revert.filter_map(|sql| postgres::parse(sql).ok()).flat_map(on_postgres).collect(),
         Engine::Mariadb | Engine::Mysql => {
@@ -26,7 +29,38 @@ pub fn revert_drops_data(engine: Engine, step: &Step) -> bool {
                 .unwrap_or_else(|| statements.into_iter().flat_map(on_sqlite).collect())
         }
     };
-    dropped.iter().any(|name| !is_helper(name))
+    dropped.into_iter().chain(in_code).any(|name| !is_helper(&name))
+}
+
+/// The names that a code block or dynamic SQL may drop, found by words. A computed name is empty.
+fn in_code(tokens: &[Token]) -> Vec<String> {
+    const NO_COLUMN: &str = "check constraint foreign index key primary";
+
+    let dropped_at = |at: usize| {
+        let mut reader = Reader::new(&tokens[at..]);
+        if reader.word("alter table") {
+            last_name(&mut reader);
+            reader = reader
+                .after("drop")
+                .filter(|rest| !rest.rest.iter().take(1).any(|kind| is_keyword(kind, NO_COLUMN)))?;
+            reader.word("column");
+        } else {
+            reader.one_of(&["drop table", "drop column", "drop sequence", "drop schema"])?;
+        }
+        Some(last_name(&mut reader))
+    };
+    let is_code = tokens.first().is_some_and(|first| is_keyword(first, "begin do execute if prepare set"));
+    (0..tokens.len()).filter(|_| is_code).filter_map(dropped_at).collect()
+}
+
+/// Takes a name with its schema, and returns it without.
+fn last_name(reader: &mut Reader<'_>) -> String {
+    reader.word("if exists");
+    let mut name = reader.name();
+    while reader.symbol(".") {
+        name = reader.name();
+    }
+    name.unwrap_or_default()
 }
 
 fn on_postgres(statement: postgres::Statement) -> Vec<String> {
@@ -79,8 +113,10 @@ fn columns_lost_by_rebuild(revert: &[sqlite::Statement]) -> Option<Vec<String>> 
 mod tests {
     use super::revert_drops_data;
     use crate::catalog::Catalog;
+    use crate::draft::one_by_one;
     use crate::plan::{Target, plan};
-    use lockstep_core::Engine;
+    use lockstep_core::step::{Action, Phase};
+    use lockstep_core::{Engine, Step};
 
     #[track_caller]
     fn check(engine: Engine, version: u32, change: &str, expected: bool) {
@@ -100,6 +136,29 @@ mod tests {
             check(engine, version, "CREATE INDEX by_age ON users (age)", false);
             check(engine, version, "CREATE VIEW adults AS SELECT id FROM users", false);
             check(engine, version, "ALTER TABLE users DROP COLUMN age", false);
+        }
+    }
+
+    #[test]
+    fn a_code_block_can_drop_data() {
+        for (engine, revert, expected) in [
+            (Engine::Postgres, "DO $$ BEGIN DROP TABLE IF EXISTS app.teams; END $$", true),
+            (Engine::Postgres, "DO $$ BEGIN ALTER TABLE users DROP team; END $$", true),
+            (
+                Engine::Postgres,
+                "DO $$ BEGIN EXECUTE format('ALTER TABLE %I DROP COLUMN team', 'users'); END $$",
+                true,
+            ),
+            (Engine::Postgres, "DO $$ BEGIN EXECUTE 'DROP TABLE ' || current_user; END $$", true),
+            (Engine::Postgres, "DO $$ BEGIN ALTER TABLE users DROP CONSTRAINT adult; END $$", false),
+            (Engine::Postgres, "DO $$ BEGIN DROP TABLE app.lockstep_copy; END $$", false),
+            (Engine::Postgres, "COMMENT ON TABLE users IS 'drop table teams first'", false),
+            (Engine::Mariadb, "BEGIN NOT ATOMIC DROP TABLE teams; END", true),
+            (Engine::Mysql, "PREPARE s FROM 'ALTER TABLE users DROP team'", true),
+        ] {
+            let step =
+                Step::new("step", Phase::Expand, Action::Nothing, Some(one_by_one(vec![revert.to_owned()])));
+            assert_eq!(revert_drops_data(engine, &step), expected, "{revert}");
         }
     }
 
