@@ -9,6 +9,7 @@
 //! Lines before the first part say what else is expected: `-- gap: CODE` for each reason why both releases cannot run, `-- refused: TEXT`,
 //! `-- hazard: CODE`, `-- no hazard: CODE`, `-- advice: TEXT` of a hazard or of a gap's remedy, and `-- steps: NUMBER`. With `-- writes before: STEP`, the application writes before the first step whose name
 //! begins so. With `-- remedy: TEXT`, a step must wait, and the statement behind `TEXT: ` in its obstacle is the repair. Lines `-- rows: TABLE NUMBER` are those of a golden.
+//! A line `-- twin: STATEMENT` runs before the files, only on the database that gets them as they are.
 
 use super::{Upgrade, forward, meeting_point, outline};
 use crate::golden::{Ground, run_script, sizes};

@@ -123,6 +123,9 @@ impl Upgrade {
     async fn twin(&self, ground: &Ground) -> Result<Stand> {
         let twin = self.stand(ground, "plain").await?;
         twin.as_agent().await?;
+        for statement in self.before.lines().filter_map(|line| line.strip_prefix("-- twin: ")) {
+            twin.connection.batch(statement).await?;
+        }
         for file in &self.files {
             let left_out = script::parse(twin.engine, file)?.left_out;
             let zone = left_out.iter().find(|setting| setting.sql.starts_with("SET timezone"));

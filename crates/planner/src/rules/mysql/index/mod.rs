@@ -172,8 +172,11 @@ pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, 
     schema::index(&found.table, from).ok_or_else(|| refusal!(NoIndexOfTable { table: found, name: from }))?;
     apply_clause::rename_index(rule.table_mut(found), from, to);
     let [forward, revert] = rule.rename(found, "INDEX", from, to);
-    let step = found.ddl(format!("rename index {from} of {found}"), Phase::Expand, forward, revert);
-    let why = "Changes the server's catalog only; nobody says an index's name but in a hint.";
+    let (verb, why) = match from == to {
+        true => ("keep", "If the server made this index for a foreign key, it would drop it for a new key."),
+        false => ("rename", "Changes the server's catalog only; nobody says an index's name but in a hint."),
+    };
+    let step = found.ddl(format!("{verb} index {from} of {found}"), Phase::Expand, forward, revert);
     Ok(on(found, vec![step.can_follow_release().why(why)]).instead_of(EXCLUSIVE.on(found)))
 }
 

@@ -34,35 +34,18 @@ fn as_rename(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Opt
         && *new == new.without_keys()
         && new.comment.is_none()
         && new.position.is_none()
-        && !may_have_implicit_index(catalog, earlier, name, from)
         && !earlier.iter().any(|statement| may_redefine(engine, statement, name, from));
     let sql = format!("ALTER TABLE {} RENAME COLUMN {} TO {}", quote(name), quote(from), quote(&new.name));
     only_renames.then(|| last.with_sql(engine, &sql))
 }
 
-/// True when the column has a plain index that no `earlier` statement drops. If the server made that index for a foreign key, a new
-/// key replaces it, and the rename would fail to drop it. The catalog cannot tell who made an index.
-fn may_have_implicit_index(catalog: &Catalog, earlier: &[Statement], table: &str, column: &str) -> bool {
-    let is_dropped = |index: &str| {
-        let own = earlier.iter().filter_map(alteration).filter(|(name, _)| *name == table);
-        let mut clauses = own.flat_map(|(_, clauses)| clauses);
-        clauses.any(|clause| matches!(clause, Clause::DropIndex { name, .. } if same(name, index)))
-    };
-    let mut keys = catalog.schema.tables.get(table).into_iter().flat_map(schema::keys);
-    keys.any(|key| !key.is_unique() && includes(&key.columns(), column) && !is_dropped(&key.name))
-}
-
 /// Moves a new foreign key before the rename of its column, which carries the key along. Otherwise the key would come only in the
 /// finish, and a key that it replaces would be absent until then.
-pub(super) fn after_foreign_keys(
-    engine: Engine,
-    mut statements: Vec<Statement>,
-    catalog: &Catalog,
-) -> Vec<Statement> {
+pub(super) fn after_foreign_keys(engine: Engine, mut statements: Vec<Statement>) -> Vec<Statement> {
     for at in 1..statements.len() {
         let pair = &statements[at - 1..=at];
         let is_index_of_key = at > 1 && is_index_for(&statements[at - 2], &pair[0], &pair[1]);
-        if (is_key_of_renamed(&statements[..=at], catalog) || is_index_of_key)
+        if (is_key_of_renamed(&pair[0], &pair[1]) || is_index_of_key)
             && let Some(swapped) = rewrite::unblocked(engine, pair, true)
         {
             statements.splice(at - 1..=at, swapped);
@@ -75,19 +58,15 @@ pub(super) fn after_foreign_keys(
     statements
 }
 
-/// True when the last two statements rename a column and give it a foreign key that can come first.
-fn is_key_of_renamed(statements: &[Statement], catalog: &Catalog) -> bool {
-    let [earlier @ .., rename, add] = statements else { return false };
-    let (Some((table, [Clause::RenameColumn { from, to }])), Some((other, [Clause::AddForeignKey(key)]))) =
+/// True when the statements rename a column and give it a foreign key that can come first.
+fn is_key_of_renamed(rename: &Statement, add: &Statement) -> bool {
+    let (Some((table, [Clause::RenameColumn { to, .. }])), Some((other, [Clause::AddForeignKey(key)]))) =
         (alteration(rename), alteration(add))
     else {
         return false;
     };
     // The rename would be refused: an action that sets the column fires no trigger.
-    table == other
-        && includes(&key.columns, to)
-        && !key.updates_rows()
-        && !may_have_implicit_index(catalog, earlier, table, from)
+    table == other && includes(&key.columns, to) && !key.updates_rows()
 }
 
 /// True when `index` indexes the renamed column, which the foreign key has under its old name.

@@ -3,6 +3,7 @@
 mod column_rename;
 mod fills;
 mod foreign_keys;
+mod implicit_index;
 mod interim;
 mod primary_key;
 mod reused_key_name;
@@ -25,11 +26,12 @@ pub(crate) fn simplified(engine: Engine, statements: &[Statement], catalog: &Cat
     let statements = primary_key::replaced_at_once(engine, statements);
     let statements = reused_key_name::freed(engine, statements, catalog);
     let statements = column_rename::spelled_out(engine, statements, catalog);
-    let statements = column_rename::after_foreign_keys(engine, statements, catalog);
+    let statements = column_rename::after_foreign_keys(engine, statements);
     let statements = fills::as_backfills(engine, &statements);
     let statements =
         brought_together(statements, |statements| foreign_keys::replaced(engine, statements, catalog));
-    interim::loosened_first(engine, statements, catalog)
+    let statements = interim::loosened_first(engine, statements, catalog);
+    implicit_index::kept(engine, statements, catalog)
 }
 
 /// The table and the clauses of an ALTER TABLE.

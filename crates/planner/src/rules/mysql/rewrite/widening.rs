@@ -1,6 +1,7 @@
 //! A column gets its wider type only after the old release has left. A later statement that does the same with either type runs first.
 
 use super::alteration;
+use crate::rules::usage;
 use crate::script::Statement;
 use lockstep_sql::mysql;
 use lockstep_sql::mysql::clause::Clause;
@@ -32,7 +33,7 @@ pub(crate) fn can_precede_widening(widening: &Statement, later: &Statement) -> b
         && match later.mysql() {
             Some(mysql::Statement::AlterTable(alter)) => alter.clauses.iter().all(needs_no_type),
             Some(mysql::Statement::Insert(insert)) => {
-                let takes_all_columns = text::tokens(&later.sql).iter().any(|token| token.is_symbol("*"));
+                let takes_all_columns = usage::reads_all_columns(&text::tokens(&later.sql));
                 insert.columns.is_some() && !takes_all_columns && names_none(&later.sql)
             }
             _ => false,
