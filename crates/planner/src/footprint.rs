@@ -197,7 +197,7 @@ impl<'a> Claims<'a> {
         for (name, columns) in &tables {
             // A trigger or function needs a table even if it names none of its columns.
             self.reads.insert(Object::side_effect(name));
-            self.reads.extend(words.has_star.then(|| Object::whole("table", name)));
+            self.reads.extend(words.has_all_of(name).then(|| Object::whole("table", name)));
             let columns = columns.iter().filter(|column| words.has(column));
             self.reads.extend(columns.map(|column| Object::part("column", name, column)));
             if outline.adds_foreign_key && may_be_parent(self.engine, &statement.sql, name) {
@@ -293,7 +293,7 @@ impl<'a> Claims<'a> {
             }
             words.add(&statement.sql);
             for (table, columns) in self.mentioned_tables(&mut words) {
-                for column in columns.iter().filter(|column| words.has_star || words.has(column)) {
+                for column in columns.iter().filter(|column| words.has_all_of(&table) || words.has(column)) {
                     self.reads.extend(["column", "data"].map(|kind| Object::part(kind, &table, column)));
                 }
                 self.reads.insert(Object::part("rows", &table, ""));

@@ -15,8 +15,10 @@ pub(super) struct Words {
     text: String,
     /// Each word with the word before it, where only a dot stands between them, and otherwise with an empty one.
     qualified: BTreeSet<(String, String)>,
-    /// True when all columns of a table are meant.
+    /// True when all columns of any table may be meant.
     pub(super) has_star: bool,
+    /// The tables of which `name.*` means all columns, in lower case.
+    starred: BTreeSet<String>,
 }
 
 impl Words {
@@ -67,7 +69,14 @@ impl Words {
             pieces.map(|piece| if piece.kind == Kind::Comment { " " } else { piece.text }),
         ));
         let code = opened(engine, sql);
-        self.has_star |= usage::reads_all_columns(&code) || usage::inserts_by_position(&code);
+        let starred = usage::starred_tables(&code);
+        self.has_star |= starred.is_none() || usage::inserts_by_position(&code);
+        self.starred.extend(starred.into_iter().flatten());
+    }
+
+    /// True when all columns of this table may be meant.
+    pub(super) fn has_all_of(&self, table: &str) -> bool {
+        self.has_star || self.starred.contains(&bare(table).to_lowercase())
     }
 
     pub(super) fn has(&self, name: &str) -> bool {

@@ -62,6 +62,38 @@ pub(crate) fn reads_all_columns(tokens: &[Token]) -> bool {
     })
 }
 
+/// The tables of which all columns are read, in lower case. `None` unless every star has a table of a FROM clause, or its alias.
+pub(crate) fn starred_tables(tokens: &[Token]) -> Option<Vec<String>> {
+    let mut tables = Vec::new();
+    for star in (1..tokens.len()).filter(|at| reads_all_columns(&tokens[at - 1..=*at])) {
+        let [.., qualifier, dot] = &tokens[..star] else { return None };
+        let name = qualifier.name().filter(|_| dot.is_symbol("."))?;
+        // Every use of the name that qualifies nothing must be in a FROM clause.
+        let is_use =
+            |at: &usize| tokens[*at].names(&name) && !tokens.get(at + 1).is_some_and(|next| next.is_symbol("."));
+        let sources: Vec<&Token> =
+            (0..tokens.len()).filter(is_use).map(|at| source_table(&tokens[..=at])).collect::<Option<_>>()?;
+        sources.first()?;
+        tables.extend(sources.into_iter().map(|table| table.value.to_lowercase()));
+    }
+    Some(tables)
+}
+
+/// The table, if the tokens end with `FROM` or `JOIN`, a table, and perhaps its alias.
+fn source_table(tokens: &[Token]) -> Option<&Token> {
+    let start = tokens.iter().rposition(|token| is_keyword(token, "from join"))?;
+    let source = match &tokens[start + 1..] {
+        [_, dot, rest @ ..] if dot.is_symbol(".") => rest,
+        source => source,
+    };
+    match source {
+        [table] | [table, _] => Some(table),
+        [table, keyword, _] if keyword.is_word("as") => Some(table),
+        _ => None,
+    }
+    .filter(|table| table.is_name() && !is_keyword(table, "lateral only"))
+}
+
 /// True when an INSERT in a body lists no columns.
 pub(crate) fn inserts_by_position(tokens: &[Token]) -> bool {
     (0..tokens.len()).filter(|at| is_keyword(&tokens[*at], "insert into replace")).any(|at| {
