@@ -226,7 +226,7 @@ fn options(here: &Here<'_>, table: &str, extras: &Extras) -> Result<BTreeMap<Str
         }
     }
     if !extras.clauses.is_empty() {
-        options.insert("clauses".to_owned(), extras.clauses.join("; "));
+        options.insert(lockstep_sql::sqlite::clauses::OPTION.to_owned(), extras.clauses.join("; "));
     }
     Ok(options)
 }

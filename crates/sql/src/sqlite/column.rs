@@ -1,5 +1,6 @@
 //! Columns and constraints, read into the form in which the catalog has them.
 
+use super::clauses;
 use super::references::References;
 use super::text::{includes, names_of, render};
 use crate::Kind;
@@ -19,13 +20,16 @@ pub(super) fn read_table(mut reader: Reader<'_>) -> Option<Table> {
             continue;
         }
         // Constraints need no comma between them.
-        let mut rest = item;
+        let (mut rest, mut has_option) = (item, false);
         while !rest.is_empty() {
             if read_option(&mut rest).is_some() {
-                table.options.insert("clauses".to_owned(), render(item.rest));
+                has_option = true;
             } else {
                 read_constraint(&mut rest, None, &mut table)?;
             }
+        }
+        if has_option {
+            clauses::add(&mut table, render(item.rest));
         }
     }
     table.options.extend(reader.items().iter().map(|option| (render(option.rest).to_lowercase(), String::new())));
@@ -63,7 +67,7 @@ pub(super) fn read_column(mut reader: Reader<'_>, table: &mut Table) -> Option<C
 }
 
 /// Adds a constraint to the table, or skips the name before one. `own` is the column in whose definition it stands.
-fn read_constraint(reader: &mut Reader<'_>, own: Option<&String>, table: &mut Table) -> Option<()> {
+pub(super) fn read_constraint(reader: &mut Reader<'_>, own: Option<&String>, table: &mut Table) -> Option<()> {
     let start = reader.rest;
     let columns =
         |reader: &mut Reader<'_>| own.map(|own| vec![own.clone()]).or_else(|| reader.group().map(names_of));
@@ -79,7 +83,7 @@ fn read_constraint(reader: &mut Reader<'_>, own: Option<&String>, table: &mut Ta
     let written = &start[..start.len() - reader.rest.len()];
     let says = |word| written.windows(2).any(|pair| pair[0].kind != Kind::Symbol && pair[1].is_word(word));
     if matches!(kind, PrimaryKey | Unique) && (says("collate") || says("desc")) {
-        table.options.insert("clauses".to_owned(), render(written));
+        clauses::add(table, render(written));
     }
     for column in table.columns.iter_mut().filter(|one| says("autoincrement") && includes(&columns, &one.name)) {
         column.options.push("autoincrement".to_owned());
@@ -89,7 +93,7 @@ fn read_constraint(reader: &mut Reader<'_>, own: Option<&String>, table: &mut Ta
     Some(())
 }
 
-fn read_option(reader: &mut Reader<'_>) -> Option<String> {
+pub(super) fn read_option(reader: &mut Reader<'_>) -> Option<String> {
     let option = reader.one_of(&["null", "autoincrement", "on conflict", "deferrable", "not deferrable"])?;
     let when = reader.one_of(&["initially deferred", "initially immediate"]);
     let detail = when.or_else(|| reader.one_of(&["rollback", "abort", "fail", "ignore", "replace"]));

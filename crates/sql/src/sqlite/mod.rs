@@ -8,6 +8,7 @@
 
 #![allow(missing_docs, reason = "fields and variants without a comment are named after their SQL keywords")]
 
+pub mod clauses;
 pub mod column;
 pub mod dml;
 pub mod object;

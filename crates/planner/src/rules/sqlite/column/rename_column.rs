@@ -14,6 +14,7 @@ use crate::rules::sqlite::table::copy::{self, Copy, copied_indexes, rename_silen
 use crate::rules::sqlite::table::definition::{
     self, Affinity, default_of, edit_keys_to, is_clock, is_constant, write_table,
 };
+use crate::rules::sqlite::table::key_clauses;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::Phase;
@@ -269,6 +270,7 @@ pub(crate) fn move_on(catalog: &mut Catalog, name: &str, from: &str, to: &str) {
 pub(crate) fn rename_in_table(table: &mut Table, from: &str, to: &str) {
     let rename = |sql: &mut String| *sql = text::renamed(sql, from, to);
     table.indexes.values_mut().for_each(|index| rename(&mut index.definition));
+    key_clauses::rename_column(table, from, to);
     for column in &mut table.columns {
         rename_in(std::slice::from_mut(&mut column.name), from, to);
         column.generated.iter_mut().for_each(rename);

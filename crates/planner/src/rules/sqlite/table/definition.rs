@@ -4,6 +4,7 @@ pub(crate) use lockstep_sql::sqlite::column::primary_key;
 
 use crate::catalog::Catalog;
 use crate::name::{joined, quote, quoted_list};
+use crate::rules::sqlite::table::key_clauses;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::ConstraintKind::{Check, ForeignKey, PrimaryKey, Unique};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
@@ -29,6 +30,11 @@ pub(crate) fn is_literal(expression: &str) -> bool {
 /// True for CURRENT_TIMESTAMP and its kin.
 pub(crate) fn is_clock(default: &str) -> bool {
     default.to_lowercase().starts_with("current_")
+}
+
+/// False for `DEFAULT NULL` too, which Doctrine writes for every optional column.
+pub(crate) fn has_default(column: &Column) -> bool {
+    default_of(column) != "NULL"
 }
 
 /// True when an INSERT must give the column a value.
@@ -93,14 +99,16 @@ pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> 
         (Check, _) => table.columns.iter().filter(|column| text::uses(&key.definition, &column.name)).count() == 1,
         (kind, columns) => kind == ForeignKey && columns.len() == 1,
     };
-    let (inline, others): (Vec<_>, Vec<_>) = table.constraints.values().partition(is_inline);
-    let columns = table.columns.iter().map(|column| write_column(column, &inline));
-    let parts: Vec<String> = columns.chain(others.into_iter().map(write_constraint)).collect::<Result<_, _>>()?;
-    if let Some(text) = table.options.get("clauses").or_else(|| table.options.get("virtual")) {
+    if let Some(text) = table.options.get("virtual") {
         return Err(refusal!(Unwritable { what: text::executable(text) }));
     }
-    let options: Vec<&str> = table.options.keys().map(String::as_str).collect();
-    let parts = joined(parts, ", ", |part| text::for_table(&part, name));
+    let (spelled, clauses): (Vec<_>, Vec<_>) = key_clauses::spelled_keys(table)?.into_iter().unzip();
+    let plain = table.constraints.values().filter(|key| !spelled.contains(key));
+    let (inline, others): (Vec<_>, Vec<_>) = plain.partition(is_inline);
+    let columns = table.columns.iter().map(|column| write_column(column, &inline));
+    let parts: Vec<String> = columns.chain(others.into_iter().map(write_constraint)).collect::<Result<_, _>>()?;
+    let options = Vec::from_iter(key_clauses::effective_options(table).into_keys());
+    let parts = joined([parts, clauses].concat(), ", ", |part| text::for_table(&part, name));
     Ok(format!("CREATE TABLE {} ({parts}) {}", quote(name), options.join(", ")).trim_end().to_owned())
 }
 

@@ -2,9 +2,10 @@
 
 use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::definition::{
-    can_stand_in, column_of, default_of, is_literal, is_mandatory, placeholder, primary_key,
+    can_stand_in, column_of, default_of, has_default, is_literal, is_mandatory, placeholder, primary_key,
 };
 use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
+use crate::rules::sqlite::table::key_clauses;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_sql::sqlite::references::References;
 use lockstep_sql::sqlite::text::{self, includes, uses};
@@ -12,10 +13,11 @@ use lockstep_sql::sqlite::text::{self, includes, uses};
 /// `None` if no definition serves both: the key, an option, the storage of a column or a generated column changes.
 pub(crate) fn between(old: &Table, new: &Table) -> Option<Table> {
     let key = |table: &Table| primary_key(table).map(|key| key.join(",").to_lowercase());
-    if key(old) != key(new) || old.options != new.options {
+    let options = key_clauses::effective_options(new);
+    if key(old) != key(new) || key_clauses::effective_options(old) != options {
         return None;
     }
-    let mut table = Table { options: new.options.clone(), ..Table::default() };
+    let mut table = Table { options, ..Table::default() };
     for column in &new.columns {
         table.columns.push(match column_of(old, &column.name) {
             None => Column { nullable: column.nullable || is_mandatory(column), ..column.clone() },
@@ -26,6 +28,7 @@ pub(crate) fn between(old: &Table, new: &Table) -> Option<Table> {
     table.columns.extend(dropped.map(|column| optional(old, column)));
     table.constraints =
         constraints(old, new).into_iter().map(|constraint| (constraint.describe(), constraint)).collect();
+    key_clauses::copy(&mut table, [new, old]);
 
     // Upserts of the old release rely on its unique indexes.
     let unique = old.indexes.iter().filter(|(_, index)| index.unique);
@@ -95,7 +98,7 @@ fn constraints(old: &Table, new: &Table) -> Vec<Constraint> {
         Vec::from_iter(table.columns.iter().filter(is_named).cloned())
     };
     // The old release leaves a new column NULL, which no key rejects.
-    let is_unused = |column: &Column| column_of(old, &column.name).is_none() && default_of(column) == "NULL";
+    let is_unused = |column: &Column| column_of(old, &column.name).is_none() && !has_default(column);
     let binds_nobody =
         |one: &Constraint| one.kind != ConstraintKind::Check && named(one, new).iter().any(is_unused);
     let (mut kept, later): (Vec<_>, Vec<_>) = new

@@ -6,11 +6,12 @@ use crate::name::{is_helper, own, quote, quoted_list};
 use crate::rules::sqlite::dialect::TableInfo;
 use crate::rules::sqlite::table::copy::{self, Copy, Value};
 use crate::rules::sqlite::table::definition::{
-    self, Affinity, belongings, can_stand_in, column_of, has_key, is_mandatory, is_row_id, unique_columns,
-    write_table,
+    self, Affinity, belongings, can_stand_in, column_of, has_default, has_key, is_mandatory, is_row_id,
+    unique_columns, write_table,
 };
 use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
 use crate::rules::sqlite::table::interim::{acts_on_delete, only_clears};
+use crate::rules::sqlite::table::key_clauses;
 use crate::rules::strategy::shadow_column;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
@@ -167,7 +168,7 @@ impl Redefinition<'_> {
         self.must_be_filled().filter_map(move |(name, _)| {
             let old = self.found.column(name).ok().filter(|old| old.nullable)?;
             let (column, is_added) = (self.found.display_name(name), text::includes(&self.added, name));
-            let may_hold_null = if is_added { old.default.is_none() } else { is_of_upgrade && !self.found.is_new };
+            let may_hold_null = if is_added { !has_default(old) } else { is_of_upgrade && !self.found.is_new };
             if self.is_copied(name) {
                 may_hold_null.then(|| hazard!(RequiredLater { column }))
             } else {
@@ -227,7 +228,8 @@ impl Redefinition<'_> {
         };
         let columns = old.columns.iter().filter(allows_null).map(|column| format!("{} NOT NULL", column.name));
         let constraints = old.constraints.values().filter(|one| !is_implied(one, new)).map(definition::shown);
-        let options = old.options.keys().filter(|option| !new.options.contains_key(*option)).cloned();
+        let options = key_clauses::effective_options(old).into_keys();
+        let options = options.filter(|option| !key_clauses::effective_options(new).contains_key(option));
         columns.chain(constraints).chain(options).collect()
     }
 
@@ -249,8 +251,7 @@ impl Redefinition<'_> {
     fn is_harmless(&self) -> bool {
         let is_same = |column: &Column| {
             let now = column_of(self.becomes, &column.name).filter(|now| now.data_type == column.data_type);
-            let keeps_default =
-                |now: &&Column| definition::default_of(column) == "NULL" || self.has_default_at_once(now);
+            let keeps_default = |now: &&Column| !has_default(column) || self.has_default_at_once(now);
             now.filter(keeps_default).is_some_and(|now| now.generated.is_some() == column.generated.is_some())
                 && self.is_kept(column)
         };
@@ -310,7 +311,7 @@ impl Redefinition<'_> {
 
     /// True for a key over a new column that old releases leave NULL, which no key rejects.
     fn spares_old_release(&self, key: &Constraint) -> bool {
-        let is_bare = |column: &Column| column.nullable && column.default.is_none() && column.generated.is_none();
+        let is_bare = |column: &Column| column.nullable && !has_default(column) && column.generated.is_none();
         let stays_null = |name: &String| {
             self.found.column(name).is_err()
                 && self

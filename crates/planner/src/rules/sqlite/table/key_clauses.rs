@@ -1,0 +1,63 @@
+//! Doctrine ends each foreign key with `NOT DEFERRABLE INITIALLY IMMEDIATE`. That is the default, so no release can tell. But the
+//! fingerprint has the text, so a table that is written from the catalog keeps it.
+
+use crate::rules::sqlite::table::implication::is_same_constraint;
+use crate::wording::{Refused, refusal};
+use lockstep_core::schema::{Constraint, ConstraintKind, Table};
+use lockstep_sql::sqlite::clauses::{self, Clause};
+use lockstep_sql::sqlite::text;
+use lockstep_sql::token::Token;
+use std::collections::BTreeMap;
+
+/// The table's options, without the clauses that only spell out the default.
+pub(crate) fn effective_options(table: &Table) -> BTreeMap<String, String> {
+    let mut plain = Table { options: table.options.clone(), ..Table::default() };
+    let effective = clauses::of(table).into_iter().filter(|clause| clause.immediate_key.is_none());
+    clauses::set(&mut plain, effective.map(|clause| clause.sql));
+    plain.options
+}
+
+/// The foreign keys that are written as their clauses, each with its text. A clause whose key is gone is left out.
+pub(crate) fn spelled_keys(table: &Table) -> Result<Vec<(&Constraint, String)>, Refused> {
+    let mut keys = Vec::new();
+    for Clause { sql, immediate_key } in clauses::of(table) {
+        let unwritable = || refusal!(Unwritable { what: text::executable(&sql) });
+        let spelled = immediate_key.ok_or_else(unwritable)?;
+        let has_its_columns = |key: &Constraint| {
+            key.kind == ConstraintKind::ForeignKey
+                && key.columns.iter().all(|column| text::includes(&spelled.columns, column))
+        };
+        match table.constraints.values().find(|key| is_same_constraint(key, &spelled)) {
+            Some(key) => keys.push((key, sql)),
+            // Its parent has been renamed.
+            None if table.constraints.values().any(has_its_columns) => return Err(unwritable()),
+            None => {}
+        }
+    }
+    Ok(keys)
+}
+
+/// Gives each foreign key of `table` its clause from the first of the `sources` that has the key.
+pub(crate) fn copy(table: &mut Table, sources: [&Table; 2]) {
+    let clause_of = |key: &Constraint| {
+        let is_key = |other: &Constraint| is_same_constraint(key, other);
+        let source = sources.into_iter().find(|source| source.constraints.values().any(is_key))?;
+        clauses::of(source).into_iter().find(|clause| clause.immediate_key.as_ref().is_some_and(is_key))
+    };
+    let all = clauses::of(table).into_iter().chain(table.constraints.values().filter_map(clause_of));
+    let all = Vec::from_iter(all.map(|clause| clause.sql));
+    clauses::set(table, all);
+}
+
+/// Renames one of the table's own columns in its clauses.
+pub(crate) fn rename_column(table: &mut Table, from: &str, to: &str) {
+    let renamed = |clause: Clause| {
+        let is_own = |tokens: &[Token], at: usize| {
+            tokens[..at].last().is_some_and(|last| last.is_symbol("(") || last.is_symbol(","))
+                && !tokens[..at].iter().any(|token| token.is_word("references"))
+        };
+        text::render(&text::renamed_where(&clause.sql, from, to, is_own))
+    };
+    let all = clauses::of(table);
+    clauses::set(table, all.into_iter().map(renamed));
+}
