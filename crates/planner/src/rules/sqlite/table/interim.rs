@@ -28,7 +28,6 @@ pub(crate) fn between(old: &Table, new: &Table) -> Option<Table> {
     table.columns.extend(dropped.map(|column| optional(old, column)));
     table.constraints =
         constraints(old, new).into_iter().map(|constraint| (constraint.describe(), constraint)).collect();
-    key_clauses::copy(&mut table, [new, old]);
 
     // Upserts of the old release rely on its unique indexes.
     let unique = old.indexes.iter().filter(|(_, index)| index.unique);

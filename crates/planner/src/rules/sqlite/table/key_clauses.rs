@@ -37,18 +37,6 @@ pub(crate) fn spelled_keys(table: &Table) -> Result<Vec<(&Constraint, String)>, 
     Ok(keys)
 }
 
-/// Gives each foreign key of `table` its clause from the first of the `sources` that has the key.
-pub(crate) fn copy(table: &mut Table, sources: [&Table; 2]) {
-    let clause_of = |key: &Constraint| {
-        let is_key = |other: &Constraint| is_same_constraint(key, other);
-        let source = sources.into_iter().find(|source| source.constraints.values().any(is_key))?;
-        clauses::of(source).into_iter().find(|clause| clause.immediate_key.as_ref().is_some_and(is_key))
-    };
-    let all = clauses::of(table).into_iter().chain(table.constraints.values().filter_map(clause_of));
-    let all = Vec::from_iter(all.map(|clause| clause.sql));
-    clauses::set(table, all);
-}
-
 /// Renames one of the table's own columns in its clauses.
 pub(crate) fn rename_column(table: &mut Table, from: &str, to: &str) {
     let renamed = |clause: Clause| {
