@@ -1,9 +1,25 @@
--- A foreign key changes the column behind the triggers: refused, with what to do.
--- refused: writes orders.shop by itself
+-- A foreign key changes the column behind the triggers, so the other column needs the same key from its first value on.
 
 CREATE TABLE shops (id int PRIMARY KEY, code varchar(5) NOT NULL, UNIQUE KEY shops_code (code));
-CREATE TABLE orders (id int PRIMARY KEY, shop varchar(5), CONSTRAINT orders_shop FOREIGN KEY (shop) REFERENCES shops (code) ON UPDATE CASCADE ON DELETE SET NULL);
-INSERT INTO shops VALUES (1, 'a'), (2, 'b'); INSERT INTO orders VALUES (1, 'a'), (2, 'b');
+CREATE TABLE orders (id int PRIMARY KEY, shop varchar(5), seen int NOT NULL DEFAULT 0,
+  CONSTRAINT orders_shop FOREIGN KEY (shop) REFERENCES shops (code) ON UPDATE CASCADE ON DELETE SET NULL);
+INSERT INTO shops VALUES (1, '100'), (2, 'b'), (3, 'c'); INSERT INTO orders (id, shop) VALUES (1, '100'), (2, 'b'), (3, 'c');
 
 -- change
 ALTER TABLE orders RENAME COLUMN shop TO shop_code;
+
+-- always
+UPDATE shops SET code = code + 1 WHERE id = 1;
+UPDATE orders SET seen = seen + 1;
+
+-- meanwhile
+DELETE FROM shops WHERE id = 2;
+
+-- kept
+DELETE FROM shops WHERE id = 3;
+
+-- nowhere
+SELECT * FROM orders WHERE NOT (shop_code <=> (SELECT code FROM shops WHERE shops.id = orders.id));
+
+-- back
+SELECT * FROM orders WHERE NOT (shop <=> (SELECT code FROM shops WHERE shops.id = orders.id));

@@ -207,11 +207,13 @@ impl<'a> Both<'a> {
     }
 
     fn refuse(&self) -> Result<(), Refused> {
-        let Redefinition { rule, found, there, new, shown, .. } = &self.change;
+        let Redefinition { rule, found, there, new, made, shown } = &self.change;
         shadow::check(&self.change)?;
-        // What a foreign key writes by itself, triggers do not see: nothing may follow from it.
+        // Triggers do not see what a foreign key writes. Only an exact copy can follow that.
+        let can_follow =
+            |key: &ForeignKey| self.is_copy && shadow::can_follow(key, there) && shadow::can_follow(key, made);
         let is_used = |column: &&String| mentions(&self.using, column) || mentions(&self.back, column);
-        for key in schema::foreign_keys(&found.table).filter(ForeignKey::updates_rows) {
+        for key in schema::foreign_keys(&found.table).filter(|key| key.updates_rows() && !can_follow(key)) {
             if let Some(column) = key.columns.iter().find(is_used) {
                 return Err(refusal!(ShadowOfCascade { key: key.name, column: found.display_name(column) }));
             }
@@ -267,9 +269,11 @@ impl<'a> Both<'a> {
     fn retired(&self, go: Shadow<'_>, seal: Option<&Seal>) -> Result<Retirement, Refused> {
         let Redefinition { rule, found, there, .. } = &self.change;
         let drop = [vec![rule.drop_column(found, &there.name)], go.triggers.drop.clone()].concat();
+        let (last_keys, _) = go.keys.clone().by_urgency();
         let mut retired = go.build(rule, found)?.retire();
         retired.drop.step.forward = one_by_one(drop);
         guard::protect::<Mysql>(&mut retired.drop, &found.name, shadow::all_known(&self.change, &there.name));
+        guard::prepend(&mut retired.drop, last_keys.dropping(rule, found));
         if let Some(seal) = seal {
             seal.remove(&mut retired.drop);
         }
@@ -384,9 +388,10 @@ impl<'a> Both<'a> {
             equal(&now, &before, &column.data_type)
         });
         // Rows that a backfill has not reached, and does not find again when their key changes; it goes either way. With a default, one that
-        // is without a value may be so on purpose.
+        // is without a value may be so on purpose. So may one that a foreign key has cleared.
         let fill = |one, other, set| format!(" ELSEIF {one} IS NULL AND {other} IS NOT NULL THEN {set};");
-        let fills = self.is_copy && coming.default.is_none() && going.default.is_none();
+        let is_cleared = schema::foreign_keys_on(&found.table, &there.name).any(|key| key.updates_rows());
+        let fills = self.is_copy && coming.default.is_none() && going.default.is_none() && !is_cleared;
         let unfilled =
             if fills { fill(&new, &old, &set_new) + &fill(&old, &new, &set_old) } else { String::new() };
         // A batch may have written the same local time, but another moment: then the column that it has read is right.

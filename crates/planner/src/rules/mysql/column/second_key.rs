@@ -16,8 +16,8 @@ pub(crate) fn deadlocks(keys: &Keys, shown: &str) -> Option<Hazard> {
 
 /// Makes the step that builds the first unique one of the `keys` wait for approval.
 pub(crate) fn await_decision(built: &mut ShadowColumn, keys: &Keys, shown: &str) {
-    let first = built.attach.iter_mut().zip(&keys.indexes).find(|(_, key)| key.is_unique());
-    if let Some(((draft, _), hazard)) = first.zip(deadlocks(keys, shown)) {
+    if let Some((first, hazard)) = keys.indexes.iter().position(Key::is_unique).zip(deadlocks(keys, shown)) {
+        let draft = built.attach.get_mut(first).unwrap_or(&mut built.add);
         *draft = draft.clone().awaits_decision(hazard);
     }
 }

@@ -7,7 +7,7 @@ use crate::name::own;
 use crate::rules::mysql::column::fill;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
-use crate::rules::mysql::lock::Algorithm;
+use crate::rules::mysql::lock::{Algorithm, EXCLUSIVE};
 use crate::rules::mysql::{column, constraint, schema, sync};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::ShadowColumn;
@@ -45,11 +45,18 @@ impl Shadow<'_> {
         let mut make = vec![rule.add_column(found, &NewColumn { default: None, ..new.clone() })];
         let default = new.default.as_ref().map(|default| column::set_default(rule.target.engine, &new, default));
         make.extend(default.map(|clause| rule.alter(found, clause, Algorithm::Instant)));
+        let (early, keys) = keys.by_urgency();
+        make.extend(early.adding(rule, found));
         make.extend(triggers.create.clone());
-        let unmake = [triggers.drop.clone(), vec![rule.drop_column(found, &new.name)]].concat();
+        let unmake =
+            [triggers.drop.clone(), early.dropping(rule, found), vec![rule.drop_column(found, &new.name)]]
+                .concat();
         let why = "Adds the new column beside the old one; triggers keep them equal.";
         let add = found.ddl(format!("add {shown}"), Phase::Expand, make, unmake).why(why);
-        let add = rule.with_room_for_versions(add.scaffolding().unmerged(), &found.name);
+        let mut add = rule.with_room_for_versions(add.scaffolding().unmerged(), &found.name);
+        for key in &early.foreign {
+            add = add.holds(&key.target, EXCLUSIVE).goes_through(found.rows);
+        }
         let write = RowWrite::Set(fill::set(found, &new.name, using, moving));
         let fill = backfill::fill(found, &shown, found.batches(found.batch_key()?, write, Some(only_where)));
         let index = |key: &Key| {
@@ -65,7 +72,7 @@ impl Shadow<'_> {
 }
 
 /// Keys that are carried over to another column or table.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct Keys {
     pub(crate) indexes: Vec<Key>,
     pub(crate) foreign: Vec<ForeignKey>,
@@ -87,6 +94,28 @@ impl Keys {
         }
         let foreign = schema::foreign_keys_on(&found.table, column).map(|key| key.with_column(column, other));
         Ok(Self { indexes, foreign: foreign.collect() })
+    }
+
+    /// Those that the column needs before its first value, and those that follow the backfill. Triggers do not see what a foreign
+    /// key's action writes, so a column without its own such key would fall behind.
+    pub(crate) fn by_urgency(self) -> (Self, Self) {
+        if self.foreign.iter().any(ForeignKey::updates_rows) {
+            (self, Self::default())
+        } else {
+            (Self::default(), self)
+        }
+    }
+
+    /// The statements that add them to a column in which every row is NULL.
+    fn adding(&self, rule: &RuleContext<'_>, found: &TableInfo) -> Vec<String> {
+        let indexes = self.indexes.iter().map(|key| rule.alter(found, key.adding(), Algorithm::NoCopy));
+        let foreign = self.foreign.iter().flat_map(|key| constraint::unchecked(rule, &found.name, &key.adding()));
+        indexes.chain(foreign).collect()
+    }
+
+    pub(crate) fn dropping(&self, rule: &RuleContext<'_>, found: &TableInfo) -> Vec<String> {
+        let clauses = self.foreign.iter().map(ForeignKey::dropping).chain(self.indexes.iter().map(Key::dropping));
+        clauses.map(|clause| rule.alter(found, clause, Algorithm::NoCopy)).collect()
     }
 
     /// The same under names of our own, for as long as theirs are taken.
@@ -158,11 +187,14 @@ pub(crate) fn check(Redefinition { rule, found, there, shown, .. }: &Redefinitio
     if let Some((other, key)) = pointing_at(rule, found, &there.name) {
         return Err(refusal!(ShadowOfReferenced { key: key.name, child: other, column: shown }));
     }
-    if let Some(key) = schema::foreign_keys_on(&found.table, &there.name).find(ForeignKey::updates_rows) {
-        return Err(refusal!(ShadowOfCascade { key: key.name, column: shown }));
-    }
     mentioned_elsewhere(rule, found, &there.name)
         .map_or(Ok(()), |what| Err(refusal!(ChangeUsed { user: what, name: shown })))
+}
+
+/// True when a copy of the column can follow the key's actions by a key of its own. Two keys that share a column would reject each
+/// other's cascades, and a default would tie the copy to another parent until it is filled.
+pub(crate) fn can_follow(key: &ForeignKey, column: &Column) -> bool {
+    key.columns.len() == 1 && column.default.as_ref().is_none_or(|default| default.eq_ignore_ascii_case("null"))
 }
 
 /// A foreign key that points at the column, and its table.

@@ -26,7 +26,7 @@ pub(crate) fn simplified(engine: Engine, statements: &[Statement], catalog: &Cat
     let statements = primary_key::replaced_at_once(engine, statements);
     let statements = reused_key_name::freed(engine, statements, catalog);
     let statements = column_rename::spelled_out(engine, statements, catalog);
-    let statements = column_rename::after_foreign_keys(engine, statements);
+    let statements = column_rename::after_foreign_keys(engine, statements, catalog);
     let statements = fills::as_backfills(engine, &statements);
     let statements =
         brought_together(statements, |statements| foreign_keys::replaced(engine, statements, catalog));
