@@ -1,34 +1,61 @@
-//! A foreign key that is exchanged in one step for the same key accepts the same rows. Only a new `ON DELETE` action is a hazard.
+//! A foreign key that is replaced by the same key accepts the same rows. Only a new `ON DELETE` action is a hazard.
 
-use crate::draft::{Draft, Drafts, Effect};
+use crate::draft::{Draft, Drafts, Effect, Object};
 use crate::script::Statement;
 use crate::wording::hazard;
 
-/// Corrects the hazards of the steps of one exchange. Each step comes with the position of its statement.
-pub(super) fn excuse(drafted: &mut [(&Statement, Drafts)], exchange: &[(usize, Draft)]) {
-    for (at, (dropping, drop)) in exchange.iter().enumerate() {
-        let (Some(Effect::Drops(object)), Some(old)) = (&drop.effect, &drop.key_rules) else { continue };
-        let Some((adding, add)) = exchange[at..].iter().find(|(_, draft)| draft.made() == Some(object)) else {
-            continue;
-        };
-        let Some(new) = add.key_rules.as_ref().filter(|new| new.rest == old.rest) else { continue };
+/// A step, with the position of its statement.
+type Placed = (usize, Draft);
 
-        let (name, table) = (&object.name, object.table.as_deref().unwrap_or_default());
-        let mut excused = vec![hazard!(ViolationsBlockRollback { name }), hazard!(RollbackUnchecked { name })];
-        let is_same = new.on_delete == old.on_delete;
-        if is_same || new.follows_deletes {
-            excused.extend([hazard!(KeyActionsStop { name }), hazard!(ViolationsFail { name })]);
+/// Corrects the hazards of the steps of one exchange.
+pub(super) fn excuse(drafted: &mut [(&Statement, Drafts)], exchange: &[Placed]) {
+    for (at, drop) in exchange.iter().enumerate() {
+        let Some(object) = dropped(drop) else { continue };
+        if let Some(add) = exchange[at..].iter().find(|(_, draft)| draft.made() == Some(object)) {
+            excuse_pair(drafted, drop, add);
         }
-        for statement in [*dropping, *adding] {
-            drafted[statement].1.hazards.retain(|hazard| !excused.contains(hazard));
+    }
+}
+
+/// Corrects the hazards of each key that is dropped right after its successor of another name has been added.
+pub(super) fn excuse_successors(drafted: &mut [(&Statement, Drafts)], steps: &[Placed]) {
+    for (at, drop) in steps.iter().enumerate() {
+        let Some(old) = dropped(drop) else { continue };
+        let mut previous = steps[..at].iter().rev().take_while(|(statement, _)| statement + 1 >= drop.0);
+        if let Some(add) = previous.find(|(_, draft)| draft.made().is_some_and(|new| new.table == old.table)) {
+            excuse_pair(drafted, drop, add);
         }
-        if !is_same && new.follows_deletes {
-            drafted[*adding].1.warn(hazard!(KeyActionStarts {
-                name,
-                table,
-                parent: new.parent,
-                action: new.on_delete
-            }));
-        }
+    }
+}
+
+fn dropped((_, draft): &Placed) -> Option<&Object> {
+    if let Some(Effect::Drops(object)) = &draft.effect { Some(object) } else { None }
+}
+
+fn excuse_pair(drafted: &mut [(&Statement, Drafts)], drop: &Placed, (adding, add): &Placed) {
+    let (Some(former), Some(old)) = (dropped(drop), &drop.1.key_rules) else { return };
+    let (Some(object), Some(new)) = (add.made(), add.key_rules.as_ref().filter(|new| new.rest == old.rest)) else {
+        return;
+    };
+
+    let (name, table) = (&object.name, object.table.as_deref().unwrap_or_default());
+    let mut excused = vec![
+        hazard!(ViolationsBlockRollback { name: former.name }),
+        hazard!(RollbackUnchecked { name: former.name }),
+    ];
+    let is_same = new.on_delete == old.on_delete;
+    if is_same || new.follows_deletes {
+        excused.extend([hazard!(KeyActionsStop { name: former.name }), hazard!(ViolationsFail { name })]);
+    }
+    for statement in [drop.0, *adding] {
+        drafted[statement].1.hazards.retain(|hazard| !excused.contains(hazard));
+    }
+    if !is_same && new.follows_deletes {
+        drafted[*adding].1.warn(hazard!(KeyActionStarts {
+            name,
+            table,
+            parent: new.parent,
+            action: new.on_delete
+        }));
     }
 }

@@ -26,6 +26,10 @@ pub(super) fn explain(written: &[Statement], drafted: Drafted<'_>, steps: &[Draf
         if let Some(created) = drafts.protects.filter(|created| is_late(at) && !is_late(*created)) {
             drafts.warn(hazard!(ProtectedLate { line: lines[created] }));
         }
+        let foreign_key = drafts.steps.iter().filter(|draft| draft.key_rules.is_some()).find_map(Draft::made);
+        if let Some(key) = foreign_key.filter(|_| statement.is_of_upgrade() && is_late(at)) {
+            drafts.warn(hazard!(KeyComesLate { name: key.name }));
+        }
         if drafts.steps.iter().any(drops_unique_index_late) {
             drafts.warn(Hazard::UniqueUntilDropped);
         }

@@ -36,6 +36,7 @@ pub(super) fn join(
             }
         }
     }
+    exchanged_keys::excuse_successors(drafted, &steps);
     let mut at = 0;
     while at < steps.len() {
         let narrowing_among = |group: &[(usize, Draft)]| {

@@ -51,6 +51,8 @@ messages! {
     KeepsNewName { column }: "the column is called {column} in the end, so that clients can tell it from the old column";
     KeyActionStarts { name, table, parent, action }: "{name} of {table} also binds the running release: its DELETE from {parent} has the action {action}, and rows without a parent are rejected";
     KeyActionsStop { name }: "the ON DELETE and ON UPDATE actions of {name} go with it, although the running release may rely on them";
+    KeyComesLate { name }: "{name} is enforced only from the finish: until then both releases can leave orphans, and the finish \
+         waits until you fix those rows";
     LocksAllRows { because }: "it runs in one transaction, which holds the locks of all its rows: {because}";
     LongTransaction: "the INSERT runs in one transaction, however long its query takes";
     ManyRows { rows }: "{rows} rows in one statement";

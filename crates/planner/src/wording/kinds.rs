@@ -68,6 +68,7 @@ impl Hazard {
             | Self::JsonbNormalizes { .. }
             | Self::KeyActionStarts { .. }
             | Self::KeyActionsStop { .. }
+            | Self::KeyComesLate { .. }
             | Self::KeyNotDeferred { .. }
             | Self::KeysMerge { .. }
             | Self::MisfitBecomesNull { .. }
@@ -265,6 +266,9 @@ impl Hazard {
                 &format!("{name} of {table} ({action})"),
             ),
             Self::KeyActionsStop { name } => of("ON DELETE and ON UPDATE actions stop for", name),
+            Self::KeyComesLate { name } => {
+                of("both releases can leave orphans, which block the finish, for", name)
+            }
             Self::NullUntilRefilled { column } => {
                 of("the old release inserts NULL, and the finish fills every NULL, in", column)
             }

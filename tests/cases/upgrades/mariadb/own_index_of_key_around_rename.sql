@@ -1,5 +1,5 @@
 -- As Laravel renames the column of a foreign key. The server made the index, and would replace it for the new key.
--- no hazard: absent_meanwhile
+-- no hazard: key_actions_stop
 -- twin: ALTER TABLE users RENAME INDEX old_key TO old_key
 CREATE TABLE teams (id int PRIMARY KEY);
 CREATE TABLE users (id int PRIMARY KEY, team int NOT NULL, CONSTRAINT old_key FOREIGN KEY (team) REFERENCES teams (id) ON DELETE CASCADE);

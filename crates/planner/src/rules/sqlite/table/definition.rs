@@ -3,6 +3,7 @@
 pub(crate) use lockstep_sql::sqlite::column::primary_key;
 
 use crate::catalog::Catalog;
+use crate::catalog::column::Attributes;
 use crate::name::{joined, quote, quoted_list};
 use crate::rules::sqlite::table::key_clauses;
 use crate::wording::{Refused, refusal};
@@ -35,6 +36,11 @@ pub(crate) fn is_clock(default: &str) -> bool {
 /// False for `DEFAULT NULL` too, which Doctrine writes for every optional column.
 pub(crate) fn has_default(column: &Column) -> bool {
     default_of(column) != "NULL"
+}
+
+/// In lower case. `None` for BINARY, the default, which Doctrine spells out.
+pub(crate) fn collation(column: &Column) -> Option<String> {
+    Attributes::of(column).collation.map(str::to_lowercase).filter(|name| name.trim_matches('"') != "binary")
 }
 
 /// True when an INSERT must give the column a value.

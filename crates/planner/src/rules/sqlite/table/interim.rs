@@ -2,7 +2,8 @@
 
 use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::definition::{
-    can_stand_in, column_of, default_of, has_default, is_literal, is_mandatory, placeholder, primary_key,
+    can_stand_in, collation, column_of, default_of, has_default, is_literal, is_mandatory, placeholder,
+    primary_key,
 };
 use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
 use crate::rules::sqlite::table::key_clauses;
@@ -145,7 +146,9 @@ pub(crate) fn acts_on_delete(constraint: &Constraint) -> bool {
 /// True when both have the same columns, constraints, indexes and triggers.
 pub(crate) fn is_same(one: &Table, other: &Table) -> bool {
     let form = |column: &Column| {
-        let options = Vec::from_iter(column.options.iter().map(|option| option.to_lowercase()));
+        let options = column.options.iter().map(|option| option.to_lowercase());
+        let options =
+            Vec::from_iter(options.filter(|option| !option.starts_with("collate ")).chain(collation(column)));
         (column.nullable, default_of(column), column.data_type.replace(' ', "").to_lowercase(), options)
     };
     let covers = |one: &Table, other: &Table| {

@@ -7,6 +7,7 @@ pub(crate) mod drop_table;
 pub(crate) mod implication;
 pub(crate) mod interim;
 pub(crate) mod key_clauses;
+pub(crate) mod orphans;
 pub(crate) mod rebuild_script;
 pub(crate) mod redefine;
 pub(crate) mod rename_table;

@@ -10,12 +10,14 @@ use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, named, unless_
 use crate::rules::sqlite::table::copy::{ROWID_NAMES, Value, hidden_rowid, plain_values};
 use crate::rules::sqlite::table::definition;
 use crate::rules::sqlite::table::definition::{Affinity, column_of};
+use crate::rules::sqlite::table::orphans;
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::sqlite::{full_text, refused};
 use crate::script;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
+use lockstep_core::step::Phase;
 use lockstep_sql::sqlite::Statement;
 use lockstep_sql::sqlite::dml::{Insert, Source, Write, WriteRows};
 use lockstep_sql::sqlite::object::{Object, ObjectKind};
@@ -248,7 +250,11 @@ impl<'a> Sequence<'a> {
             added: definition::added_columns(rule.catalog, &found.name),
             purpose,
         };
-        let steps = redefinition.steps_as_written(create, self.belongings)?;
+        let mut steps = redefinition.steps_as_written(create, self.belongings)?;
+        if let Some(make_copy) = steps.iter_mut().find(|draft| draft.step.phase == Phase::Expand) {
+            let keys = redefinition.new_foreign_keys();
+            make_copy.require(keys.filter_map(|key| orphans::none(rule.catalog, &found.name, key)));
+        }
 
         let triggers = found.table.triggers.keys().filter(|name| named(&becomes.triggers, name).is_none());
         let indexes =
@@ -257,6 +263,7 @@ impl<'a> Sequence<'a> {
         let drafts = on(found, steps).touching([&self.interim]).instead_of(LOCK.rewriting(found, found.rows));
         let drafts =
             drafts.with_hazard(hazard!(TakenTogether { count: self.length })).with_hazards(redefinition.hazards());
+        let drafts = drafts.with_hazards(redefinition.late_keys().filter(|_| rule.statement.is_of_upgrade()));
         let mut drafts = drafts.with_hazards(redefinition.late_nulls(rule.statement.is_of_upgrade()));
         for (name, index) in redefinition.early_unique_indexes() {
             drafts = found.with_unique_key(drafts, name, &index.key);

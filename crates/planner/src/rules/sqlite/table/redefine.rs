@@ -1,12 +1,11 @@
 //! A table gets another definition: a copy that has it is filled beside it, and takes its place in one transaction.
 
-use crate::catalog::column::Attributes;
 use crate::draft::{Draft, assertion, switch};
 use crate::name::{is_helper, own, quote, quoted_list};
 use crate::rules::sqlite::dialect::TableInfo;
 use crate::rules::sqlite::table::copy::{self, Copy, Value};
 use crate::rules::sqlite::table::definition::{
-    self, Affinity, belongings, can_stand_in, column_of, has_default, has_key, is_mandatory, is_row_id,
+    self, Affinity, belongings, can_stand_in, collation, column_of, has_default, has_key, is_mandatory, is_row_id,
     unique_columns, write_table,
 };
 use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
@@ -161,6 +160,21 @@ impl Redefinition<'_> {
     pub(crate) fn early_unique_indexes(&self) -> impl Iterator<Item = (&String, CreateIndex)> {
         let early = self.new_unique_indexes().filter(|_| self.is_harmless());
         early.filter_map(|(name, index)| Some((name, CreateIndex::of(&index.definition)?)))
+    }
+
+    /// The foreign keys that the old table lacks, on columns that stay as they are.
+    pub(crate) fn new_foreign_keys(&self) -> impl Iterator<Item = &Constraint> {
+        self.becomes.constraints.values().filter(|key| {
+            key.kind == ConstraintKind::ForeignKey
+                && !is_implied(key, &self.found.table)
+                && key.columns.iter().all(|column| self.is_copied(column))
+        })
+    }
+
+    /// The new foreign keys that bind nobody until the old release has left.
+    pub(crate) fn late_keys(&self) -> impl Iterator<Item = Hazard> {
+        let late = self.new_foreign_keys().filter(|_| !self.is_harmless() && !self.found.is_new);
+        late.map(|key| hazard!(KeyComesLate { name: format!("{} of {}", definition::shown(key), self.found) }))
     }
 
     /// The old release may leave a column NULL that becomes NOT NULL here.
@@ -347,7 +361,6 @@ impl Redefinition<'_> {
     }
 
     fn recollated(&self) -> impl Iterator<Item = &Column> {
-        let collation = |column: &Column| Attributes::of(column).collation.map(str::to_lowercase);
         self.found.table.columns.iter().filter(move |old| {
             column_of(self.becomes, &old.name).is_some_and(|new| collation(new) != collation(old))
         })
