@@ -3,20 +3,16 @@
 CREATE TABLE shops (id int PRIMARY KEY, code varchar(5) NOT NULL, UNIQUE KEY shops_code (code));
 CREATE TABLE orders (id int PRIMARY KEY, shop varchar(5), seen int NOT NULL DEFAULT 0,
   CONSTRAINT orders_shop FOREIGN KEY (shop) REFERENCES shops (code) ON UPDATE CASCADE ON DELETE SET NULL);
-INSERT INTO shops VALUES (1, '100'), (2, 'b'), (3, 'c'); INSERT INTO orders (id, shop) VALUES (1, '100'), (2, 'b'), (3, 'c');
+INSERT INTO shops SELECT seq, seq * 100 FROM seq_1_to_20;
+INSERT INTO orders (id, shop) SELECT id, code FROM shops;
 
 -- change
 ALTER TABLE orders RENAME COLUMN shop TO shop_code;
 
 -- always
-UPDATE shops SET code = code + 1 WHERE id = 1;
+UPDATE shops SET code = code + 1;
+DELETE FROM shops ORDER BY id LIMIT 1;
 UPDATE orders SET seen = seen + 1;
-
--- meanwhile
-DELETE FROM shops WHERE id = 2;
-
--- kept
-DELETE FROM shops WHERE id = 3;
 
 -- nowhere
 SELECT * FROM orders WHERE NOT (shop_code <=> (SELECT code FROM shops WHERE shops.id = orders.id));
