@@ -5,10 +5,10 @@ use crate::script::Statement;
 use crate::wording::hazard;
 
 /// A step, with the position of its statement.
-type Placed = (usize, Draft);
+type NumberedStep = (usize, Draft);
 
 /// Corrects the hazards of the steps of one exchange.
-pub(super) fn excuse(drafted: &mut [(&Statement, Drafts)], exchange: &[Placed]) {
+pub(super) fn excuse(drafted: &mut [(&Statement, Drafts)], exchange: &[NumberedStep]) {
     for (at, drop) in exchange.iter().enumerate() {
         let Some(object) = dropped(drop) else { continue };
         if let Some(add) = exchange[at..].iter().find(|(_, draft)| draft.made() == Some(object)) {
@@ -18,7 +18,7 @@ pub(super) fn excuse(drafted: &mut [(&Statement, Drafts)], exchange: &[Placed]) 
 }
 
 /// Corrects the hazards of each key that is dropped right after its successor of another name has been added.
-pub(super) fn excuse_successors(drafted: &mut [(&Statement, Drafts)], steps: &[Placed]) {
+pub(super) fn excuse_successors(drafted: &mut [(&Statement, Drafts)], steps: &[NumberedStep]) {
     for (at, drop) in steps.iter().enumerate() {
         let Some(old) = dropped(drop) else { continue };
         let mut previous = steps[..at].iter().rev().take_while(|(statement, _)| statement + 1 >= drop.0);
@@ -28,11 +28,11 @@ pub(super) fn excuse_successors(drafted: &mut [(&Statement, Drafts)], steps: &[P
     }
 }
 
-fn dropped((_, draft): &Placed) -> Option<&Object> {
+fn dropped((_, draft): &NumberedStep) -> Option<&Object> {
     if let Some(Effect::Drops(object)) = &draft.effect { Some(object) } else { None }
 }
 
-fn excuse_pair(drafted: &mut [(&Statement, Drafts)], drop: &Placed, (adding, add): &Placed) {
+fn excuse_pair(drafted: &mut [(&Statement, Drafts)], drop: &NumberedStep, (adding, add): &NumberedStep) {
     let (Some(former), Some(old)) = (dropped(drop), &drop.1.key_rules) else { return };
     let (Some(object), Some(new)) = (add.made(), add.key_rules.as_ref().filter(|new| new.rest == old.rest)) else {
         return;
