@@ -9,6 +9,7 @@ use crate::draft::{Draft, Drafted, Drafts, Finish};
 use crate::name::{bare, first_word, has_word, is_same};
 use crate::rules::placeholder;
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
+use crate::rules::sqlite;
 use crate::script::Statement;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
@@ -110,8 +111,11 @@ impl SharedTable<'_> {
                 |sql, _| names_it(sql),
             );
         }
-        let collation = |attributes: &Attributes<'_>| attributes.collation.map(|name| bare(name).to_lowercase());
-        if collation(&one) != collation(&other) {
+        let collation = |column: &Column| match engine {
+            Engine::Sqlite => sqlite::collation(column),
+            _ => Attributes::of(column).collation.map(|name| bare(name).to_lowercase()),
+        };
+        if collation(old) != collation(new) {
             self.warn(
                 &old.name,
                 hazard!(DefinitionShared { what: format!("the collation of {column}") }),

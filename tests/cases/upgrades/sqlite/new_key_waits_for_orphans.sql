@@ -1,6 +1,7 @@
 -- The finish makes no copy while a row is an orphan: an UPDATE of that row would fail.
 -- hazard: key_comes_late
 -- no hazard: duplicates_fail
+-- no hazard: definition_shared
 CREATE TABLE teams (id integer PRIMARY KEY);
 CREATE TABLE users (id integer PRIMARY KEY, team_id integer, name text UNIQUE);
 INSERT INTO teams VALUES (1), (2);

@@ -17,8 +17,8 @@ pub(super) mod rewrite;
 mod table;
 mod touched;
 
-pub(crate) use table::definition::column_of;
 pub(super) use table::definition::placeholder;
+pub(crate) use table::definition::{collation, column_of};
 pub(crate) use table::rebuild_script::new_table;
 
 use crate::catalog::Catalog;
