@@ -14,25 +14,25 @@ CREATE TABLE `lockstep_ledger` (
   KEY `by_state` (`state`,`version`),
   KEY `by_fence` (`fence`)
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin;
-INSERT INTO lockstep_ledger VALUES (1, '65ce320cddb574fb45c196f120230e1b38687d6f3bacf9f5e0b9e8a18854bd15', 'already applied', 'executed', 'forward', 15, NULL, 0, 0, 0, 1798866912574);
-INSERT INTO lockstep_ledger VALUES (2, 'a1071fa74d1f079fd17279af4aaa3eea1691971b5c46653682ab41b34c884711', 'create orders', 'executed', 'forward', 20, NULL, 0, 0, 0, 1798866914076);
-INSERT INTO lockstep_ledger VALUES (3, '5e8fecfc0998e28f0ba24e655094efcb05c487db9105c8e573b555429dce95c3', 'add users.handle', 'executed', 'forward', 23, NULL, 0, 0, 0, 1798866915967);
-INSERT INTO lockstep_ledger VALUES (4, '245bba031ade2dba0774a7e3bca3d6a6ec49d8fbefc9e10e8fed68bca81dac6b', 'write users.handle', 'executed', 'forward', 25, NULL, 0, 0, 0, 1798866916502);
-INSERT INTO lockstep_ledger VALUES (5, '53f4ab6eb671178740fe7b9bb6d131805231b33cc1614743abd79747bfdb93fe', 'fill users.handle', 'executed', 'forward', 27, '[]', 20, 20, 1, 1798866917211);
-INSERT INTO lockstep_ledger VALUES (6, 'bf60226ec8773a9b681c0eaa025dbf6e507a9c11ec802bbd18ea2377fe99b875', 'view names', 'executed', 'forward', 30, NULL, 0, 0, 0, 1798866918245);
-INSERT INTO lockstep_ledger VALUES (7, 'b2203b9e3e6d194e5eac7d0787b2b3e1ed107bb31f47a60921958666c9245587', 'add tax', 'executed', 'forward', 33, NULL, 0, 0, 0, 1798866919216);
-INSERT INTO lockstep_ledger VALUES (8, '7142b847eff81be8e4273620ad3fad19908d8d59b547e1505771b4a5dc01b627', 'fill tax', 'executed', 'forward', 35, '[]', 3, 3, 2, 1798866919946);
-INSERT INTO lockstep_ledger VALUES (9, 'f43ce341071ff4395257ffd1974df897ddc70014b8f47086df45bdf1fc85ef07', 'check tax', 'executed', 'forward', 37, NULL, 0, 0, 0, 1798866920847);
-INSERT INTO lockstep_ledger VALUES (10, '10510f64d8e76c719b8af703e872d1cbfbea494602a84922dc4509545d47b4e9', 'job recount', 'executed', 'forward', 40, NULL, 0, 0, 0, 1798866922261);
-INSERT INTO lockstep_ledger VALUES (11, '93a5d514d6664d5237ea0b945e0cc399a507fae5555dbfa01cf7bbca25c2e5ae', 'undo job recount', 'executed', 'forward', 44, NULL, 0, 0, 0, 1798866923244);
-INSERT INTO lockstep_ledger VALUES (12, 'a06ee72b74efa1faa29d7214bb5d112afbd0faf83f1173f9f7db8f1b38cbdd38', 'add users.fax', 'executed', 'forward', 47, NULL, 0, 0, 0, 1798866924412);
-INSERT INTO lockstep_ledger VALUES (13, '5c309c6fcad68a202f1388d09a59f023d706d77fa8861a79ba41f3bfd95b961f', 'undo add users.fax', 'executed', 'forward', 50, NULL, 0, 0, 0, 1798866925495);
-INSERT INTO lockstep_ledger VALUES (14, '7dc16a55057475f1b2f0a92bc39fc7f02c26e03b813bc75f96bf871aefc23538', 'add a second user 1', 'reverted', 'revert', 58, NULL, 0, 0, 0, 1798866928000);
-INSERT INTO lockstep_ledger VALUES (15, '7d530ee012813ee23d591f975fc467feeb3beb058e37035daaaa76d28a18e754', 'add a second user 1', 'reverted', 'revert', 63, NULL, 0, 0, 0, 1798866929315);
-INSERT INTO lockstep_ledger VALUES (16, '8a8c79e8b406f769415ba1b65365819f76cd25fbf0ced5e061e0a8382e2ed7a5', 'add users.email', 'executed', 'forward', 80, NULL, 0, 0, 0, 1798866937200);
-INSERT INTO lockstep_ledger VALUES (17, '2e6ac1377245c74359eb733381a67542c277d5e352ff797b6ed83603035f7e07', 'create notes', 'executed', 'forward', 83, NULL, 0, 0, 0, 1798866937894);
-INSERT INTO lockstep_ledger VALUES (18, '345dbb0cab2e46534315191ff93a7a3998816b80d9adf0f7a5be9786268b64ef', 'fill users.email', 'executed', 'forward', 86, '[]', 20, 20, 1, 1798866938614);
-INSERT INTO lockstep_ledger VALUES (19, '4ca6a278821fb3932f618e2e8c8103acfe8a63a61990b32af65cae906eccf1d7', 'compare users.email', 'executed', 'forward', 89, NULL, 0, 0, 0, 1798866939093);
+INSERT INTO lockstep_ledger VALUES (1, '65ce320cddb574fb45c196f120230e1b38687d6f3bacf9f5e0b9e8a18854bd15', 'already applied', 'executed', 'forward', 15, NULL, 0, 0, 0, 1798697685900);
+INSERT INTO lockstep_ledger VALUES (2, 'a1071fa74d1f079fd17279af4aaa3eea1691971b5c46653682ab41b34c884711', 'create orders', 'executed', 'forward', 20, NULL, 0, 0, 0, 1798697686923);
+INSERT INTO lockstep_ledger VALUES (3, '5e8fecfc0998e28f0ba24e655094efcb05c487db9105c8e573b555429dce95c3', 'add users.handle', 'executed', 'forward', 23, NULL, 0, 0, 0, 1798697687784);
+INSERT INTO lockstep_ledger VALUES (4, '245bba031ade2dba0774a7e3bca3d6a6ec49d8fbefc9e10e8fed68bca81dac6b', 'write users.handle', 'executed', 'forward', 25, NULL, 0, 0, 0, 1798697688144);
+INSERT INTO lockstep_ledger VALUES (5, '53f4ab6eb671178740fe7b9bb6d131805231b33cc1614743abd79747bfdb93fe', 'fill users.handle', 'executed', 'forward', 27, '[]', 20, 20, 1, 1798697688507);
+INSERT INTO lockstep_ledger VALUES (6, 'bf60226ec8773a9b681c0eaa025dbf6e507a9c11ec802bbd18ea2377fe99b875', 'view names', 'executed', 'forward', 30, NULL, 0, 0, 0, 1798697688933);
+INSERT INTO lockstep_ledger VALUES (7, 'b2203b9e3e6d194e5eac7d0787b2b3e1ed107bb31f47a60921958666c9245587', 'add tax', 'executed', 'forward', 33, NULL, 0, 0, 0, 1798697689391);
+INSERT INTO lockstep_ledger VALUES (8, '7142b847eff81be8e4273620ad3fad19908d8d59b547e1505771b4a5dc01b627', 'fill tax', 'executed', 'forward', 35, '[]', 3, 3, 2, 1798697690182);
+INSERT INTO lockstep_ledger VALUES (9, 'f43ce341071ff4395257ffd1974df897ddc70014b8f47086df45bdf1fc85ef07', 'check tax', 'executed', 'forward', 37, NULL, 0, 0, 0, 1798697690446);
+INSERT INTO lockstep_ledger VALUES (10, '10510f64d8e76c719b8af703e872d1cbfbea494602a84922dc4509545d47b4e9', 'job recount', 'executed', 'forward', 40, NULL, 0, 0, 0, 1798697690785);
+INSERT INTO lockstep_ledger VALUES (11, '93a5d514d6664d5237ea0b945e0cc399a507fae5555dbfa01cf7bbca25c2e5ae', 'undo job recount', 'executed', 'forward', 44, NULL, 0, 0, 0, 1798697691113);
+INSERT INTO lockstep_ledger VALUES (12, 'a06ee72b74efa1faa29d7214bb5d112afbd0faf83f1173f9f7db8f1b38cbdd38', 'add users.fax', 'executed', 'forward', 47, NULL, 0, 0, 0, 1798697691723);
+INSERT INTO lockstep_ledger VALUES (13, '3cd693183607e967e24645122f3ba5a39e3b3b3db547db4e0a7a087d2bc2865d', 'undo add users.fax', 'executed', 'forward', 50, NULL, 0, 0, 0, 1798697692102);
+INSERT INTO lockstep_ledger VALUES (14, 'f0e6285f2c7ed96009e35659cab665a339d701df97f2f9ec6e0cd0640f966324', 'add a second user 1', 'reverted', 'revert', 58, NULL, 0, 0, 0, 1798697692855);
+INSERT INTO lockstep_ledger VALUES (15, '5f97b71d2ea8ed4e646f75500a4929c3e27279de26d19c3241def977f613e180', 'add a second user 1', 'reverted', 'revert', 63, NULL, 0, 0, 0, 1798697693272);
+INSERT INTO lockstep_ledger VALUES (16, 'b406d95cd90fc66fec2ac195b43bfc776d24bd8ea2210345adc4025cffd0ddb4', 'add users.email', 'executed', 'forward', 80, NULL, 0, 0, 0, 1798697696507);
+INSERT INTO lockstep_ledger VALUES (17, '299803dd2712900d606a6b058522b7d3547173210a91e5f6cf70c84029d0c1d2', 'create notes', 'executed', 'forward', 83, NULL, 0, 0, 0, 1798697697134);
+INSERT INTO lockstep_ledger VALUES (18, '005c99f8336b9c30abd13a842eba0a24abee74eaec18fadbeaace02cb8fba158', 'fill users.email', 'executed', 'forward', 86, '[]', 20, 20, 1, 1798697697535);
+INSERT INTO lockstep_ledger VALUES (19, '13b7f5422ca382b12693009fbe354bdd91ba81d7c6eed9ab43b7c807d50d46a8', 'compare users.email', 'executed', 'forward', 89, NULL, 0, 0, 0, 1798697697880);
 CREATE TABLE `lockstep_meta` (
   `one_row` tinyint(4) NOT NULL,
   `format` int(10) unsigned NOT NULL,
@@ -43,7 +43,7 @@ CREATE TABLE `lockstep_meta` (
   `incarnation` bigint(20) unsigned NOT NULL DEFAULT 0,
   PRIMARY KEY (`one_row`)
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin;
-INSERT INTO lockstep_meta VALUES (1, 1, '820ccb3a-41a8-42dc-9c8e-4eb1caf2fd40', '0c96ac99-4bfc-4758-86ce-f8aee26e9a89', 1, 'shard-1', 5);
+INSERT INTO lockstep_meta VALUES (1, 1, 'a63316db-0797-47b8-83b2-004c8eebc8e0', 'e8d2eacc-01dc-4bc7-9898-dd81afb1be92', 1, 'shard-1', 5);
 CREATE TABLE `notes` (
   `id` bigint(20) NOT NULL,
   `body` text DEFAULT NULL,

@@ -14,25 +14,25 @@ CREATE TABLE `lockstep_ledger` (
   KEY `by_state` (`state`,`version`),
   KEY `by_fence` (`fence`)
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin;
-INSERT INTO lockstep_ledger VALUES (1, '65ce320cddb574fb45c196f120230e1b38687d6f3bacf9f5e0b9e8a18854bd15', 'already applied', 'executed', 'forward', 15, NULL, 0, 0, 0, 1798866934974);
-INSERT INTO lockstep_ledger VALUES (2, 'a1071fa74d1f079fd17279af4aaa3eea1691971b5c46653682ab41b34c884711', 'create orders', 'executed', 'forward', 20, NULL, 0, 0, 0, 1798866936839);
-INSERT INTO lockstep_ledger VALUES (3, '2c3e7201ae8c0f4db6dd25c16b0cbb22a74e424832a558dae93c5a7d3f4a5bc6', 'add users.handle', 'executed', 'forward', 23, NULL, 0, 0, 0, 1798866939051);
-INSERT INTO lockstep_ledger VALUES (4, '5d7caf28849413619b067ebd485d28bb3e3173ff050c021d49b533d5c5b61a68', 'write users.handle', 'executed', 'forward', 25, NULL, 0, 0, 0, 1798866939634);
-INSERT INTO lockstep_ledger VALUES (5, 'f96000cff851266ebc383f9d67b2f32d7d6487b6102cab800f03c9a14db91237', 'fill users.handle', 'executed', 'forward', 27, '[]', 20, 20, 1, 1798866940111);
-INSERT INTO lockstep_ledger VALUES (6, 'e18fdffa54b99c8f8872a0317e86110b21bcd452a87bbc27c908491e58e83faa', 'view names', 'executed', 'forward', 30, NULL, 0, 0, 0, 1798866940913);
-INSERT INTO lockstep_ledger VALUES (7, 'd1e1258b7488d544b9d8237b20981c57123a860bfdd3fbc62355de2f151154c1', 'add tax', 'executed', 'forward', 33, NULL, 0, 0, 0, 1798866941730);
-INSERT INTO lockstep_ledger VALUES (8, 'beb6fd1f9a62405751132da303dd577fa7f7d826c430961a372dad4fd6c716e1', 'fill tax', 'executed', 'forward', 35, '[]', 3, 3, 2, 1798866942157);
-INSERT INTO lockstep_ledger VALUES (9, '72db58538f565a08ac3fb979ff3afefa6516d9f7ab0819ca59c2ae772d7a10bb', 'check tax', 'executed', 'forward', 37, NULL, 0, 0, 0, 1798866942437);
-INSERT INTO lockstep_ledger VALUES (10, '39c9c4712fe5daabafb175ff50e116699b0fd0aa62cdde94a2c1ef3941e8969a', 'job recount', 'executed', 'forward', 40, NULL, 0, 0, 0, 1798866943095);
-INSERT INTO lockstep_ledger VALUES (11, '85267fce5120ce77aaa7a4eb3f717651a83553eb3512f6cd531549e39dba91c2', 'undo job recount', 'executed', 'forward', 44, NULL, 0, 0, 0, 1798866943554);
-INSERT INTO lockstep_ledger VALUES (12, '1dcc968fd58197016f502b1f98f3fa2215ea6f0abf3c08cb09b1a40e772b7c26', 'add users.fax', 'executed', 'forward', 47, NULL, 0, 0, 0, 1798866944148);
-INSERT INTO lockstep_ledger VALUES (13, '0ca19cef9cede87416389b06ff606e38d2bc4d36cf24066d09c4c78c578c883f', 'undo add users.fax', 'executed', 'forward', 50, NULL, 0, 0, 0, 1798866944666);
-INSERT INTO lockstep_ledger VALUES (14, '464b0b8264b79f768e3e15adfec8e49a6e1badecbc397dd42831e93843273dec', 'add a second user 1', 'reverted', 'revert', 58, NULL, 0, 0, 0, 1798866945697);
-INSERT INTO lockstep_ledger VALUES (15, '0e32521c9dd5370ad41929e6f4861f974621cfaa35f3df090bd57ca2db647150', 'add a second user 1', 'reverted', 'revert', 63, NULL, 0, 0, 0, 1798866946330);
-INSERT INTO lockstep_ledger VALUES (16, 'c1ecd4e31a7833eee79774889dbf11c4f3d2f5a6741c2e833f94843e9bbbcc28', 'add users.email', 'executed', 'forward', 80, NULL, 0, 0, 0, 1798866949071);
-INSERT INTO lockstep_ledger VALUES (17, '28639c6b71f3762460bc6d0482954c7a5eec4e905eab52434050c7edd8bb433d', 'create notes', 'executed', 'forward', 83, NULL, 0, 0, 0, 1798866949336);
-INSERT INTO lockstep_ledger VALUES (18, '64189385471ddfa61c8a4429f8746fb266a56bc06b9f91579842ba2e54e53ddd', 'fill users.email', 'executed', 'forward', 86, '[]', 20, 20, 1, 1798866949559);
-INSERT INTO lockstep_ledger VALUES (19, '20b1ac78153e379ec8e65fca6607b72ccd8e8fd47c3842d76afa4fd10d75231f', 'compare users.email', 'executed', 'forward', 89, NULL, 0, 0, 0, 1798866949830);
+INSERT INTO lockstep_ledger VALUES (1, '65ce320cddb574fb45c196f120230e1b38687d6f3bacf9f5e0b9e8a18854bd15', 'already applied', 'executed', 'forward', 15, NULL, 0, 0, 0, 1798697694792);
+INSERT INTO lockstep_ledger VALUES (2, 'a1071fa74d1f079fd17279af4aaa3eea1691971b5c46653682ab41b34c884711', 'create orders', 'executed', 'forward', 20, NULL, 0, 0, 0, 1798697695490);
+INSERT INTO lockstep_ledger VALUES (3, '2c3e7201ae8c0f4db6dd25c16b0cbb22a74e424832a558dae93c5a7d3f4a5bc6', 'add users.handle', 'executed', 'forward', 23, NULL, 0, 0, 0, 1798697696955);
+INSERT INTO lockstep_ledger VALUES (4, '5d7caf28849413619b067ebd485d28bb3e3173ff050c021d49b533d5c5b61a68', 'write users.handle', 'executed', 'forward', 25, NULL, 0, 0, 0, 1798697697558);
+INSERT INTO lockstep_ledger VALUES (5, 'f96000cff851266ebc383f9d67b2f32d7d6487b6102cab800f03c9a14db91237', 'fill users.handle', 'executed', 'forward', 27, '[]', 20, 20, 1, 1798697698034);
+INSERT INTO lockstep_ledger VALUES (6, 'e18fdffa54b99c8f8872a0317e86110b21bcd452a87bbc27c908491e58e83faa', 'view names', 'executed', 'forward', 30, NULL, 0, 0, 0, 1798697698492);
+INSERT INTO lockstep_ledger VALUES (7, 'd1e1258b7488d544b9d8237b20981c57123a860bfdd3fbc62355de2f151154c1', 'add tax', 'executed', 'forward', 33, NULL, 0, 0, 0, 1798697699230);
+INSERT INTO lockstep_ledger VALUES (8, 'beb6fd1f9a62405751132da303dd577fa7f7d826c430961a372dad4fd6c716e1', 'fill tax', 'executed', 'forward', 35, '[]', 3, 3, 2, 1798697699799);
+INSERT INTO lockstep_ledger VALUES (9, '72db58538f565a08ac3fb979ff3afefa6516d9f7ab0819ca59c2ae772d7a10bb', 'check tax', 'executed', 'forward', 37, NULL, 0, 0, 0, 1798697700150);
+INSERT INTO lockstep_ledger VALUES (10, '39c9c4712fe5daabafb175ff50e116699b0fd0aa62cdde94a2c1ef3941e8969a', 'job recount', 'executed', 'forward', 40, NULL, 0, 0, 0, 1798697700740);
+INSERT INTO lockstep_ledger VALUES (11, '85267fce5120ce77aaa7a4eb3f717651a83553eb3512f6cd531549e39dba91c2', 'undo job recount', 'executed', 'forward', 44, NULL, 0, 0, 0, 1798697701055);
+INSERT INTO lockstep_ledger VALUES (12, '1dcc968fd58197016f502b1f98f3fa2215ea6f0abf3c08cb09b1a40e772b7c26', 'add users.fax', 'executed', 'forward', 47, NULL, 0, 0, 0, 1798697701636);
+INSERT INTO lockstep_ledger VALUES (13, '2883dbe088781b0ee1af195b73ae8971479c2be2acca6ef6be0b6bddb6c1836b', 'undo add users.fax', 'executed', 'forward', 50, NULL, 0, 0, 0, 1798697701921);
+INSERT INTO lockstep_ledger VALUES (14, '47d64ee297ff1196a3c93f891d971eee8b3d2a37918ae764c36a117c9a2a4f44', 'add a second user 1', 'reverted', 'revert', 58, NULL, 0, 0, 0, 1798697702448);
+INSERT INTO lockstep_ledger VALUES (15, '5d261267bfb56cf1e57882bb00b9277fd9f5537de037c57507ef204e5293ba8e', 'add a second user 1', 'reverted', 'revert', 63, NULL, 0, 0, 0, 1798697702801);
+INSERT INTO lockstep_ledger VALUES (16, '5ee4681b51efe095aa56d6e3bd16ec863c4339d5f619e6506ce823fd657c1c34', 'add users.email', 'executed', 'forward', 80, NULL, 0, 0, 0, 1798697704548);
+INSERT INTO lockstep_ledger VALUES (17, '2bc99acef07c206cdfc4df57cadebec8c80212e5f402e16d8f002e8f536a3c94', 'create notes', 'executed', 'forward', 83, NULL, 0, 0, 0, 1798697704761);
+INSERT INTO lockstep_ledger VALUES (18, 'd8d495dbc0ab5e31d8b801ed3b136702801e68ee7fa00211c7f6e24beeba4e80', 'fill users.email', 'executed', 'forward', 86, '[]', 20, 20, 1, 1798697704940);
+INSERT INTO lockstep_ledger VALUES (19, 'aa3c4f1635cce912f7563b3267f61033aadebf5d4959d7824f1b25ced5f7bbef', 'compare users.email', 'executed', 'forward', 89, NULL, 0, 0, 0, 1798697705088);
 CREATE TABLE `lockstep_meta` (
   `one_row` tinyint NOT NULL,
   `format` int unsigned NOT NULL,
@@ -43,7 +43,7 @@ CREATE TABLE `lockstep_meta` (
   `incarnation` bigint unsigned NOT NULL DEFAULT '0',
   PRIMARY KEY (`one_row`)
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin;
-INSERT INTO lockstep_meta VALUES (1, 1, 'ca4eda83-c73f-401b-9024-7bb1ad67a591', 'b4bd17a4-64a4-4c05-9ce2-e314c38b44f6', 1, 'shard-1', 4);
+INSERT INTO lockstep_meta VALUES (1, 1, '3c782e4d-036b-43b0-9cbe-9186b3527131', '31a29baa-b5e6-4e3b-bb99-8cff2eab61a6', 1, 'shard-1', 4);
 CREATE TABLE `notes` (
   `id` bigint NOT NULL,
   `body` text,

@@ -201,34 +201,34 @@ ALTER TABLE public.reports OWNER TO shop_owner;
 -- Data for Name: ledger; Type: TABLE DATA; Schema: lockstep; Owner: lockstep
 --
 
-INSERT INTO lockstep.ledger VALUES (1, '65ce320cddb574fb45c196f120230e1b38687d6f3bacf9f5e0b9e8a18854bd15', 'already applied', 'executed', 'forward', 15, NULL, 0, 0, 0, '2027-01-02 05:15:15.153069+00');
-INSERT INTO lockstep.ledger VALUES (2, '7f7f0851cba079af3e7e56da0948df2fdfc2b3544bb4f67a2b3ec44748ad0d96', 'create public.orders', 'executed', 'forward', 20, NULL, 0, 0, 0, '2027-01-02 05:15:16.083975+00');
-INSERT INTO lockstep.ledger VALUES (3, '1e49e6ed7be17dcd374b2d287d06ce4ab5f8ae802e58116a0fc32cad795be54f', 'add public.users.handle', 'executed', 'forward', 23, NULL, 0, 0, 0, '2027-01-02 05:15:17.160291+00');
-INSERT INTO lockstep.ledger VALUES (4, '01e65bd0392dbf9efd5085e927db54d3ffb242d6d9ebb9927404480343535a78', 'write public.users.handle', 'executed', 'forward', 25, NULL, 0, 0, 0, '2027-01-02 05:15:17.401931+00');
-INSERT INTO lockstep.ledger VALUES (5, '1574c7ff3945b641c39487af76c543940246c7caaa45093732b7981da4c3fef2', 'fill public.users.handle', 'executed', 'forward', 27, '[]', 20, 20, 1, '2027-01-02 05:15:17.785583+00');
-INSERT INTO lockstep.ledger VALUES (6, 'ae99c469a6c623237327b174aedfe8ff69661e88f065127d58ecccd31db88443', 'view public.names', 'executed', 'forward', 30, NULL, 0, 0, 0, '2027-01-02 05:15:18.073561+00');
-INSERT INTO lockstep.ledger VALUES (7, 'a2fb8e981d03d86cc143ae303749a0a7a48c7e7cac6a041e0c951878c7863b5b', 'add tax', 'executed', 'forward', 33, NULL, 0, 0, 0, '2027-01-02 05:15:18.497508+00');
-INSERT INTO lockstep.ledger VALUES (8, '4c33986ab0318e005744ae308eb223a14d3abd22e1bd4b1c58fb11a9ec259319', 'fill tax', 'executed', 'forward', 35, '[]', 3, 3, 2, '2027-01-02 05:15:18.753974+00');
-INSERT INTO lockstep.ledger VALUES (9, '12dcb4bb511d4199016eeeb55b7ebe86abe1e3fe441078e008c28a3d4abb9b20', 'check tax', 'executed', 'forward', 37, NULL, 0, 0, 0, '2027-01-02 05:15:18.967998+00');
-INSERT INTO lockstep.ledger VALUES (10, '42d5786a7e7ac699e9e38f7b12d2fffe93473b38e61fa337ba9bedfac0655879', 'add label ''bad'' to public.mood', 'executed', 'forward', 40, NULL, 0, 0, 0, '2027-01-02 05:15:19.570177+00');
-INSERT INTO lockstep.ledger VALUES (11, '8148f7d77014b51c4ebb968dd5dec9dd56e87785af137ab38f8fb35b43b521d9', 'keep add label ''bad'' to public.mood', 'executed', 'forward', 43, NULL, 0, 0, 0, '2027-01-02 05:15:19.952658+00');
-INSERT INTO lockstep.ledger VALUES (12, 'e034d17fe19c58ef7145d9b0b572927986a775a1acb60552fa4fbdd5aae56743', 'job recount', 'executed', 'forward', 46, NULL, 0, 0, 0, '2027-01-02 05:15:20.959628+00');
-INSERT INTO lockstep.ledger VALUES (13, '5fb575743dc0f016e2d3b33940324e402ffa5b8764de5f477aaf8483fa98f397', 'undo job recount', 'executed', 'forward', 50, NULL, 0, 0, 0, '2027-01-02 05:15:21.61176+00');
-INSERT INTO lockstep.ledger VALUES (14, 'fff59c5ab893739a05696883becff7d9a76593c57f7e15ea7fedd7bc4b325253', 'add public.users.fax', 'executed', 'forward', 53, NULL, 0, 0, 0, '2027-01-02 05:15:22.114477+00');
-INSERT INTO lockstep.ledger VALUES (15, 'b72a823fefc53b18c3831f64ce04ce002b523a083f1f7a1abe1c3de225026685', 'undo add public.users.fax', 'executed', 'forward', 56, NULL, 0, 0, 0, '2027-01-02 05:15:22.649956+00');
-INSERT INTO lockstep.ledger VALUES (16, 'af6713acd5ab1395a331b82c9e1f920a7999513851cf2059f669837a7e2d2ebb', 'add a second user 1', 'reverted', 'revert', 64, NULL, 0, 0, 0, '2027-01-02 05:15:24.267211+00');
-INSERT INTO lockstep.ledger VALUES (17, '0bdc5b618a2eff226c004e542ee0d51bdda84eff923219ed1daf1126dd7f075a', 'add a second user 1', 'reverted', 'revert', 69, NULL, 0, 0, 0, '2027-01-02 05:15:25.271171+00');
-INSERT INTO lockstep.ledger VALUES (18, '7e98e367dc32ccccdf44843e3bdd3c9ce860befa7a811d3100bfe7e34409967f', 'add public.users.email', 'executed', 'forward', 86, NULL, 0, 0, 0, '2027-01-02 05:15:31.495118+00');
-INSERT INTO lockstep.ledger VALUES (19, 'd08743e37a0872e7d05cb7d9beb7584ab29e29ef33461a9f4a7a5c016b474db5', 'create public.notes', 'executed', 'forward', 89, NULL, 0, 0, 0, '2027-01-02 05:15:31.969376+00');
-INSERT INTO lockstep.ledger VALUES (20, '5531ac897a993de599d6f7be03f467fae929f55e37726c3431ca5a67a0d4e9f3', 'fill public.users.email', 'executed', 'forward', 92, '[]', 20, 20, 1, '2027-01-02 05:15:32.452416+00');
-INSERT INTO lockstep.ledger VALUES (21, 'e37879819292b130933f9fb99d8731701b7f93af1ec08a2576899dfeb06fc4d4', 'compare public.users.email', 'executed', 'forward', 95, NULL, 0, 0, 0, '2027-01-02 05:15:32.82214+00');
+INSERT INTO lockstep.ledger VALUES (1, '65ce320cddb574fb45c196f120230e1b38687d6f3bacf9f5e0b9e8a18854bd15', 'already applied', 'executed', 'forward', 15, NULL, 0, 0, 0, '2026-12-31 06:14:46.279591+00');
+INSERT INTO lockstep.ledger VALUES (2, 'e87a0a6508daaa0457cbaa0e8399d83e9b31a1d9f84a26bcb722693147ff344a', 'create public.orders', 'executed', 'forward', 20, NULL, 0, 0, 0, '2026-12-31 06:14:47.03452+00');
+INSERT INTO lockstep.ledger VALUES (3, '213966331b927d6e0a19ee7ffdc3fcf6372c3568f189436db25da9efe730f7c8', 'add public.users.handle', 'executed', 'forward', 23, NULL, 0, 0, 0, '2026-12-31 06:14:47.625357+00');
+INSERT INTO lockstep.ledger VALUES (4, 'ae7d522b53cce1300d013069cef71f9cb2b55cbc21f753c5a4faa1bed1dca564', 'write public.users.handle', 'executed', 'forward', 25, NULL, 0, 0, 0, '2026-12-31 06:14:47.711957+00');
+INSERT INTO lockstep.ledger VALUES (5, 'f81bab0b5f79b38fd2bf74bd8f7b2b5c186676f285608f79fa88d74048411ab0', 'fill public.users.handle', 'executed', 'forward', 27, '[]', 20, 20, 1, '2026-12-31 06:14:47.867628+00');
+INSERT INTO lockstep.ledger VALUES (6, 'aa0f66990758fa2c0f0a76fe2410d8b8ca11f0d36f39f8cc2ff6734a91165109', 'view public.names', 'executed', 'forward', 30, NULL, 0, 0, 0, '2026-12-31 06:14:48.104621+00');
+INSERT INTO lockstep.ledger VALUES (7, '1052ec2108be31a7ad6ed7c649afaed020bbe491b52be1c8f0107c2d2a23cea4', 'add tax', 'executed', 'forward', 33, NULL, 0, 0, 0, '2026-12-31 06:14:48.298614+00');
+INSERT INTO lockstep.ledger VALUES (8, '29898bc73ba118e3c1e86248943254c508748154717e3f13349926f3f64608b2', 'fill tax', 'executed', 'forward', 35, '[]', 3, 3, 2, '2026-12-31 06:14:48.454612+00');
+INSERT INTO lockstep.ledger VALUES (9, '20d9202e9fd2aed477d1a6fa36e3e2c3988db66f99b30c3835f4474bf06316c2', 'check tax', 'executed', 'forward', 37, NULL, 0, 0, 0, '2026-12-31 06:14:48.620909+00');
+INSERT INTO lockstep.ledger VALUES (10, 'cf318223a1dfcba1f0a41e135b1ea46a295a43ca9775df8cf9440fedc21e82b4', 'add label ''bad'' to public.mood', 'executed', 'forward', 40, NULL, 0, 0, 0, '2026-12-31 06:14:49.028328+00');
+INSERT INTO lockstep.ledger VALUES (11, '15ab9e5d6166ae36017c2779d134db65be4759953ff07fb523cfd57f74c23ad1', 'keep add label ''bad'' to public.mood', 'executed', 'forward', 43, NULL, 0, 0, 0, '2026-12-31 06:14:49.267926+00');
+INSERT INTO lockstep.ledger VALUES (12, '0bda12a3cf2dabe7188824de3860fcbd823352a777f9135c1bea330e4a954e36', 'job recount', 'executed', 'forward', 46, NULL, 0, 0, 0, '2026-12-31 06:14:50.385384+00');
+INSERT INTO lockstep.ledger VALUES (13, 'f4625d0b43b593b69381dcec90ee732b44de91aaae2efb0fd61ec96e18931935', 'undo job recount', 'executed', 'forward', 50, NULL, 0, 0, 0, '2026-12-31 06:14:50.692028+00');
+INSERT INTO lockstep.ledger VALUES (14, '6a7293f09277ae561a3277e181f2f792d94028296afd875aa46d626d96a92dee', 'add public.users.fax', 'executed', 'forward', 53, NULL, 0, 0, 0, '2026-12-31 06:14:51.201648+00');
+INSERT INTO lockstep.ledger VALUES (15, '2d91a642823bb2caa538ca9755837c85135142623ab210f8f42315ac61c7730f', 'undo add public.users.fax', 'executed', 'forward', 56, NULL, 0, 0, 0, '2026-12-31 06:14:51.494754+00');
+INSERT INTO lockstep.ledger VALUES (16, 'dc6f4631ab9db8a2f07f61f1a3a17c9c9cd8fb2af3c9e17d6cd3cf4321d85061', 'add a second user 1', 'reverted', 'revert', 64, NULL, 0, 0, 0, '2026-12-31 06:14:52.422741+00');
+INSERT INTO lockstep.ledger VALUES (17, '83ec2d4509c9637e3aaeff361e19aa3480ea87fb9bc41946cf5777b8862df22b', 'add a second user 1', 'reverted', 'revert', 69, NULL, 0, 0, 0, '2026-12-31 06:14:52.94221+00');
+INSERT INTO lockstep.ledger VALUES (18, '57cdb004122999e39e2f14107c605c7c461a825279eb987665e5ba848b5e9624', 'add public.users.email', 'executed', 'forward', 86, NULL, 0, 0, 0, '2026-12-31 06:14:55.751379+00');
+INSERT INTO lockstep.ledger VALUES (19, '95fc44b3ed9f2757839edd486b1f6950795e98af6b2311c775d2cef5759725ac', 'create public.notes', 'executed', 'forward', 89, NULL, 0, 0, 0, '2026-12-31 06:14:55.989304+00');
+INSERT INTO lockstep.ledger VALUES (20, '4ab3f88bfec1252d3fa151741281e9480b423990eb93d7e4d42ecfabd859fc12', 'fill public.users.email', 'executed', 'forward', 92, '[]', 20, 20, 1, '2026-12-31 06:14:56.233713+00');
+INSERT INTO lockstep.ledger VALUES (21, '41e7d2172cdd42ea18def81d3715a2014831adffc72080f0b5ed73d2b084fe87', 'compare public.users.email', 'executed', 'forward', 95, NULL, 0, 0, 0, '2026-12-31 06:14:56.455082+00');
 
 
 --
 -- Data for Name: meta; Type: TABLE DATA; Schema: lockstep; Owner: lockstep
 --
 
-INSERT INTO lockstep.meta VALUES (true, 1, 'f92d4000-b387-46e2-8db6-b4fa1700a623', '9e599604-753a-4477-9a63-051e483c27c2', 1, 'shard-1', 5);
+INSERT INTO lockstep.meta VALUES (true, 1, '3309b95d-447d-4365-bc2b-9edc28a74b7a', 'fac10ecd-33e7-4a3a-854a-956dbafa456c', 1, 'shard-1', 4);
 
 
 --
