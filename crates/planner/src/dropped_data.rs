@@ -1,5 +1,6 @@
 //! Finds the steps whose reverts drop stored data, which running the step again would not restore.
 
+use crate::bookkeeping::written::last_name;
 use crate::draft::statements_of;
 use crate::name::is_helper;
 use crate::rules::sqlite::{column_of, new_table};
@@ -39,6 +40,7 @@ fn in_code(tokens: &[Token]) -> Vec<String> {
     let dropped_at = |at: usize| {
         let mut reader = Reader::new(&tokens[at..]);
         if reader.word("alter table") {
+            reader.word("if exists");
             last_name(&mut reader);
             reader = reader
                 .after("drop")
@@ -47,20 +49,11 @@ fn in_code(tokens: &[Token]) -> Vec<String> {
         } else {
             reader.one_of(&["drop table", "drop column", "drop sequence", "drop schema"])?;
         }
-        Some(last_name(&mut reader))
+        reader.word("if exists");
+        Some(last_name(&mut reader).unwrap_or_default())
     };
     let is_code = tokens.first().is_some_and(|first| is_keyword(first, "begin do execute if prepare set"));
     (0..tokens.len()).filter(|_| is_code).filter_map(dropped_at).collect()
-}
-
-/// Takes a name with its schema, and returns it without.
-fn last_name(reader: &mut Reader<'_>) -> String {
-    reader.word("if exists");
-    let mut name = reader.name();
-    while reader.symbol(".") {
-        name = reader.name();
-    }
-    name.unwrap_or_default()
 }
 
 fn on_postgres(statement: postgres::Statement) -> Vec<String> {

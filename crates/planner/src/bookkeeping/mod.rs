@@ -9,7 +9,7 @@ pub mod history;
 mod permissions;
 mod record;
 mod tools;
-mod written;
+pub(crate) mod written;
 
 pub use permissions::{PERMISSION_TABLES, REVERT_NOTHING, is_permission_insertion};
 pub use record::{Record, TOOL_SETTINGS_TABLES, record, recording_tables, tables_named};

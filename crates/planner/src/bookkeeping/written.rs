@@ -107,7 +107,7 @@ impl WrittenTable {
 }
 
 /// Takes a name with its qualifiers.
-pub(super) fn last_name(rest: &mut Reader<'_>) -> Option<String> {
+pub(crate) fn last_name(rest: &mut Reader<'_>) -> Option<String> {
     let mut name = rest.name()?;
     while rest.symbol(".") {
         name = rest.name()?;

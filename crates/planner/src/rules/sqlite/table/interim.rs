@@ -1,5 +1,6 @@
 //! The definition that a table has while both releases run: it takes the writes of both, and has the columns of both.
 
+use crate::catalog::column::set_collation;
 use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::definition::{
     can_stand_in, collation, column_of, default_of, has_default, is_literal, is_mandatory, placeholder,
@@ -146,9 +147,9 @@ pub(crate) fn acts_on_delete(constraint: &Constraint) -> bool {
 /// True when both have the same columns, constraints, indexes and triggers.
 pub(crate) fn is_same(one: &Table, other: &Table) -> bool {
     let form = |column: &Column| {
-        let options = column.options.iter().map(|option| option.to_lowercase());
-        let options =
-            Vec::from_iter(options.filter(|option| !option.starts_with("collate ")).chain(collation(column)));
+        let mut plain = column.clone();
+        set_collation(&mut plain, collation(column).as_deref());
+        let options = Vec::from_iter(plain.options.iter().map(|option| option.to_lowercase()));
         (column.nullable, default_of(column), column.data_type.replace(' ', "").to_lowercase(), options)
     };
     let covers = |one: &Table, other: &Table| {
