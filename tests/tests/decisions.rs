@@ -78,6 +78,36 @@ async fn on_postgres_new_objects_are_the_owners_and_a_label_survives_a_rollback(
     shop.run("release prepare 4", 0, "shop 4 may start");
 }
 
+async fn a_longer_column_survives_a_rollback(engine: Engine, widen: &str, drop_index: &str) {
+    let shop = a_harmless_release_asks_nothing(engine, "CREATE INDEX teams_title ON teams (title);").await;
+    shop.run("release deployed 2", 0, "");
+
+    // The index would come back on a column that may be too long for it.
+    shop.write("migrations/0002_title.sql", &format!("{drop_index}; {widen}"));
+    shop.run("release prepare 3", 8, "_narrower");
+    shop.write("migrations/0002_title.sql", &format!("{widen}; ALTER TABLE teams ADD motto text"));
+    shop.run("release prepare 3", 0, "no decision needed");
+    let long = "x".repeat(30);
+    shop.sql(&NODES, &format!("INSERT INTO teams (id, title) VALUES (1, '{long}')")).await;
+    shop.run("release rollback 3 --reason slow", 0, "the changes of shop 3 are rolled back");
+    let rows = shop.shards.connect("us").await.query("SELECT * FROM teams", &[]).await.unwrap();
+    assert_eq!(rows.concat(), [Value::Integer(1), Value::Text(long)]);
+    shop.run("release prepare 4", 0, "shop 4 may start");
+}
+
+#[tokio::test]
+async fn a_longer_column_survives_a_rollback_on_postgres() {
+    let widen = "ALTER TABLE teams ALTER title TYPE varchar(30)";
+    a_longer_column_survives_a_rollback(Engine::Postgres, widen, "DROP INDEX teams_title").await;
+}
+
+#[tokio::test]
+async fn a_longer_column_survives_a_rollback_on_mariadb_or_mysql() {
+    let (engine, widen) =
+        (lockstep_rehearsal::local_mysql::chosen(), "ALTER TABLE teams MODIFY title varchar(30) NOT NULL");
+    a_longer_column_survives_a_rollback(engine, widen, "DROP INDEX teams_title ON teams").await;
+}
+
 #[tokio::test]
 async fn a_risk_that_is_present_asks_and_names_its_evidence() {
     let shop = Shop::with(Engine::Postgres, &NODES, true).await;

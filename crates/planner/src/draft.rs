@@ -485,6 +485,12 @@ impl Draft {
         Self { joins: false, ..self }
     }
 
+    /// Takes its revert away: a rollback passes it, and leaves its effect.
+    pub(crate) fn staying(mut self) -> Self {
+        (self.step.revert, self.step.stays_after_rollback) = (None, true);
+        self.unmerged()
+    }
+
     /// Says what it is for.
     pub(crate) fn role(self, role: Role) -> Self {
         Self { role: Some(role), ..self }

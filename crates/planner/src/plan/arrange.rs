@@ -100,6 +100,7 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
         && one.is_scaffolding == other.is_scaffolding
         && one.is_housekeeping == other.is_housekeeping
         && one.restores_at_once == other.restores_at_once
+        && one.stays_after_rollback == other.stays_after_rollback
         && one.revert.is_some() == other.revert.is_some();
     // Nobody else sees a table that the same transaction creates.
     let is_own = |table: &String| before.creates.as_ref() == Some(table);

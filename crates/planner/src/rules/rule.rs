@@ -2,12 +2,14 @@
 
 use crate::catalog::{Catalog, Known};
 use crate::draft::{Draft, Drafts, EVERYTHING, IndexWork, Revert, Role, Sql, assertion};
+use crate::name::has_word;
 use crate::plan::Target;
 use crate::rules::dialect::Dialect;
 use crate::script::Statement;
 use crate::wording::{Notice, Refused, refusal};
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
+use std::collections::BTreeMap;
 use std::fmt::{self, Display};
 
 /// What a rule returns.
@@ -66,6 +68,28 @@ impl<D: Dialect> RuleContext<'_, D> {
     /// The definition of an object that is no table.
     pub(crate) fn object(&self, kind: &str, name: &str) -> Option<String> {
         self.catalog.object(kind, name).cloned()
+    }
+
+    /// True when a rollback can leave a column with a wider type. It must not have to restore anything on that column: an index may no
+    /// longer fit, and a view would get the new type.
+    pub(crate) fn may_stay_wider(&self, found: &TableInfo<D>, column: &Column) -> bool {
+        fn keeps<T: PartialEq>(before: &BTreeMap<String, T>, now: &BTreeMap<String, T>) -> bool {
+            before.iter().all(|(name, part)| now.get(name) == Some(part))
+        }
+        let Some(observed) = self.catalog.observed.as_deref() else { return false };
+        let Some(before) = observed.tables.get(&found.to_string()) else { return false };
+        let keeps_objects = observed.objects.iter().all(|(kind, objects)| {
+            let mut users = objects.iter().filter(|(_, definition)| has_word(definition, &column.name));
+            users.all(|(name, definition)| self.catalog.object(kind, name) == Some(definition))
+        });
+        self.statement.is_of_upgrade()
+            && !self.catalog.rollback_needs_reverts
+            && before.columns.contains(column)
+            && keeps(&before.constraints, &found.table.constraints)
+            && keeps(&before.indexes, &found.table.indexes)
+            && keeps(&before.triggers, &found.table.triggers)
+            && keeps(&before.options, &found.table.options)
+            && keeps_objects
     }
 
     pub(crate) fn table_mut(&mut self, table: impl Display) -> &mut Table {

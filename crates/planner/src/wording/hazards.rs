@@ -122,6 +122,7 @@ messages! {
     JsonbNormalizes { column }: "jsonb keeps neither blanks, nor the order of keys, nor a key that comes twice: a \
          rollback does not bring them back into {column}";
     LabelStays { name, value }: "a rollback leaves the label {value} in {name}: the server cannot drop a label online";
+    LengthStays { column, data_type }: "a rollback leaves {column} as {data_type}: a shorter type would rewrite the table";
     LabelChangesLater { name, from, to }: "type {name} has {from} until older releases have left, and {to} from then on. A \
          release that runs before must work with both labels: declare it with `--understands`";
     TriggerChangesLater { column }: "the trigger functions that use {column} are replaced only after older releases have left: \

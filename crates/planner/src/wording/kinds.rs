@@ -197,6 +197,7 @@ impl Hazard {
             | Self::IndexIncomplete { .. }
             | Self::KeepsNewName { .. }
             | Self::LabelStays { .. }
+            | Self::LengthStays { .. }
             | Self::ManyRows { .. }
             | Self::NewKeyBlocksDeletes { .. }
             | Self::ParentComesLater { .. }

@@ -14,7 +14,7 @@ use crate::rules::mysql::{apply_clause, index, revert_clause, schema};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::backfill;
 use crate::script::Statement;
-use crate::wording::{Refused, hazard, refusal};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::mysql;
@@ -164,10 +164,8 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
     let clauses = [clause(&there.name, new), clause(&new.name, &revert_clause::old(&found.table, there, new))];
     let mut step = rule.altering(found, format!("change {shown}"), phase, clauses, [algorithm, back]).why(why);
     step.step.can_follow_release = !conversion::is_needed(there, made);
-    if let Some(value) = staying_labels(change) {
-        (step.step.revert, step.step.stays_after_rollback) = (None, true);
-        let hazard = hazard!(LabelStays { name: shown, value });
-        return Ok(on(found, vec![step.unmerged()]).with_hazard(hazard).of_columns(&[&there.name]));
+    if let Some(hazard) = stays_wider(change) {
+        return Ok(on(found, vec![step.staying()]).with_hazard(hazard).of_columns(&[&there.name]));
     }
     step.finish = fill::only_not_null(found, there, new, rule.target.engine);
     step.require(forbids_null.then(|| found.no_null(&there.name)));
@@ -191,26 +189,28 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
         .of_columns(&[&there.name]))
 }
 
-/// The new labels of an enum, if the upgrade changes nothing else about the column. Another MODIFY, or its revert, would restate the old ones.
-fn staying_labels(change: &Redefinition<'_>) -> Option<String> {
-    let Redefinition { rule, found, there, new, made, .. } = change;
-    let [("enum", old_labels, _), ("enum", new_labels, _)] =
-        [*there, made].map(|column| types::parts(&column.data_type))
-    else {
-        return None;
+/// A rollback leaves new labels and a greater length, if the upgrade changes nothing else about the column. Another MODIFY, or its
+/// revert, would restate the old type.
+fn stays_wider(change: &Redefinition<'_>) -> Option<Hazard> {
+    let Redefinition { rule, found, there, new, made, shown } = change;
+    let hazard = match [*there, made].map(|column| types::parts(&column.data_type)) {
+        [("enum", old, _), ("enum", new, _)] => {
+            hazard!(LabelStays { name: shown, value: new.strip_prefix(old)?.strip_prefix(',')? })
+        }
+        [("varchar" | "varbinary", old, _), (_, new, _)] if old != new => {
+            hazard!(LengthStays { column: shown, data_type: made.data_type })
+        }
+        _ => return None,
     };
-    let observed = schema::column(rule.catalog.observed.as_ref()?.tables.get(&found.name)?, &there.name)?;
     let alters_again = |later: &Statement| {
         matches!(later.mysql(), Some(mysql::Statement::AlterTable(alter)) if alter.name == found.name)
             && has_word(&later.sql, &there.name)
     };
-    let stays = rule.statement.is_of_upgrade()
-        && !rule.catalog.rollback_needs_reverts
-        && observed == *there
+    let stays = rule.may_stay_wider(found, there)
         && new.position.is_none()
-        && *made == Column { data_type: made.data_type.clone(), ..observed.clone() }
+        && *made == Column { data_type: made.data_type.clone(), ..(*there).clone() }
         && !rule.later.iter().any(alters_again);
-    new_labels.strip_prefix(old_labels)?.strip_prefix(',').filter(|_| stays).map(str::to_owned)
+    stays.then_some(hazard)
 }
 
 /// ALTER COLUMN SET DEFAULT, DROP DEFAULT.

@@ -266,12 +266,19 @@ fn at_once(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
 fn widened(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
     let Retyping { found, existing, to, .. } = change;
     let shown = found.display_name(&existing.name);
+    let stays = conversion::is_text(&existing.data_type) && rule.may_stay_wider(found, existing);
     let revert = [Some(change.alter(format!("TYPE {}", existing.data_type))), change.old_default()];
     let step = change
         .step(rule, &[Some(change.forward())], &revert)
         .why("Every value is valid in the new type: the server only changes its catalog.")
         .awaits_decision(hazard!(PreparedResultType { column: shown }))
         .swaps(Swap::InPlace);
+    if stays {
+        return on(found, vec![step.staying()])
+            .can_follow_release_if(true)
+            .with_hazard(hazard!(LengthStays { column: shown, data_type: to }))
+            .with_hazard(hazard!(PreparedResultType { column: shown }));
+    }
     let again = format!("({}::{})::{to}", quote(&existing.name), existing.data_type);
     // Nobody wrote the parts of a second that the server itself puts in.
     let is_moment = |default: &String| {
