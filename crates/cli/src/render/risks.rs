@@ -17,12 +17,12 @@ pub(super) fn of_upgrade(upgrade: &Upgrade, allowed: &[String], look: Look) -> V
         (&upgrade.accepted, " (accepted in its file)"),
         (&upgrade.later_hazards, " (after the deployment)"),
     ];
-    let (mut effects, mut risks) = (Vec::new(), Vec::new());
+    let (mut effects, mut risks, mut shown_evidence) = (Vec::new(), Vec::new(), BTreeSet::new());
     for (risk, mark) in marked.into_iter().flat_map(|(risks, mark)| risks.iter().map(move |risk| (risk, mark))) {
         if risk.kind == HazardKind::Effect {
-            effects.extend(lines(risk, mark, usize::MAX, look));
+            effects.extend(lines(risk, mark, usize::MAX, &mut shown_evidence, look));
         } else if !allowed.contains(&risk.code) && !upgrade.accepted.contains(risk) {
-            risks.extend(lines(risk, mark, ITEMS_MAX, look));
+            risks.extend(lines(risk, mark, ITEMS_MAX, &mut shown_evidence, look));
         }
     }
     let sections =
@@ -30,14 +30,21 @@ pub(super) fn of_upgrade(upgrade: &Upgrade, allowed: &[String], look: Look) -> V
     sections.flat_map(|(title, lines)| [look.paint(Tone::Strong, title)].into_iter().chain(lines)).collect()
 }
 
-/// One paragraph if it has a heading, and otherwise one for each sentence.
-fn lines(risk: &Risk, mark: &str, items_max: usize, look: Look) -> Vec<String> {
+/// One paragraph if it has a heading, and otherwise one for each sentence. Evidence stands only below the first risk that has it.
+fn lines(
+    risk: &Risk,
+    mark: &str,
+    items_max: usize,
+    shown_evidence: &mut BTreeSet<String>,
+    look: Look,
+) -> Vec<String> {
     let code = look.paint(Tone::Care, &risk.code);
     let paragraphs = match risk.heading.as_str() {
         "" => distinct(risk.occurrences.iter().map(|occurrence| sentence(risk, &occurrence.text)), items_max),
         heading => vec![format!("{heading} {}", distinct(objects(risk), items_max).join(", "))],
     };
-    let evidence = distinct(risk.occurrences.iter().map(|occurrence| occurrence.evidence.clone()), ITEMS_MAX);
+    let evidence = risk.occurrences.iter().map(|occurrence| occurrence.evidence.clone());
+    let evidence = distinct(evidence.filter(|evidence| shown_evidence.insert(evidence.clone())), ITEMS_MAX);
     let paragraph = |(number, text): (usize, String)| match number {
         0 => hanging("    ", &format!("{code}{mark}: {}", one_line(&text)), look.width).replacen("  ", "", 1),
         _ => hanging("    ", &one_line(&text), look.width),
