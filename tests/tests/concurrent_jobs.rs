@@ -9,106 +9,109 @@ use lockstep_rehearsal::local_mysql::chosen;
 use lockstep_tests::wait;
 use std::fs;
 
+use Client::{Inserts, WritesName, WritesOthers};
 use Framework::{Alembic, Django, Rails};
-use Outcome::{Blocks, BlocksInsert, Conflict, MailConflict, MailStops, Merges, Passes, Stops, Unchecked};
+use Outcome::{Blocks, Conflict, Passes, Unchecked};
 
 const NODE: &str = "eu";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Framework {
+pub(crate) enum Framework {
     Django,
     Alembic,
     Rails,
 }
 
+/// What the client does while the job pauses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Outcome {
-    /// The client cannot write the name until the job commits.
-    Blocks,
-    /// The client cannot insert a row until the job commits.
-    BlocksInsert,
-    /// The client writes the name, and the job stops at that row.
-    Conflict,
-    /// The client writes the other columns, and the job stops at that row.
-    MailConflict,
-    /// The client writes the name, and the job finishes without losing it.
-    Passes,
-    /// The client writes the other columns, and both writes last.
-    Merges,
-    /// The job stops before its first UPDATE.
-    Unchecked,
-    /// The client writes the name, and the job stops at a write that it cannot check.
-    Stops,
-    /// The same, but the client writes the other columns.
-    MailStops,
+enum Client {
+    WritesName,
+    WritesOthers,
+    Inserts,
 }
 
-/// A migration's function, its outcome, and the names afterwards.
-type Case = (&'static str, Outcome, &'static str);
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Outcome {
+    /// The client cannot write until the job commits.
+    Blocks,
+    /// The client writes, and the job finishes without losing that write.
+    Passes,
+    /// The job stops at the client's row.
+    Conflict,
+    /// The job stops at a write that it cannot check.
+    Unchecked,
+}
+
+/// A migration's function, the client's write, the outcome, and the names afterwards.
+type Case = (&'static str, Client, Outcome, &'static str);
 
 const WITHOUT_TRANSACTION: &[Case] = &[
-    ("save", Conflict, "a! b! late"),
-    ("save_twice", Merges, "a!! b!! c!!"),
-    ("read_twice", Conflict, "a! b! late"),
-    ("join", Conflict, "a! b! late"),
-    ("bulk", Conflict, "a! b late"),
-    ("bulk", Merges, "a! b! c!"),
-    ("keys_only", Passes, "a! b! late!"),
-    ("filtered", Unchecked, "a b c"),
-    ("filtered_again", Passes, "x x late"),
-    ("filtered_by_null", MailConflict, "a b c"),
-    ("expression", Unchecked, "a b c"),
-    ("copy", Passes, "a b late"),
-    ("copy_expression", MailStops, "a b c"),
-    ("driver_read", Stops, "a b late"),
-    ("upsert", Unchecked, "a b c"),
+    ("save", WritesName, Conflict, "a! b! late"),
+    ("save_twice", WritesOthers, Passes, "a!! b!! c!!"),
+    ("bulk", WritesName, Conflict, "a! b late"),
+    ("target_read_late", WritesName, Conflict, "a b late"),
+    ("one_by_one", Inserts, Passes, "a! b! c! late"),
+    ("compared", WritesName, Passes, "a! b! late!"),
+    ("relative", WritesOthers, Passes, "a b c"),
+    ("upsert", WritesName, Unchecked, "a b c"),
+    ("driver_write", WritesName, Unchecked, "a b late"),
 ];
 
-const IN_ONE_TRANSACTION: &[Case] = &[
-    ("atomic", Blocks, "a! b! c!"),
-    ("atomic_with_join", Blocks, "a! b! c!"),
-    ("atomic_with_expression", Blocks, "a! b! c!"),
+/// The job takes no lock at first, and starts again with one.
+const ON_SERVERS: &[Case] = &[
+    ("atomic", WritesName, Passes, "a! b! late!"),
+    ("atomic_upsert", WritesName, Blocks, "a! b! c!"),
+    ("atomic_upsert", Inserts, Blocks, "a! b! c!"),
+    AFTER_INSERT,
+    ("atomic_writing_elsewhere", WritesName, Conflict, "a! b! late"),
 ];
 
-/// SQLite has one writer at a time, and no row locks.
-const ON_SERVERS: &[Case] =
-    &[("atomic_writing_elsewhere", Conflict, "a! b! late"), ("lock_each", Passes, "a! b! late!")];
+/// SQLite has one writer at a time.
+const ON_SQLITE: &[Case] = &[("atomic", WritesName, Blocks, "a! b! c!")];
 
-/// Django shares its guard with Alembic, and skips these.
-const INDIRECT: &[Case] = &[
-    ("view", Stops, "a b late"),
-    ("driver_write", Stops, "a b late"),
-    ("from_parent", MailStops, "a b c"),
-    ("from_parent", Passes, "a b late"),
-];
+const AFTER_INSERT: Case = ("atomic_after_insert", WritesOthers, Passes, "a! b! c! once!");
+const COMMITS_EACH_ROW: Case = ("atomic_with_commit", WritesName, Conflict, "a! b! late");
+const COMMITS_FIRST_ROW: Case = ("atomic_with_commit", WritesName, Conflict, "a! b late");
+const DELETE: Case = ("delete", WritesName, Conflict, "a late");
+const ATOMIC_DELETE: Case = ("atomic_delete", WritesName, Passes, "a");
+const GAP: Case = ("gap", WritesName, Blocks, "a! b! c!");
+const ENDLESS: Case = ("until_done", Inserts, Conflict, "a! b! c! late");
+const VIEW: Case = ("view", WritesOthers, Passes, "a! b! c!");
+const FUNCTION: Case = ("function_write", WritesName, Unchecked, "a b late");
 
-const INDIRECT_IN_ONE_TRANSACTION: &[Case] =
-    &[("atomic_view", Blocks, "a! b! c!"), ("atomic_with_expression", BlocksInsert, "a! b! c!")];
-
-/// One engine is enough for these.
-const INDIRECT_ON_POSTGRES: &[Case] = &[
-    ("function", Stops, "a b late"),
-    ("function_write", Stops, "a b late"),
-    ("returning", Stops, "a b late"),
-    ("stale_after_lock", Conflict, "a! b! late"),
-    ("join_filter", Stops, "a b late"),
-    ("having", Stops, "a b late"),
-    ("atomic_from_parent", Blocks, "a b c"),
-    ("subquery", Passes, "x x late"),
-];
-
-const SOURCES: &[&str] = &[
+const POSTGRES_OBJECTS: &[&str] = &[
     "CREATE VIEW user_names AS SELECT id, name FROM users",
-    "CREATE TABLE teams (id int PRIMARY KEY, title text)",
-    "INSERT INTO teams VALUES (1, 'x'), (2, 'y'), (3, 'z')",
-];
-
-const POSTGRES_SOURCES: &[&str] = &[
-    "ALTER TABLE teams OWNER TO lockstep",
     "ALTER VIEW user_names OWNER TO lockstep",
-    "CREATE FUNCTION name_of(int) RETURNS text LANGUAGE sql AS 'SELECT name FROM users WHERE id = $1'",
     "CREATE FUNCTION set_name(int, text) RETURNS void LANGUAGE sql AS 'UPDATE users SET name = $2 WHERE id = $1'",
 ];
+
+/// Captures the migration of a folder in `tests/capture/`, and returns the name of its job.
+pub(crate) fn capture(shop: &Shop, framework: Framework, migrations: &str) -> &'static str {
+    let url = match (framework, shop.shards.engine) {
+        (Alembic, Postgres) => "postgresql+psycopg://{user}:{password}@{host}:{port}/{database}",
+        (_, Postgres | Sqlite) => "{url}",
+        (Rails, _) => "mysql2://{user}:{password}@{host}:{port}/{database}",
+        _ => "mysql+pymysql://{user}:{password}@{host}:{port}/{database}",
+    };
+    let (folder, job, command) = match framework {
+        Django => ("django", "shop.0002_mark", "env MIGRATIONS=2 python manage.py migrate".to_owned()),
+        Alembic => ("alembic", "mark", format!("python -m alembic -x url={url} upgrade head")),
+        Rails => ("rails", "20260102000000", format!("env DATABASE_URL={url} /usr/bin/ruby migrate.rb")),
+    };
+    copy_project(shop, folder);
+    for own in ["shop/migrations", "versions", "migrate"] {
+        let _ = fs::remove_dir_all(shop.root.join(own));
+    }
+    copy_project(shop, &format!("{migrations}/{folder}"));
+    shop.write("pause.py", include_str!("../capture/concurrent/pause.py"));
+    if framework == Django {
+        migrate(shop, "MIGRATIONS=1 python manage.py migrate");
+    }
+
+    shop.init(&Vec::from_iter(["--release", "1", "--"].into_iter().chain(command.split(' '))), 0, "");
+    shop.run("change capture", 0, "runs the migration's code as a job");
+    job
+}
 
 /// A project whose job has run once.
 struct Scene {
@@ -127,7 +130,6 @@ impl Scene {
             ("seen_at", time),
             ("updated_at", time),
             ("group_id", "integer"),
-            ("label", "varchar(9) DEFAULT '0%'"),
             (keyword, "integer"),
         ] {
             shop.sql(&[NODE], &format!("ALTER TABLE users ADD COLUMN {column} {kind}")).await;
@@ -136,29 +138,7 @@ impl Scene {
             shop.sql(&[NODE], sql).await;
         }
 
-        let url = match (framework, engine) {
-            (Alembic, Postgres) => "postgresql+psycopg://{user}:{password}@{host}:{port}/{database}",
-            (_, Postgres | Sqlite) => "{url}",
-            (Rails, _) => "mysql2://{user}:{password}@{host}:{port}/{database}",
-            _ => "mysql+pymysql://{user}:{password}@{host}:{port}/{database}",
-        };
-        let (folder, job, command) = match framework {
-            Django => ("django", "shop.0002_mark", "env MIGRATIONS=2 python manage.py migrate".to_owned()),
-            Alembic => ("alembic", "mark", format!("python -m alembic -x url={url} upgrade head")),
-            Rails => ("rails", "20260102000000", format!("env DATABASE_URL={url} /usr/bin/ruby migrate.rb")),
-        };
-        copy_project(&shop, folder);
-        for migrations in ["shop/migrations", "versions", "migrate"] {
-            let _ = fs::remove_dir_all(shop.root.join(migrations));
-        }
-        copy_project(&shop, &format!("concurrent/{folder}"));
-        shop.write("pause.py", include_str!("../capture/concurrent/pause.py"));
-        if framework == Django {
-            migrate(&shop, "MIGRATIONS=1 python manage.py migrate");
-        }
-
-        shop.init(&Vec::from_iter(["--release", "1", "--"].into_iter().chain(command.split(' '))), 0, "");
-        shop.run("change capture", 0, "runs the migration's code as a job");
+        let job = capture(&shop, framework, "concurrent");
         shop.variables.push(("LOCKSTEP_JOB_WRITERS_STOPPED", job.to_owned()));
         prepare_with_all_accepted(&shop, 0, "shop 2 may start");
         shop.variables.pop();
@@ -173,9 +153,9 @@ impl Scene {
         self.shop.sql(&[NODE], "DELETE FROM users WHERE id > 3").await;
         let missing = "SELECT * FROM (SELECT 2 AS id, 'b' AS name UNION SELECT 3, 'c') AS seeded WHERE id NOT IN (SELECT id FROM users)";
         self.shop.sql(&[NODE], &format!("INSERT INTO users (id, name) {missing}")).await;
-        let values = r#"mail = NULL, is_active = true, settings = '{"a": "é"}', seen_at = '2020-01-01 10:00:00'"#;
+        let values = r#"mail = NULL, group_id = 1, is_active = true, settings = '{"a": "é"}', seen_at = '2020-01-01 10:00:00'"#;
         let name = "CASE id WHEN 1 THEN 'a' WHEN 2 THEN 'b' ELSE 'c' END";
-        let update = format!("UPDATE users SET name = {name}, updated_at = NULL, label = '0%', {values}");
+        let update = format!("UPDATE users SET name = {name}, updated_at = NULL, {values}");
         self.shop.sql(&[NODE], &update).await;
     }
 
@@ -194,19 +174,18 @@ impl Scene {
     }
 
     async fn check(&self, cases: &[Case]) {
-        const OTHER_COLUMNS: &str = "mail = 'late', is_active = false, settings = '[]', seen_at = NULL, \
+        const OTHER_COLUMNS: &str = "mail = 'late', is_active = false, group_id = 7, settings = '[]', seen_at = NULL, \
                                      updated_at = '2021-01-01 10:00:00'";
         let shop = &self.shop;
-        for &(case, outcome, names) in cases {
-            println!("case {case}: {outcome:?}");
+        for &(case, client, outcome, names) in cases {
+            println!("case {case}: {client:?}");
             self.reset().await;
             let _ = fs::remove_file(shop.root.join("paused"));
             shop.write("hold", "");
             let (code, expected) = match outcome {
-                Conflict => (1, "users.name changed after the migration read it"),
-                MailConflict => (1, "users.mail changed after the migration read it"),
-                Unchecked | Stops | MailStops => (1, "cannot check that column for concurrent writes"),
-                Blocks | BlocksInsert | Passes | Merges => (0, ""),
+                Conflict => (1, "while the job ran, so the job stopped"),
+                Unchecked => (1, "cannot check that column for concurrent writes"),
+                Blocks | Passes => (0, ""),
             };
             let mut command = shop.command();
             command.env("CASE", case).args(["change", "job", self.job, "--again"]);
@@ -215,21 +194,20 @@ impl Scene {
             let is_paused = || shop.root.join("paused").exists();
             let is_still = async || (is_paused() || running.is_finished()).then_some(()).ok_or("it runs");
             wait::until("the job pauses or ends", is_still).await;
-            let writes_others = matches!(outcome, Merges | MailConflict | MailStops);
-            let values = if writes_others { OTHER_COLUMNS } else { "name = 'late'" };
-            let write = match outcome {
-                BlocksInsert => "INSERT INTO users (id, name) VALUES (4, 'late')".to_owned(),
-                _ => format!("UPDATE users SET {values} WHERE id = 3"),
+            let write = match client {
+                WritesName => "UPDATE users SET name = 'late' WHERE id = 3".to_owned(),
+                WritesOthers => format!("UPDATE users SET {OTHER_COLUMNS} WHERE id = 3"),
+                Inserts => "INSERT INTO users (id, name) VALUES (4, 'late')".to_owned(),
             };
             let has_written = is_paused() && self.client_writes(&write).await;
             fs::remove_file(shop.root.join("hold")).unwrap();
             running.await.unwrap();
 
             assert_eq!(self.names().await, names);
-            assert_eq!(is_paused(), outcome != Unchecked);
-            assert_eq!(has_written, !matches!(outcome, Blocks | BlocksInsert | Unchecked));
-            if writes_others {
-                let query = "SELECT mail FROM users WHERE NOT is_active AND seen_at IS NULL";
+            assert!(is_paused() || outcome == Unchecked);
+            assert_eq!(has_written, is_paused() && outcome != Blocks);
+            if client == WritesOthers {
+                let query = "SELECT mail FROM users WHERE NOT is_active AND seen_at IS NULL AND group_id >= 7";
                 assert_eq!(texts(shop, NODE, query).await, ["late"]);
             }
         }
@@ -249,46 +227,20 @@ impl Scene {
 }
 
 async fn no_write_is_lost(framework: Framework, engine: Engine, own_cases: &[Case]) {
-    let setup = [SOURCES, if engine == Postgres { POSTGRES_SOURCES } else { &[] }].concat();
-    let scene = Scene::start(framework, engine, &setup).await;
-    let has_transactions = framework != Rails || engine == Postgres;
+    let scene = Scene::start(framework, engine, if engine == Postgres { POSTGRES_OBJECTS } else { &[] }).await;
     scene.check(own_cases).await;
     scene.check(WITHOUT_TRANSACTION).await;
-    if has_transactions {
-        scene.check(IN_ONE_TRANSACTION).await;
-    }
-    if engine != Sqlite {
-        scene.check(ON_SERVERS).await;
-    }
-    if framework != Django {
-        scene.check(INDIRECT).await;
-        if has_transactions {
-            scene.check(INDIRECT_IN_ONE_TRANSACTION).await;
-        }
-        if engine == Postgres {
-            scene.check(INDIRECT_ON_POSTGRES).await;
-        }
-    }
-    scene.check_with_writers_stopped("expression").await;
+    scene.check(if engine == Sqlite { ON_SQLITE } else { ON_SERVERS }).await;
 }
-
-const COMMITS_EACH_ROW: Case = ("atomic_with_commit", Conflict, "a! b! late");
-const COMMITS_FIRST_ROW: Case = ("atomic_with_commit", Conflict, "a! b late");
-const READS_ELSEWHERE: Case = ("atomic_reading_elsewhere", Conflict, "a b late");
-const DELETE: Case = ("delete", Conflict, "a late");
-const ATOMIC_DELETE: Case = ("atomic_delete", Blocks, "a");
-const GAP: Case = ("gap", Blocks, "a! b! c!");
 
 #[tokio::test]
 async fn django_on_postgres() {
-    let iterator = ("iterator", Conflict, "a! b! late");
-    no_write_is_lost(Django, Postgres, &[COMMITS_FIRST_ROW, READS_ELSEWHERE, DELETE, ATOMIC_DELETE, iterator])
-        .await;
+    no_write_is_lost(Django, Postgres, &[COMMITS_FIRST_ROW, DELETE, ATOMIC_DELETE]).await;
 }
 
 #[tokio::test]
 async fn django_on_mariadb_or_mysql() {
-    no_write_is_lost(Django, chosen(), &[COMMITS_FIRST_ROW, READS_ELSEWHERE, DELETE]).await;
+    no_write_is_lost(Django, chosen(), &[COMMITS_FIRST_ROW, DELETE]).await;
 }
 
 #[tokio::test]
@@ -298,50 +250,45 @@ async fn django_on_sqlite() {
 
 #[tokio::test]
 async fn alembic_on_postgres() {
-    let two_passes = ("atomic_in_two_passes", Blocks, "a!! b!! c!!");
-    no_write_is_lost(Alembic, Postgres, &[COMMITS_EACH_ROW, READS_ELSEWHERE, GAP, two_passes]).await;
+    no_write_is_lost(Alembic, Postgres, &[COMMITS_EACH_ROW, GAP, ENDLESS, VIEW, FUNCTION]).await;
 }
 
 #[tokio::test]
 async fn alembic_on_mariadb_or_mysql() {
-    let early_lock = ("atomic_reading_late", Blocks, "a! b! c!");
-    no_write_is_lost(Alembic, chosen(), &[COMMITS_EACH_ROW, READS_ELSEWHERE, GAP, early_lock]).await;
+    let early_lock = ("atomic_reading_late", WritesName, Blocks, "a! b! c!");
+    no_write_is_lost(Alembic, chosen(), &[COMMITS_EACH_ROW, GAP, early_lock]).await;
 }
 
 #[tokio::test]
 async fn alembic_on_sqlite() {
-    let early_lock = ("atomic_reading_late", Blocks, "a! b! c!");
-    no_write_is_lost(Alembic, Sqlite, &[COMMITS_EACH_ROW, GAP, early_lock]).await;
+    no_write_is_lost(Alembic, Sqlite, &[COMMITS_EACH_ROW, GAP]).await;
 }
 
 #[tokio::test]
 async fn rails_on_postgres() {
-    let two_passes = ("atomic_in_two_passes", Merges, "a!! b!! c!!");
-    no_write_is_lost(
-        Rails,
-        Postgres,
-        &[DELETE, ATOMIC_DELETE, COMMITS_EACH_ROW, READS_ELSEWHERE, GAP, two_passes],
-    )
-    .await;
+    no_write_is_lost(Rails, Postgres, &[DELETE, ATOMIC_DELETE, COMMITS_EACH_ROW, GAP, ENDLESS, VIEW, FUNCTION])
+        .await;
 }
 
 #[tokio::test]
 async fn rails_on_mariadb_or_mysql() {
-    no_write_is_lost(Rails, chosen(), &[("atomic", Conflict, "a! b! late"), DELETE, GAP]).await;
+    no_write_is_lost(Rails, chosen(), &[DELETE, COMMITS_EACH_ROW, GAP]).await;
 }
 
 #[tokio::test]
-async fn a_job_beside_a_myisam_table_is_checked_on_mariadb_or_mysql() {
-    let scene = Scene::start(Django, chosen(), &["CREATE TABLE log (id int PRIMARY KEY) ENGINE = MyISAM"]).await;
-    scene.check(&[("atomic_after_insert", Conflict, "a b late")]).await;
-    scene.check(&[("atomic_after_insert", Merges, "a! b! c! once")]).await;
+async fn a_job_beside_a_myisam_table_does_not_start_over_on_mariadb_or_mysql() {
+    for framework in [Django, Rails] {
+        let scene =
+            Scene::start(framework, chosen(), &["CREATE TABLE log (id int PRIMARY KEY) ENGINE = MyISAM"]).await;
+        scene.check(&[("atomic", WritesName, Conflict, "a b late")]).await;
+    }
 }
 
 #[tokio::test]
 async fn a_job_on_a_myisam_table_needs_its_writers_stopped_on_mariadb_or_mysql() {
     for framework in [Alembic, Rails] {
         let scene = Scene::start(framework, chosen(), &["ALTER TABLE users ENGINE = MyISAM"]).await;
-        scene.check(&[("atomic", Unchecked, "a b c")]).await;
+        scene.check(&[("atomic", WritesName, Unchecked, "a b c")]).await;
         scene.check_with_writers_stopped("atomic").await;
     }
 }

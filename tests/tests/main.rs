@@ -24,6 +24,7 @@ mod guards;
 mod hostile;
 mod init;
 mod killed;
+mod late_rows;
 mod log_copy;
 mod managed;
 mod node_partitions;

@@ -10,7 +10,7 @@ pub enum Error {
     /// No server could be started.
     #[error(transparent)]
     Server(#[from] local_server::Error),
-    /// The throwaway server failed.
+    /// The throwaway server failed, or the database of a job.
     #[error(transparent)]
     Database(#[from] lockstep_database::Error),
     /// The temporary folder cannot be used.
@@ -38,11 +38,11 @@ pub enum Error {
     /// The command has ended without running a job's migration.
     #[error("the command has not loaded the runner, which needs Django, Alembic or Rails on this machine")]
     NoRunner,
-    /// A job was about to overwrite a value that had changed since the job read it.
+    /// A job was about to overwrite a value that had changed since the job started.
     #[error(
-        "{column} changed after the migration read it, so the job stopped before writing that row\n\
-         Its committed writes remain, and the next run starts from the beginning. If the conflict recurs, select only keys and lock each batch \
-         with SELECT ... FOR UPDATE in a transaction, or stop the table's writers and set {WRITERS_STOPPED}={job}"
+        "a client wrote {column} while the job ran, so the job stopped before writing that row\n\
+         Its committed writes remain, and the next run starts from the beginning. If the conflict recurs, run the migration in one \
+         transaction, or stop the table's writers and set {WRITERS_STOPPED}={job}"
     )]
     WriteConflict {
         /// With its table.
@@ -53,8 +53,8 @@ pub enum Error {
     /// A job was about to overwrite values that it had neither locked nor could compare.
     #[error(
         "the job stopped before writing {column}, because it cannot check that column for concurrent writes\n\
-         Its committed writes remain, and the next run starts from the beginning. Select that column with the primary key, without expressions, \
-         and use a plain UPDATE, or stop the table's writers and set {WRITERS_STOPPED}={job}"
+         Its committed writes remain, and the next run starts from the beginning. Use a plain UPDATE, or one transaction, \
+         or stop the table's writers and set {WRITERS_STOPPED}={job}"
     )]
     UncheckedWrite {
         /// With its table.
@@ -62,6 +62,9 @@ pub enum Error {
         /// Name of the job.
         job: String,
     },
+    /// A catch-up has met a statement that it can neither narrow nor leave out.
+    #[error("its code {0}, which may not be safe to repeat")]
+    NoCatchUp(String),
     /// On the copy, a job has not sent what its part of the migration did.
     #[error("its code that uses rows cannot run apart from the rest of it")]
     JobDiffers,

@@ -27,7 +27,7 @@ pub use address::Address;
 pub use command::Command;
 pub use error::Error;
 pub use folder::{File, State};
-pub use job::Job;
+pub use job::{Job, NewColumn};
 
 use draft::{Draft, terminated};
 use folder::Folder;

@@ -8,7 +8,7 @@ from functools import cache, partial, wraps
 from typing import Any
 
 # The methods that take SQL, or the name of a procedure or a table. Each text completes that argument to a statement.
-METHODS = {"callproc": "CALL ", "copy_to": "TABLE "} | dict.fromkeys(
+METHODS = {"callproc": "CALL ", "copy_from": "INSERT INTO "} | dict.fromkeys(
     ("execute", "executemany", "query", "prepare", "stream", "copy", "copy_expert", "fetch", "fetchrow", "fetchval"), ""
 )
 listeners: list[Callable[[str], None]] = []

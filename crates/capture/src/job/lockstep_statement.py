@@ -1,11 +1,10 @@
-"""Finds the columns that a statement reads or overwrites. Only plain statements are understood; others count with all their words."""
+"""Finds the columns that a statement overwrites. Only plain statements are understood; others count with all their words."""
 
 import re
-from collections import defaultdict
-from typing import NamedTuple
+from collections.abc import Mapping
+from typing import Any, NamedTuple
 
 NAME = r'(?:(?:\w+|"[^"]+"|`[^`]+`)\.)*(?:\w+|"[^"]+"|`[^`]+`)'
-SOURCE = rf"({NAME})(?:\s+(?:as\s+)?({NAME}))?"
 # Begins a word that is not a quoted or qualified name, such as that of a column "order".
 KEYWORD = r'(?<![\w."`])'
 PLACEHOLDER = r"%s|%\([^)]+\)s|\?|\$\d+"
@@ -25,20 +24,11 @@ def bare(name: str) -> str:
 
 
 def names_in(code: str) -> set[str]:
-    code = re.sub(PLACEHOLDER, "?", code)
-    has_star = re.search(r"(^|\bselect|\bdistinct|[,.])\s*\*", code, FLAGS)
-    return {bare(name) for name in re.findall(NAME, code)} | ({ALL_COLUMNS} if has_star else set())
+    return set(map(bare, re.findall(NAME, re.sub(PLACEHOLDER, "?", code))))
 
 
 def blank(found: re.Match[str]) -> str:
     return ("" if found[0][0] in "-/" else "'").ljust(len(found[0]))
-
-
-class Source(NamedTuple):
-    """A table in a query."""
-
-    name: str
-    alias: str
 
 
 class Update(NamedTuple):
@@ -47,7 +37,8 @@ class Update(NamedTuple):
     table: str
     # For each column, the position of its new value in the statement.
     values: dict[str, slice]
-    condition: slice
+    # WHERE, ORDER BY and LIMIT.
+    clauses: slice
 
 
 class Statement:
@@ -56,7 +47,7 @@ class Statement:
     def __init__(self, text: str, *, is_mysql: bool) -> None:
         escaped = r"'(?:[^'\\]|\\.)*'"
         string = escaped if is_mysql else rf"\be{escaped}|'[^']*'|(\$(?:[a-z_]\w*)?\$).*?\1"
-        self.text, self.quote = text, "`" if is_mysql else '"'
+        self.text = text
         self.code = re.sub(rf"{string}|--[^\n]*|/\*.*?\*/", blank, text, flags=FLAGS)
         depth, parts = 0, []
         for part in re.split(r"([()])", self.code):
@@ -72,78 +63,56 @@ class Statement:
         """The parts of a list with commas."""
         return [slice(*item.span()) for item in re.compile("[^,]+").finditer(self.outline, start, end)]
 
-    def sources(self, *, nested: bool = True) -> list[Source]:
-        """The tables of a statement that returns values of rows. The generated key of a new row is no such value."""
-        returns = self.has(rf"{KEYWORD}returning\b") and not self.has(r"^\s*insert\b.*\breturning\s+(\S+\.)?\W?id\W*$")
-        if not returns and not self.has(r"^[\s(]*(with|select)\b"):
-            return []
-        starts = "from|join|update|into|using" if returns else "from|join"
-        pattern = rf"{KEYWORD}(?:{starts})\b[\s(]*(?:only\s+)?(?=({SOURCE}(?:\s*,\s*{SOURCE})*))"
-        lists = [found[1] for found in re.finditer(pattern, self.code if nested else self.outline, FLAGS)]
-        # A comma can also follow a join or a subquery.
-        for clause in re.findall(rf"{KEYWORD}from\b(.*?)(?:{KEYWORD}(?:where|group|order|limit|select)\b|$)", self.outline, FLAGS):
-            lists += [found[1] for found in re.finditer(rf",\s*({SOURCE})", clause, FLAGS)]
-        found_sources = (Source(name, bare(alias)) for text in lists for name, alias in re.findall(SOURCE, text, FLAGS))
-        return list(dict.fromkeys(found_sources))
+    def condition(self) -> "slice | None":
+        """The outermost condition, without the word WHERE."""
+        found = re.search(rf"{KEYWORD}where\b(.*?)(?:{KEYWORD}(?:order\s+by|limit)\b.*|;\s*)?$", self.outline, FLAGS)
+        return slice(*found.span(1)) if found else None
 
-    def selected(self, headings: tuple[str, ...]) -> tuple[dict[Source, dict[str, int]], set[str]]:
-        """The position of each plain column in the result, and the names in all other parts of the result."""
-        returning = re.search(rf"{KEYWORD}returning\b", self.outline, FLAGS)
-        if returning:
-            return {}, names_in(self.code[returning.end() :])
-        found = re.match(rf"\s*select\s+(?:distinct\s+)?(.*?){KEYWORD}from\b", self.outline, FLAGS)
-        # The bounds of batches are not the values of any one row.
-        results = self.code[slice(*found.span(1))] if found else ""
-        is_total = re.match(r"(?!.*\bselect\b).*\b(count|min|max)\([^,()]*\)", results, FLAGS)
-        if is_total and not self.has(rf"{KEYWORD}(group|over|union)\b"):
-            return {}, set()
-        if not found or re.search(rf"{KEYWORD}(union|intersect|except)\b|{KEYWORD}(from|join)\s*\(|;\s*\S", self.outline, FLAGS):
-            return {}, names_in(self.code)
-
-        sources, items = self.sources(nested=False), self.items(*found.span(1))
-        plain: dict[Source, dict[str, int]] = defaultdict(dict)
-        others: set[str] = set()
-        for position, item in enumerate(items):
-            column = re.fullmatch(rf"\s*(?:({NAME})\.)?({NAME}|\*)(?:\s+as\s+{NAME})?\s*", self.code[item], FLAGS)
-            owners = sources
-            if column and column[1]:
-                owners = [source for source in sources if bare(column[1]) in (source.alias, bare(source.name))][:1]
-            if column and len(owners) == 1 and column[2] == ALL_COLUMNS and len(items) == 1:
-                plain[owners[0]] = {self.quote + heading + self.quote: index for index, heading in enumerate(headings)}
-            elif column and len(owners) == 1 and len(items) == len(headings):
-                plain[owners[0]][column[2]] = position
-            else:
-                others |= names_in(self.code[item])
-        return plain, others
-
-    def condition(self) -> str:
-        """The outermost WHERE clause."""
-        found = re.search(rf"{KEYWORD}where\b(.*?)({KEYWORD}order\s+by\b.*)?$", self.outline, FLAGS)
-        return self.code[slice(*found.span(1))] if found else ""
-
-    def filters(self) -> set[str]:
-        """The names in all conditions."""
-        found = re.search(rf"{KEYWORD}(?:where|on|using|having)\b(.*?)({KEYWORD}order\s+by\b[^()]*)?$", self.code, FLAGS)
-        return names_in(found[1] if found else "") - {ALL_COLUMNS}
-
-    def required(self, test: str) -> set[str]:
-        """The columns that must pass this test in each matching row."""
-        if re.search(rf"{KEYWORD}(or|not(?!\s+null\b)|case|select)\b", self.condition(), FLAGS):
-            return set()
-        return set(map(bare, re.findall(rf"({NAME})\s*(?:{test})", self.condition(), FLAGS)))
-
-    def computed_by_server(self) -> set[str]:
-        """The columns that an UPDATE computes from their own value, with a subquery, or from other columns alone."""
+    def independent_of_reads(self) -> set[str]:
+        """The columns that an UPDATE tests for their value, or that the server computes from the present rows."""
         found = re.search(rf"{KEYWORD}set\b(.*?)({KEYWORD}(from|where|returning)\b|$)", self.outline, FLAGS)
         if not found or self.has(rf"{KEYWORD}(insert|values|unnest|union|json\w+(recordset|table|each))\b|;\s*\S"):
             return set()
-        columns = set()
+        columns, condition = set(), self.code[self.condition() or slice(0)]
+        if self.update() and not re.search(rf"{KEYWORD}(or|not|case|select)\b", condition, FLAGS):
+            columns = set(map(bare, re.findall(rf"({NAME})\s*(?:=|\bis\s+null\b)", condition, FLAGS)))
         for item in self.items(*found.span(1)):
             target, _, value = self.code[item].partition("=")
-            is_relative = names_in(target) <= names_in(value) and not {"case", "if"} & names_in(value)
-            if is_relative or {"select", "from"} <= names_in(value) or not re.search(LITERAL, value, FLAGS):
+            operand = re.match(rf"[\s(]*({NAME})\s*[-+*/](?!>)", value)
+            if not re.search(rf"{LITERAL}|{KEYWORD}default\b", value, FLAGS) or (operand and bare(operand[1]) == bare(target.strip())):
                 columns |= names_in(target)
         return columns
+
+    def may_insert(self) -> bool:
+        return self.has(r"(^|[;()])\s*(insert|merge|replace)\s+(?!\()|^\s*copy\s+[^(\s][^;]*\bfrom\b")
+
+    def part(self, part: slice, parameters: Any, placeholder: str) -> tuple[str, Any]:
+        """A part of the text, with the parameters that belong to it."""
+        text = self.text[part]
+        if not parameters or isinstance(parameters, Mapping):
+            return text, parameters
+        if placeholder.startswith("$"):
+            numbers = list(dict.fromkeys(re.findall(r"\$(\d+)", text)))
+            text = re.sub(r"\$(\d+)", lambda found: f"${numbers.index(found[1]) + 1}", text)
+            return text, tuple(parameters[int(number) - 1] for number in numbers)
+        # Drivers replace `%s` even in strings.
+        searched = self.code if placeholder == "?" else self.text.replace("%%", "  ")
+        return text, tuple(parameters[searched.count(placeholder, 0, part.start) : searched.count(placeholder, 0, part.stop)])
+
+    def changed(self, update: Update, kept: Mapping[str, str], restriction: str) -> str:
+        """The text, with a further condition if one is given. It takes the same parameters.
+
+        `kept` has quoted columns, each with a condition for the rows in which it keeps its value.
+        """
+        text, condition, end = self.text, self.condition(), update.clauses.start
+        if restriction and condition:
+            text = f"{text[: condition.start]} ({restriction}) AND ({text[condition]}\n) {text[condition.stop :]}"
+        elif restriction:
+            text = f"{text[:end]}\nWHERE {restriction} {text[end:]}"
+        for name in sorted(kept, key=lambda name: -update.values[bare(name)].start):
+            value = update.values[bare(name)]
+            text = f"{text[: value.start]} CASE WHEN {kept[name]} THEN {name} ELSE {text[value]}\nEND {text[value.stop :]}"
+        return text
 
     def spelling(self, table: str) -> str:
         """A table's name as written."""
@@ -152,12 +121,12 @@ class Statement:
     def update(self) -> "Update | None":
         delete = re.fullmatch(rf"\s*delete\s+from\s+({NAME})\s*((?:where|order|limit)\b[^;]*|)(?:;\s*)?", self.outline, FLAGS)
         if delete and not self.has(r"\breturning\s"):
-            return Update(delete[1], values={}, condition=slice(*delete.span(2)))
+            return Update(delete[1], values={}, clauses=slice(*delete.span(2)))
         pattern = rf"\s*update\s+({NAME})\s+set\b(.*?)({KEYWORD}(?:where|order|limit)\b[^;]*|)(?:;\s*)?"
         found = re.fullmatch(pattern, self.outline, FLAGS)
         if not found or re.search(rf"(?<!distinct ){KEYWORD}from\s|\breturning\s|;\s*\S", self.outline, FLAGS):
             return None
-        update = Update(found[1], values={}, condition=slice(*found.span(3)))
+        update = Update(found[1], values={}, clauses=slice(*found.span(3)))
         for item in self.items(*found.span(2)):
             target = re.match(rf"\s*({NAME})\s*=", self.outline[item])
             if not target:
@@ -168,6 +137,8 @@ class Statement:
     def overwritten(self) -> tuple[set[str], set[str]]:
         """The tables and the columns that any kind of UPDATE, DELETE or upsert may overwrite."""
         inserted = {bare(name) for name in re.findall(rf"(?:\binto|^\s*replace(?!\s+into\b))\s+({NAME})", self.code, FLAGS)}
+        if self.has(r"^\s*truncate\b"):
+            return names_in(self.code), {ALL_COLUMNS}
         if self.has(r"^\s*(insert\s+or\s+)?replace\b"):
             return inserted, {ALL_COLUMNS}
         tables = inserted if self.has(r"\b(do|duplicate\s+key|then)\s+update\b") else set()

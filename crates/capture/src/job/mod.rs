@@ -1,23 +1,25 @@
 //! Runs the code of one captured migration on a database: the framework's own command, with a runner that leaves out all DDL and all
 //! other migrations.
 //!
-//! Code that reads a row and then updates it would overwrite what a client has written in between. So the runner sends an UPDATE that
-//! may depend on a read only in two cases, and otherwise ends the job:
+//! Code that reads a row and then updates it would overwrite what a client has written in between. The runner cannot know which reads
+//! a value came from, so it looks only at the writes. It sends an UPDATE or a DELETE in three cases, and otherwise ends the job:
 //!
-//! * **Locks have kept clients out since the read.** Locking every read would block the writers of tables that the code only reads. So
-//!   at the first UPDATE that lacks a lock, the runner adds that lock to a list and exits, unless something has been committed. If the
-//!   code has read only that table, with simple queries, the next run locks the rows that it reads. After any other read, the next run
-//!   locks the table before the code starts, so the origin of a value does not matter. This protects one transaction on one connection.
-//! * **The overwritten values are still those of the first read.** The runner keeps a digest of each fetched value, by primary key. It
-//!   locks the rows of the UPDATE, compares them, and writes, all in one transaction. An unread value may be replaced only if it is
-//!   NULL or the default, as in a new column. No check is possible after a read through a view, a routine or the driver.
+//! * **No client can have written the columns**, because the upgrade has added them. Or the server computes the value in that statement.
+//! * **The values are still those at the job's start.** A second connection keeps a snapshot of that moment. The runner locks the
+//!   statement's rows, compares them with the snapshot, and writes, all in one transaction. A client's value stays if the job would only
+//!   write back the old one, or if the client has inserted the row since the start.
+//! * **The table has been locked since the start.** Where a comparison fails or is impossible, the runner adds the table to a list and
+//!   exits, unless it has committed something. The next run begins by locking the listed tables.
 //!
-//! A DELETE counts as an UPDATE of all columns.
+//! A job that has committed is never retried: only its author knows whether that part is safe to repeat. A catch-up needs no such
+//! knowledge, because the runner narrows each UPDATE to the NULLs of required columns, and lets no other write through.
 //!
-//! Both work on the SQL, not on models, so that saves, bulk updates and raw statements take the same path. A conflict is never retried:
-//! only the migration's author knows whether its committed part is safe to repeat.
+//! All of this works on the SQL, not on models, so that saves, bulk updates and raw statements take the same path.
 
+mod columns;
 pub(crate) mod trial;
+
+pub use columns::NewColumn;
 
 use crate::address::{Address, ruby_requiring};
 use crate::effect::keywords_of_data;
@@ -25,13 +27,15 @@ use crate::{Command, Error, folder};
 use lockstep_core::{Engine, Source};
 use lockstep_planner::source::Change;
 
-const RUNNERS: [(&str, &str); 8] = [
+const RUNNERS: [(&str, &str); 10] = [
     ("catalog.sql", include_str!("catalog.sql")),
     ("sitecustomize.py", include_str!("runner.py")),
+    ("lockstep_connection.py", include_str!("lockstep_connection.py")),
     ("lockstep_drivers.py", include_str!("lockstep_drivers.py")),
     ("lockstep_guard.py", include_str!("lockstep_guard.py")),
     ("lockstep_statement.py", include_str!("lockstep_statement.py")),
     ("runner.rb", include_str!("runner.rb")),
+    ("connection.rb", include_str!("connection.rb")),
     ("guard.rb", include_str!("guard.rb")),
     ("statement.rb", include_str!("statement.rb")),
 ];
@@ -45,7 +49,7 @@ const NO_DATABASE: &str = "lockstep_job_without_its_runner";
 /// Begins the comment above a job that a capture has written.
 const COMMENT: &str = "-- This job runs the migration's own code, which";
 
-/// The file that lists the locks of the next run, one a line: `rows NAME` or `table NAME`.
+/// The file that lists the tables that the next run locks, one a line.
 const LOCKED_TABLES: &str = "locked";
 
 const NAME_CHARS_MAX: usize = 63;
@@ -60,11 +64,15 @@ pub struct Job<'a> {
     text: &'a str,
 }
 
-/// Whether clients may write to the database while a job runs.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Writers {
-    Running,
-    Stopped,
+/// What the runner does with the migration's writes.
+#[derive(Clone, Copy)]
+enum Guard<'a> {
+    /// No client writes to the database.
+    Off,
+    /// Clients may write all columns but these.
+    On(&'a [NewColumn]),
+    /// Only the NULLs of these columns are filled.
+    CatchUp(&'a [NewColumn]),
 }
 
 /// The name of a migration's job.
@@ -99,19 +107,57 @@ impl<'a> Job<'a> {
         })
     }
 
-    /// Runs it on the database at `address`.
+    /// The columns that the `upgrade`, which has the job's file, adds before the job.
+    #[must_use]
+    pub fn new_columns(self, engine: Engine, upgrade: &[&Change]) -> Vec<NewColumn> {
+        let texts = Vec::from_iter(upgrade.iter().map(|change| change.file.text.as_str()));
+        let position = texts.iter().position(|text| *text == self.text);
+        let Some((position, (head, tail))) =
+            position.zip(self.text.find(COMMENT).map(|at| self.text.split_at(at)))
+        else {
+            return Vec::new();
+        };
+        columns::added(
+            engine,
+            &[&texts[..position], &[head]].concat(),
+            &[&[tail], &texts[position + 1..]].concat(),
+        )
+    }
+
+    /// Runs it on the database at `address`. No client writes the `unused` columns.
     ///
     /// # Errors
     ///
     /// [`Error::NotStarted`], [`Error::CommandFailed`], [`Error::NoRunner`], [`Error::WriteConflict`], [`Error::UncheckedWrite`].
-    pub async fn run(self, command: Command<'_>, address: &Address) -> Result<(), Error> {
+    pub async fn run(self, command: Command<'_>, address: &Address, unused: &[NewColumn]) -> Result<(), Error> {
         let is_confirmed = std::env::var(WRITERS_STOPPED).is_ok_and(|job| job == name(self.migration));
-        self.run_with(command, address, if is_confirmed { Writers::Stopped } else { Writers::Running }).await
+        self.run_with(command, address, if is_confirmed { Guard::Off } else { Guard::On(unused) }).await
     }
 
-    async fn run_with(self, command: Command<'_>, address: &Address, writers: Writers) -> Result<(), Error> {
+    /// Runs it again, and keeps only the values that it gives to the NULLs of these columns.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::NotStarted`], [`Error::CommandFailed`], [`Error::NoRunner`], [`Error::NoCatchUp`].
+    pub async fn catch_up(
+        self,
+        command: Command<'_>,
+        address: &Address,
+        columns: &[NewColumn],
+    ) -> Result<(), Error> {
+        self.run_with(command, address, Guard::CatchUp(columns)).await
+    }
+
+    async fn run_with(self, command: Command<'_>, address: &Address, guard: Guard<'_>) -> Result<(), Error> {
+        let (mode, columns) = match guard {
+            Guard::Off => ("off", &[][..]),
+            Guard::On(columns) => ("on", columns),
+            Guard::CatchUp(columns) => ("catch_up", columns),
+        };
+        let columns = String::from_iter(columns.iter().map(|column| format!("{column}\n")));
         let folder = tempfile::Builder::new().prefix("lockstep-job-").tempdir()?;
-        for (name, text) in RUNNERS.into_iter().chain([("migration.sql", self.text), (LOCKED_TABLES, "")]) {
+        let inputs = [("migration.sql", self.text), ("columns", &columns), (LOCKED_TABLES, "")];
+        for (name, text) in RUNNERS.into_iter().chain(inputs) {
             std::fs::write(folder.path().join(name), text)?;
         }
         let no_database = match address.engine {
@@ -125,7 +171,7 @@ impl<'a> Job<'a> {
             // Rails's preloader would run the command in a process without the runner.
             ("DISABLE_SPRING", "1".into()),
             ("LOCKSTEP_JOB_MIGRATION", self.migration.into()),
-            ("LOCKSTEP_JOB_GUARD", if writers == Writers::Stopped { "off" } else { "on" }.into()),
+            ("LOCKSTEP_JOB_GUARD", mode.into()),
             ("LOCKSTEP_JOB_KEYWORDS", Vec::from_iter(keywords_of_data()).join(" ").into()),
             ("LOCKSTEP_JOB_DATABASE", address.database.clone().into()),
             ("LOCKSTEP_JOB_NO_DATABASE", no_database.into()),
@@ -142,6 +188,9 @@ impl<'a> Job<'a> {
         }
         if let Ok(column) = std::fs::read_to_string(folder.path().join("unchecked")) {
             return Err(Error::UncheckedWrite { column, job: name(self.migration) });
+        }
+        if let Ok(cause) = std::fs::read_to_string(folder.path().join("no_catch_up")) {
+            return Err(Error::NoCatchUp(cause));
         }
         match outcome {
             Ok(()) if !folder.path().join("ran").exists() => Err(Error::NoRunner),

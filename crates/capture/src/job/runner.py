@@ -14,9 +14,10 @@ from types import ModuleType
 from typing import Any
 from urllib.parse import quote
 
+from lockstep_connection import FOLDER, Connection
 from lockstep_drivers import DRIVERS
-from lockstep_guard import FOLDER, Connection, Guard
-from lockstep_statement import bare, words
+from lockstep_guard import CountedCursor, Guard, Write, start_guard
+from lockstep_statement import Statement, bare, words
 
 MIGRATION = os.environ["LOCKSTEP_JOB_MIGRATION"]
 KEYWORDS = os.environ["LOCKSTEP_JOB_KEYWORDS"].split()
@@ -71,25 +72,31 @@ def django_timestamps(state: Any) -> dict[str, set[str]]:
     }
 
 
-def guard_django(own: Any, *, is_atomic: bool) -> Guard:
+def guard_django(own: Any, *, is_atomic: bool) -> "Guard | None":
     def plain(connection: Any) -> Connection:
         return Connection(connection.vendor, connection.connection, connection.create_cursor)
 
+    def connect() -> Connection:
+        other = own.copy()
+        other.ensure_connection()
+        return plain(other)
+
+    guard = start_guard(plain(own), connect, is_atomic=is_atomic)
+    if guard is None:
+        return None
+
     def intercept(execute: Callable[..., Any], sql: Any, parameters: Any, many: bool, context: Any) -> Any:
         def send(text: str) -> Any:
-            result, cursor = execute(text, parameters, many, context), context["cursor"].cursor
-            # Some drivers return their cursor, from which the migration can fetch too.
-            return cursor if hasattr(result, "fetchall") else result
+            return execute(text, parameters, many, context)
 
-        parameters = list(parameters) if many else parameters
-        sql = sql.as_string(context["connection"].connection) if hasattr(sql, "as_string") else str(sql)
-        return guard.execute(plain(context["connection"]), context["cursor"], sql, parameters if many else [parameters], send)
+        parameters, connection = list(parameters) if many else parameters, plain(context["connection"])
+        statement = Statement(sql.as_string(connection.driver) if hasattr(sql, "as_string") else str(sql), is_mysql=connection.is_mysql)
+        return guard.execute(Write(connection, statement, parameters if many else [parameters], send), context["cursor"])
 
     def install(connection: Any, **_signal: Any) -> None:
         if intercept not in connection.execute_wrappers:
             connection.execute_wrappers.append(intercept)
 
-    guard = Guard(plain(own), is_atomic=is_atomic)
     for connection in import_module("django.db").connections.all():
         install(connection)
     import_module("django.db.backends.signals").connection_created.connect(install, weak=False)
@@ -117,7 +124,8 @@ def run_django(executor: Any, *_arguments: Any, **_options: Any) -> None:
             before = state.clone()
             operation.state_forwards(migration.app_label, state)
             if is_django_code(operation):
-                guard.timestamps = django_timestamps(before)
+                if guard:
+                    guard.timestamps = django_timestamps(before)
                 operation.database_forwards(migration.app_label, editor, before, state)
         connection.execute_wrappers.clear()
     (FOLDER / "ran").touch()
@@ -140,10 +148,18 @@ def exit_after_environment(context: Any) -> None:
 
 
 def guard_sqlalchemy(own: Any) -> None:
-    def plain(connection: Any) -> Connection:
-        pooled, dialect = connection.connection, connection.dialect
+    def plain(pooled: Any, dialect: Any) -> Connection:
         driver = pooled.driver_connection if hasattr(pooled, "driver_connection") else pooled.connection
         return Connection(dialect.name, driver, pooled.cursor, dialect.paramstyle)
+
+    def connect() -> Connection:
+        # The application's pool may have only one connection.
+        return plain(own.engine.pool.recreate().connect(), own.dialect)
+
+    first = plain(own.connection, own.dialect)
+    guard = start_guard(first, connect, is_atomic=not first.autocommits())
+    if guard is None:
+        return
 
     def intercept(method: str, cursor: Any, sql: str, *rest: Any) -> bool:
         def send(text: str) -> None:
@@ -153,10 +169,13 @@ def guard_sqlalchemy(own: Any) -> None:
         if context is None:
             return False
         parameter_sets = parameters[0] if method == "do_executemany" else parameters or [None]
-        guard.execute(plain(context.root_connection), context, sql, parameter_sets, send)
+        connection = plain(context.root_connection.connection, context.dialect)
+        guard.execute(Write(connection, Statement(sql, is_mysql=connection.is_mysql), parameter_sets, send), context)
+        # MySQL's dialects keep the count that the driver has returned.
+        if isinstance(context.cursor, CountedCursor):
+            context._rowcount = context.cursor.rowcount
         return True
 
-    guard = Guard(plain(own), is_atomic=not plain(own).autocommits())
     for method in ("do_execute", "do_execute_no_params", "do_executemany"):
         import_module("sqlalchemy.event").listen(import_module("sqlalchemy.engine").Engine, method, partial(intercept, method))
 

@@ -34,10 +34,12 @@ module LockstepJob
       # Since Rails 7.2, an application can forbid `Base.connection`.
       own = respond_to?(:connection, true) ? connection : ActiveRecord::Base.connection
       LockstepJob.skip_ddl(own)
-      ddl_transaction(migration) do
-        Guard.install(own) unless ENV.fetch("LOCKSTEP_JOB_GUARD") == "off"
+      run = lambda do
+        Guard.install(own, is_atomic: !migration.disable_ddl_transaction)
         migration.migrate(:up)
       end
+      # Rails opens no transaction on MySQL, because DDL would end it. The job sends none.
+      migration.disable_ddl_transaction ? run.call : own.transaction { run.call }
       File.write(File.join(__dir__, "ran"), "")
       # Rails would go on to dump a schema that is half changed.
       exit

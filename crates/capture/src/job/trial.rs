@@ -1,6 +1,6 @@
 //! Tries each job on a copy. It must send what the migration's undecided part has sent, and nothing else.
 
-use super::{Job, Writers};
+use super::{Guard, Job};
 use crate::draft::Draft;
 use crate::effect::Effect;
 use crate::migration::{is_of_tool, names_recording_table};
@@ -59,7 +59,7 @@ async fn try_one(
 ) -> Result<(), Error> {
     let (engine, text) = (sandbox.address.engine, candidate.body());
     // The queries that guard against other writers would count as a difference.
-    let run = Job { migration, text: &text }.run_with(command, &sandbox.address, Writers::Stopped);
+    let run = Job { migration, text: &text }.run_with(command, &sandbox.address, Guard::Off);
     let log = sandbox.log_of(run).await?;
     let sent = recording::read(engine, &log, sandbox.names().await?)?;
     let changes_schema = sent.iter().any(|statement| statement.effect == Effect::Definition);

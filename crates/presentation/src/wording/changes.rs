@@ -43,6 +43,8 @@ sentences! {
     OfferJobRepeat { job }:
         "job {job} has missed the old release's later writes. A second run also sees the finished rows, and those of the \
          new release.\nrun it again";
+    CatchingUp { job, node, columns }: "job {job} on {node}: filling {columns} in the old release's later rows";
+    CatchUpFailed { columns, problem }: "warning: the old release's later rows may lack {columns}: {problem}";
     RepeatJob { job }: "  lockstep change job {job} --again";
     Detached { name }:
         "detached: the change goes on without this terminal\nhint: lockstep change watch {name} comes back to \

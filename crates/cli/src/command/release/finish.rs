@@ -10,11 +10,10 @@ use crate::follow::{Follow, Shows, Target};
 use crate::render;
 use crate::view::{Finished, StepName};
 use lockstep_client::Client;
-use lockstep_core::change::{Status, StepStatus};
+use lockstep_core::change::Status;
 use lockstep_core::in_flight::{ObstacleKind, Preparation, Stage};
 use lockstep_core::objects::listed;
-use lockstep_core::release::{Declaration, Liveness, Mark, ReleaseName};
-use lockstep_core::step::ClientRequirement;
+use lockstep_core::release::{Declaration, Liveness, Mark};
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{ChangeSummary, Connections, Release};
 
@@ -48,7 +47,8 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             .hint(sentence!(RecordDeployment { name })));
     }
     let mut changes = needed_changes(&client, release).await?;
-    let mut jobs = settled_jobs(&client, &changes, &name).await?;
+    // An approved step may hide a column that a job reads.
+    let mut jobs = job::fill_required(&client, &changes, &name, context).await?;
     changes.retain(missing::is_unfinished);
     changes.reverse();
     changes.iter().try_for_each(refuse_stopped)?;
@@ -100,22 +100,6 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let finished = Finished { release: name, approved, retired, unconfirmed, unknown, jobs, waiting };
     context.output.print(&finished, |look| render::finished(&finished, look, now()))?;
     Ok(if needs_repair { Exit::Blocked } else { Exit::Ok })
-}
-
-/// The jobs of this release's upgrades that have run beside the old release, in their order. `changes` begin with the newest.
-pub(super) async fn settled_jobs(
-    client: &Client,
-    changes: &[ChangeSummary],
-    release: &ReleaseName,
-) -> Result<Vec<String>, Failure> {
-    let (mut jobs, release) = (Vec::new(), Some(release.to_string()));
-    for summary in changes.iter().rev().filter(|summary| summary.release == release) {
-        let steps = client.change(&summary.name).await?.change.steps.into_iter();
-        let early = steps.take_while(|record| record.step.requires == ClientRequirement::Nothing);
-        let settled = early.filter(|record| matches!(record.status, StepStatus::Settled { .. }));
-        jobs.extend(settled.filter_map(|record| record.step.job));
-    }
-    Ok(jobs)
 }
 
 /// The `older` releases that somebody confirms as stopped, and those that block until somebody does.

@@ -1,7 +1,7 @@
 //! `lockstep release deployed`, `released` and `retire`
 
-use super::finish::settled_jobs;
 use super::{Name, lineage, needed_changes};
+use crate::command::change::job;
 use crate::command::took_effect;
 use crate::context::Context;
 use crate::exit::Exit;
@@ -26,16 +26,17 @@ pub(crate) async fn run(name: &Name, mark: Mark, reason: &str, context: &Context
     let next = match mark {
         Mark::Retired => wording::RETIRED_MAY_STILL_BLOCK.to_owned(),
         // The mark is recorded, whether or not there is advice to give.
-        Mark::Deployed => jobs_to_repeat(&client, &release).await.unwrap_or_default(),
+        Mark::Deployed => catch_up(&client, &release, context).await.unwrap_or_default(),
         Mark::Released => String::new(),
     };
     took_effect(context, &mark.to_string(), format!("release {release}"), revision, &next)
 }
 
-/// The new release may fail on the rows that a job has missed, long before the finish.
-async fn jobs_to_repeat(client: &Client, release: &ReleaseName) -> Result<String, Failure> {
+/// The new release may fail on the rows that a job has missed, long before the finish. Returns advice for the jobs that cannot catch up.
+async fn catch_up(client: &Client, release: &ReleaseName, context: &Context) -> Result<String, Failure> {
     let (releases, position) = lineage(client, release).await?;
-    let jobs = settled_jobs(client, &needed_changes(client, &releases[position]).await?, release).await?;
+    let jobs =
+        job::fill_required(client, &needed_changes(client, &releases[position]).await?, release, context).await?;
     let heading = jobs.first().map(|_| wording::JOBS_MISSED_WRITES.to_owned());
     Ok(Vec::from_iter(heading.into_iter().chain(jobs.iter().map(|job| sentence!(RepeatJob { job })))).join("\n"))
 }

@@ -11,7 +11,6 @@ from sqlalchemy import orm
 revision, down_revision = "mark", None
 
 UPDATE = sa.text("UPDATE users SET name = :name WHERE id = :key")
-UNION = "SELECT id, name FROM users WHERE id = 1 UNION SELECT id, name FROM users WHERE id > 1 ORDER BY id"
 
 
 class User(orm.declarative_base()):
@@ -38,12 +37,11 @@ def atomic(connection):
     save(connection)
 
 
-def atomic_with_join(connection):
-    write(connection, read(connection, "SELECT a.id, a.name FROM users a LEFT JOIN users b ON b.id = -a.id ORDER BY 1"))
-
-
-def atomic_with_expression(connection):
-    write(connection, read(connection, UNION))
+def atomic_upsert(connection):
+    first, *rest = read(connection)
+    upsert(connection, [first])
+    pause()
+    write(connection, rest)
 
 
 def atomic_reading_late(connection):
@@ -51,7 +49,7 @@ def atomic_reading_late(connection):
     if Path("started").exists():
         pause()
     Path("started").touch()
-    atomic_with_expression(connection)
+    atomic_upsert(connection)
 
 
 def atomic_with_commit(connection):
@@ -61,25 +59,9 @@ def atomic_with_commit(connection):
         pause()
 
 
-def atomic_in_two_passes(connection):
-    connection.execute(UPDATE, read(connection))
-    connection.connection.commit()
-    save(connection)
-
-
-def atomic_reading_elsewhere(connection):
-    with connection.engine.connect() as other:
-        rows = read(other)
-    write(connection, rows)
-
-
 def atomic_writing_elsewhere(connection):
     with connection.engine.connect().execution_options(isolation_level="AUTOCOMMIT") as other:
         write(other, read(connection))
-
-
-def join(connection):
-    atomic_with_join(connection)
 
 
 def save_twice(connection):
@@ -90,19 +72,31 @@ def save_twice(connection):
             pause()
 
 
-def read_twice(connection):
-    stale = read(connection)
-    write(connection, stale[:1])
-    read(connection)
-    write(connection, stale[1:])
+def target_read_late(connection):
+    count = connection.scalar(sa.text("SELECT count(*) FROM users"))
+    pause()
+    connection.execute(UPDATE, read(connection)[-1] | {"name": str(count)})
 
 
-def lock_each(connection):
-    for row in read(connection, "SELECT id, id FROM users ORDER BY id"):
-        connection.execute(sa.text("BEGIN"))
-        connection.execute(UPDATE, read(connection, f"SELECT id, name FROM users WHERE id = {row['key']} FOR UPDATE"))
-        connection.execute(sa.text("COMMIT"))
+def one_by_one(connection, update=UPDATE):
+    for key in range(1, 5):
+        for row in read(connection, f"SELECT id, name FROM users WHERE id = {key}"):
+            connection.execute(update, row | {"old": row["name"][:-1]})
         pause()
+
+
+def compared(connection):
+    one_by_one(connection, sa.text("UPDATE users SET name = :name WHERE id = :key AND name = :old"))
+
+
+def until_done(connection):
+    while rows := read(connection, "SELECT id, name FROM users WHERE right(name, 1) <> '!' ORDER BY id"):
+        write(connection, rows)
+
+
+def atomic_after_insert(connection):
+    connection.execute(sa.text("INSERT INTO users (id, name) VALUES (4, 'once')"))
+    save(connection)
 
 
 def bulk(connection):
@@ -110,45 +104,17 @@ def bulk(connection):
     write(connection, [rows[:1], rows[1:]])
 
 
-def keys_only(connection):
-    for key in connection.scalars(sa.select(User.id).order_by(User.id)).all():
-        connection.execute(sa.update(User).where(User.id == key).values(name=User.name + "!"))
+def relative(connection):
+    for row in read(connection):
+        connection.execute(sa.text("UPDATE users SET group_id = group_id + 1 WHERE id = :key"), row)
         pause()
 
 
-def filtered(connection, column="name", condition="name IN ('a', 'b', 'c')", again="1 = 1"):
-    for key in connection.scalars(sa.text(f"SELECT id FROM users WHERE {condition} ORDER BY id")).all():
-        connection.execute(sa.text(f"UPDATE users SET {column} = 'x' WHERE id = {key} AND {again}"))
-        pause()
-
-
-def filtered_again(connection):
-    filtered(connection, again="name IN ('a', 'b', 'c')")
-
-
-def filtered_by_null(connection):
-    filtered(connection, "mail", "mail IS NULL")
-
-
-def expression(connection):
-    write(connection, read(connection, UNION))
-
-
-def copy(connection, source="name"):
-    for row in read(connection, f"SELECT id, {source} FROM users ORDER BY id"):
-        connection.execute(sa.text("UPDATE users SET mail = :name WHERE id = :key"), row)
-        pause()
-
-
-def copy_expression(connection):
-    copy(connection, "lower(name)")
-
-
-def upsert(connection):
+def upsert(connection, rows=None):
     sql = "REPLACE INTO users (id, name) VALUES (:key, :name)"
     if connection.dialect.name == "postgresql":
         sql = "INSERT INTO users (id, name) VALUES (:key, :name) ON CONFLICT (id) DO UPDATE SET name = excluded.name"
-    connection.execute(sa.text(sql), read(connection))
+    connection.execute(sa.text(sql), rows or read(connection))
 
 
 def gap(connection):
@@ -165,22 +131,8 @@ def gap(connection):
         connection.execute(UPDATE, row)
 
 
-def write_late(connection, rows):
-    """It pauses before its first UPDATE."""
-    pause()
-    write(connection, rows)
-
-
 def view(connection):
-    write_late(connection, read(connection, "SELECT id, name FROM user_names ORDER BY id"))
-
-
-def atomic_view(connection):
     write(connection, read(connection, "SELECT id, name FROM user_names ORDER BY id"))
-
-
-def function(connection):
-    write_late(connection, read(connection, "SELECT 3, name_of(3)"))
 
 
 def function_write(connection):
@@ -189,51 +141,10 @@ def function_write(connection):
     connection.execute(sa.text("SELECT set_name(3, :name)"), rows[-1])
 
 
-def returning(connection):
-    write_late(connection, read(connection, "UPDATE users SET mail = 'x' RETURNING id, name"))
-
-
-def stale_after_lock(connection):
-    stale = read(connection)
-    pause()
-    read(connection, "SELECT id, name FROM users FOR UPDATE")
-    write(connection, stale)
-
-
-def driver_read(connection):
-    cursor = connection.connection.cursor()
-    cursor.execute("SELECT id, name FROM users")
-    write_late(connection, [{"key": key, "name": f"{name}!"} for key, name in cursor.fetchall()])
-
-
 def driver_write(connection):
     name = read(connection)[-1]["name"]
     pause()
     connection.connection.cursor().execute(f"UPDATE users SET name = '{name}' WHERE id = 3")
-
-
-def join_filter(connection):
-    write_late(connection, read(connection, "SELECT a.id, b.id FROM users a JOIN users b ON b.id = a.id AND a.name = 'c'"))
-
-
-def having(connection):
-    write_late(connection, read(connection, "SELECT id, id FROM users GROUP BY id HAVING max(name) = 'c'"))
-
-
-def from_parent(connection):
-    for row in read(connection, "SELECT id, title FROM teams ORDER BY id"):
-        connection.execute(sa.text("UPDATE users SET mail = :name, label = 'x' WHERE id = :key"), row)
-        pause()
-
-
-def atomic_from_parent(connection):
-    from_parent(connection)
-
-
-def subquery(connection):
-    read(connection, "SELECT id, title FROM teams")
-    pause()
-    connection.execute(sa.text("UPDATE users SET name = (SELECT title FROM teams WHERE id = 1) WHERE id < 3"))
 
 
 def upgrade():

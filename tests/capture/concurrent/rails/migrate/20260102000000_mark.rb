@@ -38,29 +38,20 @@ class Mark < ActiveRecord::Migration[6.1]
     OtherUser.tap { |model| model.establish_connection(ENV.fetch("DATABASE_URL")) }
   end
 
-  def join
-    save(User.joins("LEFT JOIN users b ON b.id = -users.id").order(:id))
+  def atomic_upsert
+    first, *rest = User.order(:id)
+    User.upsert_all([{ id: first.id, name: "#{first.name}!" }])
+    pause
+    save(rest)
   end
-  alias atomic_with_join join
-
-  def expression
-    mark(User, User.order(:id).pluck(:id, Arel.sql("lower(name)")))
-  end
-  alias atomic_with_expression expression
 
   def atomic_with_commit
     save { execute "COMMIT" }
   end
 
-  def atomic_in_two_passes
-    User.find_each { |user| user.update_columns(name: "#{user.name}!") }
-    execute "COMMIT"
+  def atomic_after_insert
+    User.create!(id: 4, name: "once")
     save
-  end
-
-  def atomic_reading_elsewhere
-    User.first
-    mark(User, other.order(:id).pluck(:id, :name))
   end
 
   def atomic_writing_elsewhere
@@ -71,18 +62,25 @@ class Mark < ActiveRecord::Migration[6.1]
     save(User.order(:id).to_a * 2)
   end
 
-  def read_twice
-    stale = User.order(:id).to_a
-    save(stale.take(1))
-    User.all.load
-    save(stale.drop(1))
+  def target_read_late
+    count = User.count
+    pause
+    User.find(3).update!(name: count.to_s)
   end
 
-  def lock_each
-    User.select(:id).find_each do |user|
-      user.with_lock { user.update!(name: "#{user.name}!") }
-      pause
+  def one_by_one
+    (1..4).each { |id| save(User.where(id: id)) }
+  end
+
+  def compared
+    (1..3).each do |id|
+      name = User.find(id).name
+      mark(User.where(name: name), [[id, name]])
     end
+  end
+
+  def until_done
+    save(User.where.not("name LIKE '%!'").order(:id)) while User.where.not("name LIKE '%!'").exists?
   end
 
   def bulk
@@ -94,40 +92,11 @@ class Mark < ActiveRecord::Migration[6.1]
     end
   end
 
-  def keys_only
-    User.in_batches(of: 1, finish: User.maximum(:id)) do |batch|
-      batch.update_all("name = concat(name, '!')")
+  def relative
+    User.ids.each do |id|
+      User.where(id: id).update_all("group_id = group_id + 1")
       pause
     end
-  end
-
-  def filtered(scope = User)
-    User.where(name: %w[a b c]).order(:id).ids.each do |id|
-      scope.where(id: id).update_all(name: "x")
-      pause
-    end
-  end
-
-  def filtered_again
-    filtered(User.where(name: %w[a b c]))
-  end
-
-  def filtered_by_null
-    User.where(mail: nil).order(:id).ids.each do |id|
-      User.where(id: id).update_all(mail: "x")
-      pause
-    end
-  end
-
-  def copy(source = :name)
-    User.order(:id).pluck(:id, source).each do |id, name|
-      User.where(id: id).update_all(mail: name)
-      pause
-    end
-  end
-
-  def copy_expression
-    copy(Arel.sql("lower(name)"))
   end
 
   def delete
@@ -142,22 +111,8 @@ class Mark < ActiveRecord::Migration[6.1]
     User.upsert_all(User.all.map { |user| user.slice(:id, :name) })
   end
 
-  # It pauses before its first UPDATE.
-  def mark_late(rows)
-    pause
-    mark(User, rows)
-  end
-
   def view
-    mark_late(select_rows("SELECT id, name FROM user_names ORDER BY id"))
-  end
-
-  def atomic_view
     mark(User, select_rows("SELECT id, name FROM user_names ORDER BY id"))
-  end
-
-  def function
-    mark_late(select_rows("SELECT 3, name_of(3)"))
   end
 
   def function_write
@@ -166,47 +121,10 @@ class Mark < ActiveRecord::Migration[6.1]
     execute "SELECT set_name(3, '#{name}!')"
   end
 
-  def returning
-    mark_late(select_rows("UPDATE users SET mail = 'x' RETURNING id, name"))
-  end
-
-  def stale_after_lock
-    stale = User.order(:id).to_a
-    pause
-    User.lock.load
-    save(stale)
-  end
-
-  def driver_read
-    mark_late(connection.raw_connection.query("SELECT id, name FROM users").map { |row| row.is_a?(Hash) ? row.values : row })
-  end
-
   def driver_write
     name = User.find(3).name
     pause
     connection.raw_connection.query("UPDATE users SET name = '#{name}!' WHERE id = 3")
-  end
-
-  def join_filter
-    mark_late(User.joins("JOIN users b ON b.id = users.id AND users.name = 'c'").ids)
-  end
-
-  def having
-    mark_late(User.group(:id).having("max(name) = 'c'").ids)
-  end
-
-  def from_parent
-    select_rows("SELECT id, title FROM teams ORDER BY id").each do |id, title|
-      User.where(id: id).update_all(mail: title, label: title)
-      pause
-    end
-  end
-  alias atomic_from_parent from_parent
-
-  def subquery
-    select_rows("SELECT id, title FROM teams")
-    pause
-    User.where(id: 1..2).update_all("name = (SELECT title FROM teams WHERE id = 1)")
   end
 
   # It pauses between the runner's check of the last row and the UPDATE.

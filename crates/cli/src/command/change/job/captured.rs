@@ -6,7 +6,7 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::local_agent::LocalAgent;
 use crate::project::Project;
-use lockstep_capture::{Address, Command, Job};
+use lockstep_capture::{Address, Command, Error, Job, NewColumn};
 use lockstep_core::Engine;
 use lockstep_planner::source::Change;
 
@@ -40,12 +40,28 @@ impl<'a> Captured<'a> {
         self.url.as_deref()
     }
 
-    fn address(&self, engine: Engine, node: &str) -> Result<Address, Failure> {
+    fn job(&self) -> Job<'_> {
+        Job::find(&self.files, self.name).unwrap_or_else(|| unreachable!("`find` has found it"))
+    }
+
+    fn command(&self) -> Command<'_> {
+        Command { words: &self.project.migrate, directory: &self.project.root }
+    }
+
+    /// The columns that `change` adds before the job.
+    pub(super) fn new_columns(&self, engine: Engine, change: &lockstep_core::change::Change) -> Vec<NewColumn> {
+        let is_of_change =
+            |file: &&Change| file.name == change.name || change.files.iter().any(|own| own.name == file.name);
+        self.job().new_columns(engine, &Vec::from_iter(self.files.iter().filter(is_of_change)))
+    }
+
+    /// The node's data source name, and the same for a framework.
+    fn address(&self, engine: Engine, node: &str) -> Result<(String, Address), Failure> {
         let given = self.url().map(|url| url.replace(super::NODE_PLACEHOLDER, node));
         let problem = match given.or_else(|| self.local.as_ref()?.dsn(node)) {
             None => "agents hand out no address of a database".to_owned(),
             Some(dsn) => match Address::of_node(engine, &dsn) {
-                Ok(address) => return Ok(address),
+                Ok(address) => return Ok((dsn, address)),
                 Err(error) => error.to_string(),
             },
         };
@@ -54,11 +70,31 @@ impl<'a> Captured<'a> {
         ))
     }
 
-    pub(super) async fn run(&self, engine: Engine, node: &str) -> Result<(), Failure> {
-        let Some(job) = Job::find(&self.files, self.name) else { unreachable!("`find` has found it") };
-        let command = Command { words: &self.project.migrate, directory: &self.project.root };
-        job.run(command, &self.address(engine, node)?)
-            .await
-            .map_err(|error| Failure::new(Exit::Failed, format!("job {} failed on {node}: {error}", self.name)))
+    /// No client writes the `unused` columns.
+    pub(super) async fn run(&self, engine: Engine, node: &str, unused: &[NewColumn]) -> Result<(), Failure> {
+        let (_, address) = self.address(engine, node)?;
+        self.job().run(self.command(), &address, unused).await.map_err(|error| self.failure(node, &error))
+    }
+
+    /// Fills the NULLs of these columns, if the node has any. Announces the columns that have some.
+    pub(super) async fn catch_up(
+        &self,
+        engine: Engine,
+        node: &str,
+        columns: &[NewColumn],
+        announce: impl FnOnce(&[NewColumn]),
+    ) -> Result<(), Failure> {
+        let (dsn, address) = self.address(engine, node)?;
+        let missing =
+            NewColumn::with_nulls(columns, engine, &dsn).await.map_err(|error| self.failure(node, &error))?;
+        if missing.is_empty() {
+            return Ok(());
+        }
+        announce(&missing);
+        self.job().catch_up(self.command(), &address, &missing).await.map_err(|error| self.failure(node, &error))
+    }
+
+    fn failure(&self, node: &str, error: &Error) -> Failure {
+        Failure::new(Exit::Failed, format!("job {} failed on {node}: {error}", self.name))
     }
 }

@@ -1,6 +1,9 @@
 //! `lockstep change job`: runs a job for each database that waits for it, and records each success.
 
 mod captured;
+mod catch_up;
+
+pub(crate) use catch_up::{fill_required, offer_repeats};
 
 use crate::command::release::refuse_request_id;
 use crate::context::{Context, VARIABLES};
@@ -10,10 +13,13 @@ use crate::failure::Failure;
 use captured::{Captured, URL_VARIABLE};
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
+use lockstep_capture::NewColumn;
 use lockstep_client::Client;
 use lockstep_client::view::{ClusterStatus, Job, JobRun, JobStatus};
 use lockstep_core::Engine;
+use lockstep_core::change::{Change, StepStatus};
 use lockstep_core::node::Node;
+use lockstep_core::step::ClientRequirement;
 use lockstep_presentation::{sentence, wording};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
@@ -66,19 +72,27 @@ pub(crate) async fn run_captured(name: &str, context: &Context) -> Result<Option
     run_with(&Arguments::of(name), Some(&captured), context).await.map(Some)
 }
 
-/// In a terminal, offers to repeat each captured job. Returns the jobs that have not run again.
-pub(crate) async fn offer_repeats(jobs: Vec<String>, context: &Context) -> Result<Vec<String>, Failure> {
-    let mut left = Vec::new();
-    for job in &jobs {
-        // A pipeline may finish a release without readable migration files.
-        match Captured::find(job, context).ok().flatten() {
-            Some(captured) if super::ask(&sentence!(OfferJobRepeat { job })) == Some(true) => {
-                run_with(&Arguments { again: true, ..Arguments::of(job) }, Some(&captured), context).await?;
-            }
-            _ => left.push(job.clone()),
-        }
-    }
-    Ok(left)
+/// The jobs that come before the new release may start.
+fn early_jobs(change: &Change) -> impl Iterator<Item = (&str, &StepStatus)> {
+    let early = change.steps.iter().take_while(|record| record.step.requires == ClientRequirement::Nothing);
+    early.filter_map(|record| Some((record.step.job.as_deref()?, &record.status)))
+}
+
+fn primaries(status: &ClusterStatus) -> Vec<&Node> {
+    status.members.iter().map(|member| &member.node).filter(|node| node.is_primary()).collect()
+}
+
+/// The columns that no client writes while the job runs: the new ones, until the new release starts.
+async fn unused_columns(
+    name: &str,
+    captured: &Captured<'_>,
+    engine: Engine,
+    client: &Client,
+) -> Result<Vec<NewColumn>, Failure> {
+    let change = client.change(&client.job(name).await?.change).await?.change;
+    let is_first_run =
+        early_jobs(&change).any(|(job, status)| job == name && !matches!(status, StepStatus::Settled { .. }));
+    Ok(if is_first_run { captured.new_columns(engine, &change) } else { Vec::new() })
 }
 
 async fn run_with(
@@ -87,10 +101,14 @@ async fn run_with(
     context: &Context,
 ) -> Result<Exit, Failure> {
     let (name, client) = (&arguments.name, context.client().await?);
-    let ClusterStatus { members, engine, .. } = client.status().await?;
-    let primaries = Vec::from_iter(members.iter().map(|member| &member.node).filter(|node| node.is_primary()));
+    let status = client.status().await?;
+    let (primaries, engine) = (primaries(&status), status.engine);
     arguments.check_nodes(&primaries, captured)?;
-    let mut runner = Runner { arguments, captured, engine, context, client: &client, started: 0 };
+    let unused = match captured {
+        Some(captured) => unused_columns(name, captured, engine, &client).await?,
+        None => Vec::new(),
+    };
+    let mut runner = Runner { arguments, captured, unused: &unused, engine, context, client: &client, started: 0 };
     if arguments.again {
         return repeat(&runner, &client.job(name).await?, &primaries).await;
     }
@@ -227,6 +245,8 @@ struct Runner<'a> {
     arguments: &'a Arguments,
     /// `None`: the arguments have the command.
     captured: Option<&'a Captured<'a>>,
+    /// The columns that no client writes.
+    unused: &'a [NewColumn],
     engine: Engine,
     context: &'a Context,
     client: &'a Client,
@@ -280,7 +300,7 @@ impl Runner<'_> {
 
     async fn execute(self, node: &str) -> Result<(), Failure> {
         match self.captured {
-            Some(captured) => captured.run(self.engine, node).await,
+            Some(captured) => captured.run(self.engine, node, self.unused).await,
             None => self.arguments.execute(node).await,
         }
     }

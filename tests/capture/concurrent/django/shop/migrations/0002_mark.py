@@ -1,8 +1,7 @@
 """Each case appends "!" to the names, and pauses after its first UPDATE."""
 
-from django.db import connection, connections, migrations, transaction
-from django.db.models import F, Max, Value
-from django.db.models.functions import Concat, Lower
+from django.db import connection, connections, migrations
+from django.db.models import F
 from pause import CASE, pause
 
 
@@ -22,12 +21,12 @@ def atomic(users):
     save(users)
 
 
-def atomic_with_join(users):
-    save(users.select_related("group"))
-
-
-def atomic_with_expression(users):
-    expression(users)
+def atomic_upsert(users):
+    first, *rest = users
+    first.name += "!"
+    upsert(users, [first])
+    pause()
+    save(rest)
 
 
 def atomic_with_commit(users):
@@ -41,23 +40,11 @@ def atomic_with_commit(users):
 
 def atomic_after_insert(users):
     users.create(id=4, name="once")
-    save(users.exclude(name="once"))
-
-
-def atomic_reading_elsewhere(users):
-    save(users.using(other()), using="default")
+    save(users)
 
 
 def atomic_writing_elsewhere(users):
     save(users, using=other())
-
-
-def join(users):
-    save(users.select_related("group"))
-
-
-def iterator(users):
-    save(users.iterator())
 
 
 def save_twice(users):
@@ -66,19 +53,23 @@ def save_twice(users):
     save(users)
 
 
-def read_twice(users):
-    stale = list(users)
-    save(stale[:1])
-    list(users.all())
-    save(stale[1:])
+def target_read_late(users):
+    count = users.count()
+    pause()
+    user = users.get(pk=3)
+    user.name = str(count)
+    user.save()
 
 
-def lock_each(users):
-    for user in users.only("pk"):
-        with transaction.atomic():
-            locked = users.select_for_update().get(pk=user.pk)
-            locked.name += "!"
-            locked.save()
+def one_by_one(users):
+    for key in range(1, 5):
+        save(users.filter(pk=key))
+
+
+def compared(users):
+    for key in range(1, 4):
+        name = users.get(pk=key).name
+        users.filter(pk=key, name=name).update(name=f"{name}!")
         pause()
 
 
@@ -91,43 +82,10 @@ def bulk(users):
         pause()
 
 
-def keys_only(users):
-    users.aggregate(Max("pk"))
+def relative(users):
     for key in users.values_list("pk", flat=True):
-        users.filter(pk=key).update(name=Concat(F("name"), Value("!"), output_field=users.model.name.field))
+        users.filter(pk=key).update(group_id=F("group_id") + 1)
         pause()
-
-
-def filtered(users):
-    for key in users.filter(name__in="abc").values_list("pk", flat=True):
-        users.filter(pk=key).update(name="x")
-        pause()
-
-
-def filtered_again(users):
-    filtered(users.filter(name__in="abc"))
-
-
-def filtered_by_null(users):
-    for key in users.filter(mail=None).values_list("pk", flat=True):
-        users.filter(pk=key).update(mail="x")
-        pause()
-
-
-def expression(users):
-    for key, name in users.values_list("pk", Lower("name")):
-        users.filter(pk=key).update(name=f"{name}!")
-        pause()
-
-
-def copy(users, source="name"):
-    for key, name in users.values_list("pk", source):
-        users.filter(pk=key).update(mail=name)
-        pause()
-
-
-def copy_expression(users):
-    copy(users, Lower("name"))
 
 
 def delete(users):
@@ -140,17 +98,15 @@ def atomic_delete(users):
     delete(users)
 
 
-def upsert(users):
+def upsert(users, rows=None):
     key = None if connection.vendor == "mysql" else ["id"]
-    users.bulk_create(list(users), update_conflicts=True, update_fields=["name"], unique_fields=key)
+    users.bulk_create(rows or list(users), update_conflicts=True, update_fields=["name"], unique_fields=key)
 
 
-def driver_read(users):
-    cursor = connection.connection.cursor()
-    cursor.execute("SELECT name FROM users WHERE id = 3")
-    [(name,)] = cursor.fetchall()
+def driver_write(users):
+    name = users.get(pk=3).name
     pause()
-    users.filter(pk=3).update(name=f"{name}!")
+    connection.connection.cursor().execute(f"UPDATE users SET name = '{name}' WHERE id = 3")
 
 
 def run(apps, _editor):

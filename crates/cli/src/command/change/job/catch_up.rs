@@ -1,0 +1,86 @@
+//! A job runs while the old release still writes. `release deployed` and `release finish` see to the rows that it has missed.
+
+use super::captured::Captured;
+use super::{Arguments, early_jobs, run_with};
+use crate::command::change::ask;
+use crate::context::Context;
+use crate::failure::Failure;
+use lockstep_capture::NewColumn;
+use lockstep_client::Client;
+use lockstep_client::view::{ChangeSummary, ClusterStatus};
+use lockstep_core::change::StepStatus;
+use lockstep_core::objects::listed;
+use lockstep_core::release::ReleaseName;
+use lockstep_presentation::sentence;
+
+/// Has the release's captured jobs fill their required columns. Returns its other jobs that have run beside the old release, in their
+/// order. `changes` begin with the newest.
+pub(crate) async fn fill_required(
+    client: &Client,
+    changes: &[ChangeSummary],
+    release: &ReleaseName,
+    context: &Context,
+) -> Result<Vec<String>, Failure> {
+    let (mut others, release) = (Vec::new(), Some(release.to_string()));
+    for summary in changes.iter().rev().filter(|summary| summary.release == release) {
+        let change = client.change(&summary.name).await?.change;
+        for (job, _) in early_jobs(&change).filter(|(_, status)| matches!(status, StepStatus::Settled { .. })) {
+            let Some(captured) = find(job, context) else {
+                others.push(job.to_owned());
+                continue;
+            };
+            let status = client.status().await?;
+            let mut columns = captured.new_columns(status.engine, &change);
+            columns.retain(NewColumn::becomes_required);
+            if columns.is_empty() {
+                others.push(job.to_owned());
+            } else if let Err(failure) = fill(job, &captured, &columns, &status, context).await {
+                // The finish still waits for these rows, and says so.
+                context
+                    .output
+                    .say(&sentence!(CatchUpFailed { columns: listed(&columns), problem: failure.message }));
+                others.push(job.to_owned());
+            }
+        }
+    }
+    Ok(others)
+}
+
+/// Goes on after a failure, and returns the first one.
+async fn fill(
+    job: &str,
+    captured: &Captured<'_>,
+    columns: &[NewColumn],
+    status: &ClusterStatus,
+    context: &Context,
+) -> Result<(), Failure> {
+    let primaries = super::primaries(status);
+    Arguments::of(job).check_nodes(&primaries, Some(captured))?;
+    let mut outcome = Ok(());
+    for node in primaries.iter().filter(|node| node.is_active()).map(|node| &node.name) {
+        let announce = |missing: &[NewColumn]| {
+            context.output.say(&sentence!(CatchingUp { job, node, columns: listed(missing) }))
+        };
+        outcome = outcome.and(captured.catch_up(status.engine, node, columns, announce).await);
+    }
+    outcome
+}
+
+/// In a terminal, offers to repeat each captured job. Returns the jobs that have not run again.
+pub(crate) async fn offer_repeats(jobs: Vec<String>, context: &Context) -> Result<Vec<String>, Failure> {
+    let mut left = Vec::new();
+    for job in &jobs {
+        match find(job, context) {
+            Some(captured) if ask(&sentence!(OfferJobRepeat { job })) == Some(true) => {
+                run_with(&Arguments { again: true, ..Arguments::of(job) }, Some(&captured), context).await?;
+            }
+            _ => left.push(job.clone()),
+        }
+    }
+    Ok(left)
+}
+
+/// A pipeline may finish a release without readable migration files.
+fn find<'a>(job: &'a str, context: &'a Context) -> Option<Captured<'a>> {
+    Captured::find(job, context).ok().flatten()
+}

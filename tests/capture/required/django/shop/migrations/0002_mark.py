@@ -1,0 +1,26 @@
+"""Gives each user a required token with a random end, and appends "!" to the name."""
+
+from secrets import token_hex
+
+from django.db import migrations, models
+from pause import CASE
+
+
+def run(apps, _editor):
+    users = apps.get_model("shop", "User").objects
+    for user in users.all():
+        user.token, user.name = f"{user.name}-{token_hex(4)}", f"{user.name}!"
+        user.save()
+    if CASE == "insert":
+        users.create(id=9, name="twice", token=token_hex(4))
+    if CASE == "delete":
+        users.filter(pk=1).delete()
+
+
+class Migration(migrations.Migration):
+    dependencies = (("shop", "0001_initial"),)
+    operations = (
+        migrations.AddField("User", "token", models.CharField(max_length=40, null=True)),
+        migrations.RunPython(run),
+        migrations.AlterField("User", "token", models.CharField(max_length=40)),
+    )

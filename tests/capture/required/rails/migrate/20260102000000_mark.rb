@@ -1,0 +1,12 @@
+# Gives each user a required token with a random end, and appends "!" to the name.
+class Mark < ActiveRecord::Migration[6.1]
+  class User < ActiveRecord::Base; end
+
+  def up
+    add_column :users, :token, :string, limit: 40
+    User.find_each { |user| user.update!(token: "#{user.name}-#{SecureRandom.hex(4)}", name: "#{user.name}!") }
+    User.create!(id: 9, name: "twice", token: "") if ENV["CASE"] == "insert"
+    User.delete_all if ENV["CASE"] == "delete"
+    change_column_null :users, :token, false
+  end
+end

@@ -1,0 +1,60 @@
+//! The old release inserts rows after a captured job has filled a required column. The migrations are in `tests/capture/required/`.
+
+use crate::concurrent_jobs::Framework::{self, Alembic, Django, Rails};
+use crate::concurrent_jobs::capture;
+use crate::first_release::{prepare_with_all_accepted, project_with, texts};
+use crate::project::check;
+use lockstep_core::Engine::{self, Postgres, Sqlite};
+use lockstep_rehearsal::local_mysql::chosen;
+
+const NODES: [&str; 2] = ["eu", "us"];
+
+async fn late_rows_are_filled(framework: Framework, engine: Engine) {
+    let shop = project_with(engine, &NODES).await;
+    let job = capture(&shop, framework, "required");
+    for user in ["postgres", "root"] {
+        shop.run(&format!("connection ignore --user {user} --reason tests"), 0, "");
+    }
+    prepare_with_all_accepted(&shop, 0, "shop 2 may start");
+    let column = async |name: &str| texts(&shop, "us", &format!("SELECT {name} FROM users ORDER BY id")).await;
+    let run_case = |case: &str, line: &str, expected: &str| {
+        check(shop.command().env("CASE", case).args(line.split(' ')), 0, expected)
+    };
+    shop.sql(&["us"], "INSERT INTO users (id, name) VALUES (4, 'old')").await;
+    shop.sql(&["us"], "INSERT INTO users (id, name, token) VALUES (5, 'new', 'own')").await;
+    let (names, tokens) = (column("name").await, column("token").await);
+
+    let said = run_case("insert", "release deployed 2", "its code inserts rows");
+    assert!(said.contains("--again"), "{said}");
+    assert_eq!(column("token").await, tokens);
+
+    let said = run_case("delete", "release deployed 2", &format!("job {job} on us: filling"));
+    assert!(!said.contains("on eu") && !said.contains("--again"), "{said}");
+    let mut filled = column("token").await;
+    assert!(filled.remove(3).starts_with("old-"));
+    assert_eq!((column("name").await, filled), (names, tokens));
+
+    shop.sql(&NODES, "INSERT INTO users (id, name) VALUES (6, 'last')").await;
+    shop.run("release finish 2 --old-release-stopped --now --reason done", 0, "all its changes have settled");
+    assert!(column("token").await[5].starts_with("last-"));
+}
+
+#[tokio::test]
+async fn django_on_postgres() {
+    late_rows_are_filled(Django, Postgres).await;
+}
+
+#[tokio::test]
+async fn django_on_sqlite() {
+    late_rows_are_filled(Django, Sqlite).await;
+}
+
+#[tokio::test]
+async fn alembic_on_mariadb_or_mysql() {
+    late_rows_are_filled(Alembic, chosen()).await;
+}
+
+#[tokio::test]
+async fn rails_on_postgres() {
+    late_rows_are_filled(Rails, Postgres).await;
+}
