@@ -5,6 +5,9 @@ use lockstep_core::Engine;
 /// MariaDB passes over what is only for these versions of MySQL.
 const ONLY_MYSQL: std::ops::RangeInclusive<u32> = 50_700..=99_999;
 
+/// No server has this version. `mariadb-dump` puts a command for the client behind it.
+const NEVER: u32 = 999_999;
+
 /// If the text begins with a comment that the engine runs: where the SQL in it begins.
 pub(super) fn inside(engine: Engine, text: &str) -> Option<usize> {
     let start = match engine {
@@ -15,7 +18,7 @@ pub(super) fn inside(engine: Engine, text: &str) -> Option<usize> {
     let digits = text[start..].find(|c: char| !c.is_ascii_digit()).unwrap_or(0);
     let version: u32 = text[start..start + digits].parse().unwrap_or(0);
     let is_run = engine == Engine::Mysql || start == 4 || !ONLY_MYSQL.contains(&version);
-    is_run.then_some(start + digits)
+    (is_run && version < NEVER).then_some(start + digits)
 }
 
 /// The statement as the server reads it: without the marks around comments that it runs.
@@ -57,6 +60,8 @@ mod tests {
         }
         let on_both = |sql| [Mariadb, Mysql].map(|engine| squeezed(engine, sql));
         assert_eq!(on_both("a /*!80000 b */ c"), ["a /*!80000 b */ c", "a b c"]);
+        let first_line_of_dump = r"/*M!999999\- enable the sandbox mode */";
+        assert_eq!(on_both(first_line_of_dump), [first_line_of_dump; 2]);
         assert_eq!(on_both("a /*M!100100 b */"), ["a b", "a /*M!100100 b */"]);
     }
 }
