@@ -1,4 +1,4 @@
-//! The old release inserts rows after a captured job has filled a required column. The migrations are in `tests/capture/required/`.
+//! The old release writes after a data step has run. The captured migrations are in `tests/capture/required/`.
 
 use crate::concurrent_jobs::Framework::{self, Alembic, Django, Rails};
 use crate::concurrent_jobs::capture;
@@ -57,4 +57,19 @@ async fn alembic_on_mariadb_or_mysql() {
 #[tokio::test]
 async fn rails_on_postgres() {
     late_rows_are_filled(Rails, Postgres).await;
+}
+
+#[tokio::test]
+async fn an_update_of_an_old_column_is_named_after_the_deployment() {
+    let shop = project_with(Postgres, &["eu"]).await;
+    shop.init(&["--release", "1"], 0, "");
+    shop.write("migrations/0001_nick.sql", "ALTER TABLE users ADD nick text; UPDATE users SET nick = name;");
+    prepare_with_all_accepted(&shop, 0, "shop 2 may start");
+    assert!(!shop.run("release deployed 2", 0, "").contains("later writes"));
+
+    shop.write("migrations/0002_lower.sql", "UPDATE users SET mail = lower(mail);");
+    shop.run("release prepare 3 --allow update_of_column_in_use,irreversible", 0, "shop 3 may start");
+    for line in ["release deployed 3", "release finish 3 --old-release-stopped"] {
+        shop.run(line, 0, "repeat them in a new migration:\n  update public.users");
+    }
 }

@@ -3,7 +3,7 @@
 use super::look::{Look, Tone};
 use super::text::{count, hanging};
 use super::{Detail, gate, plan, rehearsal, risks};
-use crate::view::{Finished, RolledBack, Upgrade};
+use crate::view::{Finished, Missed, RolledBack, Upgrade};
 use lockstep_core::objects::listed;
 use lockstep_core::release::ReleaseName;
 use lockstep_core::step::{Action, ClientRequirement};
@@ -106,7 +106,7 @@ fn warnings(upgrade: &Upgrade) -> Vec<(String, String)> {
 
 /// What `release finish` has approved, and what is still waited for.
 pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> String {
-    let Finished { release, approved, retired, unconfirmed, unknown, jobs, waiting } = finished;
+    let Finished { release, approved, retired, unconfirmed, unknown, missed, waiting } = finished;
     let state = match (waiting.is_empty(), unconfirmed.is_empty() && unknown.is_empty()) {
         (true, _) => wording::FINISH_SETTLED,
         (false, true) => wording::FINISH_WAITS,
@@ -116,10 +116,7 @@ pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> Strin
     let mut lines = Vec::from_iter(retired.iter().map(|older| format!("{older} is retired")));
     let keeps = if unconfirmed.is_empty() { "keeps no older release" } else { "waits for an older release" };
     lines.push(format!("{release} {keeps}, {approved} approved; {state}{}", gates(waiting, look, now)));
-    if !jobs.is_empty() {
-        lines.push(look.paint(Tone::Care, wording::JOBS_MISSED_WRITES));
-        lines.extend(jobs.iter().map(|job| sentence!(RepeatJob { job })));
-    }
+    lines.extend(self::missed(missed, look));
     if !unknown.is_empty() {
         let warning = sentence!(UnknownBlockFinish { logins: listed(unknown) });
         lines.push(look.paint(Tone::Care, &warning));
@@ -131,6 +128,20 @@ pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> Strin
         lines.push(sentence!(ConfirmOldReleaseStopped { release }));
     }
     lines.join("\n")
+}
+
+/// Advice for the data steps that have missed writes.
+pub(crate) fn missed(Missed { jobs, updates }: &Missed, look: Look) -> Vec<String> {
+    let mut lines = Vec::new();
+    if !updates.is_empty() {
+        lines.push(look.paint(Tone::Care, wording::UPDATES_MISSED_WRITES));
+        lines.extend(updates.iter().map(|step| format!("  {step}")));
+    }
+    if !jobs.is_empty() {
+        lines.push(look.paint(Tone::Care, wording::JOBS_MISSED_WRITES));
+        lines.extend(jobs.iter().map(|job| sentence!(RepeatJob { job })));
+    }
+    lines
 }
 
 /// How far a rollback has come, and what to do next.

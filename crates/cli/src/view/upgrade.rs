@@ -31,10 +31,18 @@ pub(crate) struct Finished {
     pub(crate) unconfirmed: Vec<ReleaseName>,
     /// Connections that belong to no release, if steps are left.
     pub(crate) unknown: Vec<Login>,
-    /// The jobs that have run, and may have missed later writes of older releases.
-    pub(crate) jobs: Vec<String>,
+    #[serde(flatten)]
+    pub(crate) missed: Missed,
     /// What its unfinished changes wait for. Empty: all have settled.
     pub(crate) waiting: Vec<Gate>,
+}
+
+/// The data steps that may have missed later writes of older releases.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct Missed {
+    pub(crate) jobs: Vec<String>,
+    /// The names of the steps that have updated existing columns.
+    pub(crate) updates: Vec<String>,
 }
 
 /// A step of a change.

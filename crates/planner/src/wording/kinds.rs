@@ -259,7 +259,7 @@ impl Hazard {
                 of("no rollback is possible after", step)
             }
             Self::Job { name } => of(
-                "code locks and changes rows for good; the new release may fail on rows that the old one writes after job",
+                "code changes rows for good; the new release may fail on rows that the old one writes after job",
                 name,
             ),
             Self::KeyActionStarts { name, table, action, .. } => of(
@@ -302,6 +302,9 @@ impl Hazard {
                 of("the finish waits for your decision if the copy has missed a write to", what)
             }
 
+            Self::BothTypes { column, from, to } => {
+                of("the new release must work with both types of", &format!("{column} ({from}, {to})"))
+            }
             Self::HiddenKeepsPosition { table, .. } | Self::HiddenColumnBreaksInsert { table, .. } => {
                 of("an INSERT without a list of columns meets a hidden column in", table)
             }
@@ -328,6 +331,10 @@ impl Hazard {
                 of("the old release may read NULL, which also blocks a rollback, in", column)
             }
             Self::ViolationsBlockRollback { name } => of("a rollback waits while a row violates", name),
+            Self::WiderAfterDrop { column, .. } | Self::WiderAfterSwap { column, .. } => of(
+                "until the finish and its retention time are over, values must fit the old type; wider ones block a rollback of",
+                column,
+            ),
             _ => None,
         }
     }

@@ -5,6 +5,8 @@ pub const BASELINE_UP_TO: &str =
 pub const CHECK_NODES_FOR_REPAIR: &str = "lockstep node list shows whether a node has to be repaired";
 pub const JOBS_MISSED_WRITES: &str =
     "jobs miss the old release's later writes. Once it has stopped, run again those that are safe to repeat:";
+pub const UPDATES_MISSED_WRITES: &str =
+    "these steps miss the old release's later writes. If those rows need them, repeat them in a new migration:";
 pub const RETIRED_MAY_STILL_BLOCK: &str = "steps still wait for it while it is connected or has a session";
 pub const FINISH_SETTLED: &str = "all its changes have settled";
 pub const FINISH_WAITS: &str = "the remaining steps follow by themselves once these are gone:";

@@ -127,6 +127,9 @@ fn failure(error: &Error, arguments: &Arguments) -> Failure {
         Error::CommandFailed { .. } if arguments.schema.is_some() => failure.hint(
             "if it repeats applied migrations, add the rows of the framework's own table to the schema file",
         ),
+        Error::CommandFailed { .. } => failure.hint(
+            "the throwaway database has none of your rows; if a migration needs some, add them to a dump, and pass --engine and --schema",
+        ),
         Error::NotConnected(engine) => {
             let failure = failure.hint(
                 "make its settings read DATABASE_URL, or pass {url} in an argument: `-- env MY_URL={url} COMMAND`",

@@ -1,7 +1,7 @@
 //! `lockstep release finish`: the one approval for everything that follows a deployment.
 
 use super::add::share_users;
-use super::{Name, is_live, lineage, needed_changes, older, refuse_request_id};
+use super::{Name, is_live, late_writes, lineage, needed_changes, older, refuse_request_id};
 use crate::command::change::{approve, ask, job, missing};
 use crate::context::{Context, now};
 use crate::exit::Exit;
@@ -48,7 +48,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     let mut changes = needed_changes(&client, release).await?;
     // An approved step may hide a column that a job reads.
-    let mut jobs = job::fill_required(&client, &changes, &name, context).await?;
+    let mut missed = late_writes::catch_up(&client, &changes, &name, context).await?;
     changes.retain(missing::is_unfinished);
     changes.reverse();
     changes.iter().try_for_each(refuse_stopped)?;
@@ -69,7 +69,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let (stopped, unconfirmed) =
         confirm_stopped(arguments, &client, release, &releases[position + 1..], has_shared_users).await?;
     if unconfirmed.is_empty() && !arguments.yes {
-        jobs = job::offer_repeats(jobs, context).await?;
+        missed.jobs = job::offer_repeats(missed.jobs, context).await?;
     }
     // Nothing else protects a release whose connections no node has seen.
     let must_keep = unconfirmed.iter().any(|older| older.liveness == Some(Liveness::Kept));
@@ -97,7 +97,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     let connections = if waiting.is_empty() { Vec::new() } else { client.connections().await?.connections };
     let unknown = connections.into_iter().filter(Connections::are_unknown).map(|unknown| unknown.login).collect();
-    let finished = Finished { release: name, approved, retired, unconfirmed, unknown, jobs, waiting };
+    let finished = Finished { release: name, approved, retired, unconfirmed, unknown, missed, waiting };
     context.output.print(&finished, |look| render::finished(&finished, look, now()))?;
     Ok(if needs_repair { Exit::Blocked } else { Exit::Ok })
 }

@@ -1,14 +1,14 @@
 //! `lockstep release deployed`, `released` and `retire`
 
-use super::{Name, lineage, needed_changes};
-use crate::command::change::job;
+use super::{Name, late_writes, lineage, needed_changes};
 use crate::command::took_effect;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::render::{self, Look};
 use lockstep_client::Client;
 use lockstep_core::release::{Mark, ReleaseName};
-use lockstep_presentation::{sentence, wording};
+use lockstep_presentation::wording;
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Retire {
@@ -32,11 +32,9 @@ pub(crate) async fn run(name: &Name, mark: Mark, reason: &str, context: &Context
     took_effect(context, &mark.to_string(), format!("release {release}"), revision, &next)
 }
 
-/// The new release may fail on the rows that a job has missed, long before the finish. Returns advice for the jobs that cannot catch up.
+/// The new release may fail on the rows that a data step has missed, long before the finish. Returns advice for those that are left.
 async fn catch_up(client: &Client, release: &ReleaseName, context: &Context) -> Result<String, Failure> {
     let (releases, position) = lineage(client, release).await?;
-    let jobs =
-        job::fill_required(client, &needed_changes(client, &releases[position]).await?, release, context).await?;
-    let heading = jobs.first().map(|_| wording::JOBS_MISSED_WRITES.to_owned());
-    Ok(Vec::from_iter(heading.into_iter().chain(jobs.iter().map(|job| sentence!(RepeatJob { job })))).join("\n"))
+    let changes = needed_changes(client, &releases[position]).await?;
+    Ok(render::missed(&late_writes::catch_up(client, &changes, release, context).await?, Look::PLAIN).join("\n"))
 }

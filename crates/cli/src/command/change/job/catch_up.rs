@@ -1,46 +1,40 @@
 //! A job runs while the old release still writes. `release deployed` and `release finish` see to the rows that it has missed.
 
 use super::captured::Captured;
-use super::{Arguments, early_jobs, run_with};
+use super::{Arguments, early_steps, is_settled, run_with};
 use crate::command::change::ask;
 use crate::context::Context;
 use crate::failure::Failure;
 use lockstep_capture::NewColumn;
 use lockstep_client::Client;
-use lockstep_client::view::{ChangeSummary, ClusterStatus};
-use lockstep_core::change::StepStatus;
+use lockstep_client::view::ClusterStatus;
+use lockstep_core::change::Change;
 use lockstep_core::objects::listed;
-use lockstep_core::release::ReleaseName;
 use lockstep_presentation::sentence;
 
-/// Has the release's captured jobs fill their required columns. Returns its other jobs that have run beside the old release, in their
-/// order. `changes` begin with the newest.
+/// Has the captured jobs of a change fill their required columns. Returns its other jobs that have run beside the old release.
 pub(crate) async fn fill_required(
+    change: &Change,
     client: &Client,
-    changes: &[ChangeSummary],
-    release: &ReleaseName,
     context: &Context,
 ) -> Result<Vec<String>, Failure> {
-    let (mut others, release) = (Vec::new(), Some(release.to_string()));
-    for summary in changes.iter().rev().filter(|summary| summary.release == release) {
-        let change = client.change(&summary.name).await?.change;
-        for (job, _) in early_jobs(&change).filter(|(_, status)| matches!(status, StepStatus::Settled { .. })) {
-            let Some(captured) = find(job, context) else {
-                others.push(job.to_owned());
-                continue;
-            };
-            let status = client.status().await?;
-            let mut columns = captured.new_columns(status.engine, &change);
-            columns.retain(NewColumn::becomes_required);
-            if columns.is_empty() {
-                others.push(job.to_owned());
-            } else if let Err(failure) = fill(job, &captured, &columns, &status, context).await {
-                // The finish still waits for these rows, and says so.
-                context
-                    .output
-                    .say(&sentence!(CatchUpFailed { columns: listed(&columns), problem: failure.message }));
-                others.push(job.to_owned());
-            }
+    let mut others = Vec::new();
+    for job in
+        early_steps(change).filter(|record| is_settled(record)).filter_map(|record| record.step.job.as_ref())
+    {
+        let Some(captured) = find(job, context) else {
+            others.push(job.clone());
+            continue;
+        };
+        let status = client.status().await?;
+        let mut columns = captured.new_columns(status.engine, change);
+        columns.retain(NewColumn::becomes_required);
+        if columns.is_empty() {
+            others.push(job.clone());
+        } else if let Err(failure) = fill(job, &captured, &columns, &status, context).await {
+            // The finish still waits for these rows, and says so.
+            context.output.say(&sentence!(CatchUpFailed { columns: listed(&columns), problem: failure.message }));
+            others.push(job.clone());
         }
     }
     Ok(others)

@@ -17,7 +17,7 @@ use lockstep_capture::NewColumn;
 use lockstep_client::Client;
 use lockstep_client::view::{ClusterStatus, Job, JobRun, JobStatus};
 use lockstep_core::Engine;
-use lockstep_core::change::{Change, StepStatus};
+use lockstep_core::change::{Change, StepRecord, StepStatus};
 use lockstep_core::node::Node;
 use lockstep_core::step::ClientRequirement;
 use lockstep_presentation::{sentence, wording};
@@ -72,10 +72,13 @@ pub(crate) async fn run_captured(name: &str, context: &Context) -> Result<Option
     run_with(&Arguments::of(name), Some(&captured), context).await.map(Some)
 }
 
-/// The jobs that come before the new release may start.
-fn early_jobs(change: &Change) -> impl Iterator<Item = (&str, &StepStatus)> {
-    let early = change.steps.iter().take_while(|record| record.step.requires == ClientRequirement::Nothing);
-    early.filter_map(|record| Some((record.step.job.as_deref()?, &record.status)))
+/// The steps that run beside the old release, before the new one may start.
+pub(crate) fn early_steps(change: &Change) -> impl Iterator<Item = &StepRecord> {
+    change.steps.iter().take_while(|record| record.step.requires == ClientRequirement::Nothing)
+}
+
+pub(crate) fn is_settled(record: &StepRecord) -> bool {
+    matches!(record.status, StepStatus::Settled { .. })
 }
 
 fn primaries(status: &ClusterStatus) -> Vec<&Node> {
@@ -91,7 +94,7 @@ async fn unused_columns(
 ) -> Result<Vec<NewColumn>, Failure> {
     let change = client.change(&client.job(name).await?.change).await?.change;
     let is_first_run =
-        early_jobs(&change).any(|(job, status)| job == name && !matches!(status, StepStatus::Settled { .. }));
+        early_steps(&change).any(|record| record.step.job.as_deref() == Some(name) && !is_settled(record));
     Ok(if is_first_run { captured.new_columns(engine, &change) } else { Vec::new() })
 }
 
