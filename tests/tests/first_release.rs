@@ -396,6 +396,25 @@ async fn code_that_cannot_run_by_itself_stays_undecided() {
 }
 
 #[tokio::test]
+async fn an_undecided_migration_does_not_keep_a_later_one_from_becoming_a_job() {
+    let mut shop = project_with(Engine::Sqlite, &["eu"]).await;
+    copy_project(&shop, "django");
+    migrate(&shop, "MIGRATIONS=1 python manage.py migrate");
+    shop.variables.push(("MIGRATIONS", "5".to_owned()));
+    let (path, loop_over_rows) = (
+        "shop/migrations/0002_orders.py",
+        "RunPython(lambda apps, _: list(apps.get_model('shop', 'Customer').objects.all()))",
+    );
+    let around = format!(
+        "\nloop = migrations.{loop_over_rows}\nMigration.operations = [loop, *Migration.operations, loop]\n"
+    );
+    shop.write(path, &(shop.read(path) + &around));
+    shop.init(&["--release", "1"], 0, "");
+    let said = shop.run("change capture", 8, "undecided");
+    assert_eq!(said.matches("runs the migration's code as a job").count(), 2, "{said}");
+}
+
+#[tokio::test]
 async fn a_job_runs_in_the_pause_and_misses_no_write() {
     let shop = project(Engine::Sqlite).await;
     shop.init(&["--release", "1"], 0, "");

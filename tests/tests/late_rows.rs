@@ -24,15 +24,22 @@ async fn late_rows_are_filled(framework: Framework, engine: Engine) {
     shop.sql(&["us"], "INSERT INTO users (id, name, token) VALUES (5, 'new', 'own')").await;
     let (names, tokens) = (column("name").await, column("token").await);
 
-    let said = run_case("insert", "release deployed 2", "its code inserts rows");
-    assert!(said.contains("--again"), "{said}");
+    run_case("insert", "release deployed 2", "its code inserts rows");
     assert_eq!(column("token").await, tokens);
 
     let said = run_case("delete", "release deployed 2", &format!("job {job} on us: filling"));
-    assert!(!said.contains("on eu") && !said.contains("--again"), "{said}");
+    assert!(!said.contains("on eu") && !said.contains("hint"), "{said}");
     let mut filled = column("token").await;
     assert!(filled.remove(3).starts_with("old-"));
     assert_eq!((column("name").await, filled), (names, tokens));
+
+    // The migration gives `twin` a token that is taken. On SQLite, the key only comes in the finish.
+    if engine != Sqlite {
+        shop.sql(&["us"], "INSERT INTO users (id, name) VALUES (7, 'twin'), (8, 'next')").await;
+        shop.run("release deployed 2", 0, "has left NULLs on us");
+        assert!(column("token").await[5].starts_with("next-"));
+        shop.sql(&["us"], "DELETE FROM users WHERE id = 7").await;
+    }
 
     shop.sql(&NODES, "INSERT INTO users (id, name) VALUES (6, 'last')").await;
     shop.run("release finish 2 --old-release-stopped --now --reason done", 0, "all its changes have settled");

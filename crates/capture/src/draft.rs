@@ -20,6 +20,8 @@ pub(crate) struct Draft {
     pub(crate) body: String,
     /// Its DDL, which is replayed while the file is undecided.
     pub(crate) definitions: String,
+    /// The statements that record it as applied.
+    pub(crate) records: String,
     /// False if `body` has an undecided part.
     pub(crate) is_decided: bool,
     /// The form with a job.
@@ -46,6 +48,7 @@ impl Draft {
         }
         lines.dedup_by(|line, previous| line == previous && line.starts_with(SENT));
         lines.extend(migration.records.iter().map(|sql| format!("{sql};")));
+        let records = String::from_iter(migration.records.iter().map(|sql| format!("{sql};\n")));
 
         let definitions = statements.iter().filter(|statement| statement.effect == Effect::Definition);
         let definitions = Vec::from_iter(definitions.map(|statement| terminated(engine, &statement.text)));
@@ -54,7 +57,8 @@ impl Draft {
             body: lines.join("\n") + "\n",
             definitions: definitions.join("\n"),
             is_decided: parts.iter().all(|part| part.doubt.is_none()),
-            job: with_job(engine, migration, &parts),
+            job: with_job(engine, migration, &parts, &records),
+            records,
         }
     }
 
@@ -66,7 +70,7 @@ impl Draft {
 }
 
 /// `None` unless one part alone is the cause of all doubt. Later writes stay SQL: the job's trial shows that they are not its own.
-fn with_job(engine: Engine, migration: &Migration, parts: &[Part]) -> Option<Candidate> {
+fn with_job(engine: Engine, migration: &Migration, parts: &[Part], records: &str) -> Option<Candidate> {
     let mut causes = parts.iter().filter(|part| !matches!(part.doubt, None | Some(Cause::FollowsDoubt)));
     let (Part { positions, doubt }, None) = (causes.next()?, causes.next()) else { return None };
     let sql = |statements: &[Statement]| {
@@ -75,7 +79,6 @@ fn with_job(engine: Engine, migration: &Migration, parts: &[Part]) -> Option<Can
     };
     let statements = &migration.statements;
     let directive = job::directive(&migration.id, &doubt.as_ref()?.to_string());
-    let records = String::from_iter(migration.records.iter().map(|sql| format!("{sql};\n")));
     (!positions.is_empty()).then(|| Candidate {
         before: sql(&statements[..positions.start]),
         rest: format!("{directive}\n{}{records}", sql(&statements[positions.end..])),

@@ -40,6 +40,20 @@ module LockstepJob
       end
     end
 
+    # Rolls back a statement that makes a duplicate, and returns 0 for it.
+    def skipping_duplicate
+      transaction do
+        query("SAVEPOINT lockstep_write")
+        result = begin
+          yield
+        rescue ActiveRecord::RecordNotUnique
+          query("ROLLBACK TO SAVEPOINT lockstep_write")
+          0
+        end
+        result.tap { query("RELEASE SAVEPOINT lockstep_write") }
+      end
+    end
+
     # A connection that keeps seeing the present rows, if one can be opened. The application's pool may have no second one.
     def snapshot
       other = Connection.new(adapter.pool.send(:new_connection))

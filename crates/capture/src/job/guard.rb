@@ -136,7 +136,9 @@ module LockstepJob
       LockstepJob.end_run("no_catch_up", "loops until it has changed other values of #{name}") if endless?(statement, keys)
       filled = table.quoted.slice(*(@listed[name] & update.values.keys))
       kept = update.values.keys.to_h { |column| [column, filled.key?(column) ? "#{filled[column]} IS NOT NULL" : "1 = 1"] }
-      result = write.send_changed(update, table, kept, ["1 = 0", *filled.values.map { |column| "#{column} IS NULL" }].join(" OR "))
+      restriction = ["1 = 0", *filled.values.map { |column| "#{column} IS NULL" }].join(" OR ")
+      # Code that expects an empty column may compute a value that another row has. The other rows still get theirs.
+      result = write.connection.skipping_duplicate { write.send_changed(update, table, kept, restriction) }
       # Rails takes a count of 0 for a stale or missing row.
       result.is_a?(Integer) ? keys.size : result
     end

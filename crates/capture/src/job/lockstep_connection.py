@@ -1,8 +1,10 @@
 """The runner's own statements: those of `catalog.sql`, transactions, and reads of rows by their keys."""
 
+import json
 import re
 from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import closing, contextmanager, suppress
+from decimal import Decimal
 from importlib import import_module
 from pathlib import Path
 from typing import Any
@@ -15,6 +17,15 @@ KEYS_PER_QUERY = 200
 
 # The digests of some columns, by a condition that selects their row.
 Rows = dict[str, dict[str, int]]
+
+
+def digest(value: "str | bytes | None") -> int:
+    """The same for two spellings of a JSON document, because a framework writes one back in its own spelling."""
+    text = value.strip("'") if isinstance(value, str) else value
+    if text and text[:1] in ("{", "[", b"{", b"["):
+        with suppress(ValueError):
+            return hash(repr(json.loads(text, parse_float=Decimal)))
+    return hash(value)
 
 
 class Connection:
@@ -75,6 +86,20 @@ class Connection:
             raise
         self.send("COMMIT")
 
+    @contextmanager
+    def skipping_violation(self) -> Iterator[None]:
+        """Rolls back a statement that violates a constraint, and goes on."""
+        with self.transaction():
+            self.send("SAVEPOINT lockstep_write")
+            try:
+                yield
+            except Exception as error:
+                # Each driver and each framework has its own class with this name.
+                if all(kind.__name__ != "IntegrityError" for kind in type(error).__mro__):
+                    raise
+                self.send("ROLLBACK TO SAVEPOINT lockstep_write")
+            self.send("RELEASE SAVEPOINT lockstep_write")
+
     def snapshot(self, connect: Callable[[], "Connection"]) -> "Connection":
         """A connection that keeps seeing the present rows. On SQLite it reads a copy, because a reader can block writers."""
         if self.is_sqlite:
@@ -133,7 +158,7 @@ class Table:
         results = ", ".join([*self.key.values(), *(self.as_text[column] for column in columns)])
         rows = connection.send(f"SELECT {results} {clauses}", parameters)
         return {
-            " AND ".join(f"{name} = {literal}" for name, literal in zip(self.key, row)): dict(zip(columns, map(hash, row[len(self.key) :])))
+            " AND ".join(f"{name} = {literal}" for name, literal in zip(self.key, row)): dict(zip(columns, map(digest, row[len(self.key) :])))
             for row in rows
         }
 

@@ -124,9 +124,11 @@ class CatchUp(Guard):
             end_run("no_catch_up", f"loops until it has changed other values of {bare(update.table)}")
         filled = {column: table.quoted[column] for column in self.listed[bare(update.table)].intersection(update.values)}
         kept = {column: f"{filled[column]} IS NOT NULL" if column in filled else "1 = 1" for column in update.values}
-        result = write.send_changed(update, table, kept, " OR ".join(f"{name} IS NULL" for name in filled.values()) or "1 = 0")
+        # Code that expects an empty column may compute a value that another row has. The other rows still get theirs.
+        with write.connection.skipping_violation():
+            write.send_changed(update, table, kept, " OR ".join(f"{name} IS NULL" for name in filled.values()) or "1 = 0")
         holder.cursor = CountedCursor(holder.cursor, len(keys))
-        return result
+        return None
 
 
 class Comparison(Guard):

@@ -40,7 +40,9 @@ pub(crate) async fn try_all(
             sandbox.run(sql).await.map_err(|reason| Error::ReplayFailed { file: migration.clone(), reason })
         };
         let Some(candidate) = &draft.job else {
-            run(if draft.is_decided { &draft.body } else { &draft.definitions }).await?;
+            // Django runs nothing if its history lacks a migration that a later one depends on.
+            let undecided = || format!("{}\n{}", draft.definitions, draft.records);
+            run(&if draft.is_decided { draft.body.clone() } else { undecided() }).await?;
             continue;
         };
         run(&candidate.before).await?;

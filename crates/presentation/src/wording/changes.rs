@@ -46,7 +46,9 @@ sentences! {
         "job {job} has missed the old release's later writes. A second run also sees the finished rows, and those of the \
          new release.\nrun it again";
     CatchingUp { job, node, columns }: "job {job} on {node}: filling {columns} in the old release's later rows";
-    CatchUpFailed { columns, problem }: "warning: the old release's later rows may lack {columns}: {problem}";
+    CatchUpFailed { columns, problem }: "warning: the old release's later rows may lack {columns}: {problem}\nhint: the finish waits for \
+         those rows; fix the cause and repeat this command, or give them a value yourself";
+    CatchUpIncomplete { job, node }: "job {job} has left NULLs on {node}; its values may be duplicates, or the old release still writes";
     RepeatJob { job }: "  lockstep change job {job} --again";
     Detached { name }:
         "detached: the change goes on without this terminal\nhint: lockstep change watch {name} comes back to \

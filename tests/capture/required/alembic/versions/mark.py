@@ -22,9 +22,12 @@ def upgrade():
     session = orm.Session(op.get_bind())
     for user in session.query(User).all():
         user.token, user.name = f"{user.name}-{token_hex(4)}", f"{user.name}!"
-    session.flush()
+        if user.name == "twin!":
+            user.token = "own"
+        session.flush()
     if CASE == "insert":
         op.execute("INSERT INTO users (id, name, token) VALUES (9, 'twice', '')")
     if CASE == "delete":
         op.execute("DELETE FROM users")
+    op.create_index("users_token", "users", ["token"], unique=True)
     op.alter_column("users", "token", nullable=False, existing_type=sa.String(40))

@@ -9,6 +9,7 @@ use crate::project::Project;
 use lockstep_capture::{Address, Command, Error, Job, NewColumn};
 use lockstep_core::Engine;
 use lockstep_planner::source::Change;
+use lockstep_presentation::sentence;
 
 /// Names the databases that the project's own agent does not have.
 pub(super) const URL_VARIABLE: &str = "LOCKSTEP_JOB_URL";
@@ -85,13 +86,19 @@ impl<'a> Captured<'a> {
         announce: impl FnOnce(&[NewColumn]),
     ) -> Result<(), Failure> {
         let (dsn, address) = self.address(engine, node)?;
-        let missing =
-            NewColumn::with_nulls(columns, engine, &dsn).await.map_err(|error| self.failure(node, &error))?;
-        if missing.is_empty() {
-            return Ok(());
+        let filled = async {
+            let missing = NewColumn::with_nulls(columns, engine, &dsn).await?;
+            if missing.is_empty() {
+                return Ok(true);
+            }
+            announce(&missing);
+            self.job().catch_up(self.command(), &address, &missing).await?;
+            Ok(NewColumn::with_nulls(&missing, engine, &dsn).await?.is_empty())
+        };
+        match filled.await.map_err(|error| self.failure(node, &error))? {
+            true => Ok(()),
+            false => Err(Failure::new(Exit::Failed, sentence!(CatchUpIncomplete { job: self.name, node }))),
         }
-        announce(&missing);
-        self.job().catch_up(self.command(), &address, &missing).await.map_err(|error| self.failure(node, &error))
     }
 
     fn failure(&self, node: &str, error: &Error) -> Failure {

@@ -31,10 +31,11 @@ pub(crate) async fn fill_required(
         columns.retain(NewColumn::becomes_required);
         if columns.is_empty() {
             others.push(job.clone());
-        } else if let Err(failure) = fill(job, &captured, &columns, &status, context).await {
-            // The finish still waits for these rows, and says so.
+        } else if !change.steps.iter().all(is_settled)
+            && let Err(failure) = fill(job, &captured, &columns, &status, context).await
+        {
+            // A whole second run would replace the values that the new release already uses, so it is not offered.
             context.output.say(&sentence!(CatchUpFailed { columns: listed(&columns), problem: failure.message }));
-            others.push(job.clone());
         }
     }
     Ok(others)

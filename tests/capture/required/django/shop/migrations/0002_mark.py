@@ -10,6 +10,8 @@ def run(apps, _editor):
     users = apps.get_model("shop", "User").objects
     for user in users.all():
         user.token, user.name = f"{user.name}-{token_hex(4)}", f"{user.name}!"
+        if user.name == "twin!":
+            user.token = "own"
         user.save()
     if CASE == "insert":
         users.create(id=9, name="twice", token=token_hex(4))
@@ -22,5 +24,5 @@ class Migration(migrations.Migration):
     operations = (
         migrations.AddField("User", "token", models.CharField(max_length=40, null=True)),
         migrations.RunPython(run),
-        migrations.AlterField("User", "token", models.CharField(max_length=40)),
+        migrations.AlterField("User", "token", models.CharField(max_length=40, unique=True)),
     )
