@@ -94,7 +94,8 @@ SHOW SESSION STATUS WHERE variable_name IN ('Com_begin', 'Com_commit', 'Com_lock
 SELECT lower(name), CASE WHEN rootpage > 0 THEN 'table' ELSE 'view' END, '' FROM sqlite_master WHERE type IN ('table', 'view')
 
 -- name: sqlite columns
-SELECT '"' || name || '"', 'quote("' || name || '")', CASE WHEN pk THEN 'quote("' || name || '")' END FROM pragma_table_info(:name)
+SELECT '"' || name || '"', 'nullif(quote("' || name || '"), ''NULL'')', CASE WHEN pk THEN 'quote("' || name || '")' END
+FROM pragma_table_info(:name)
 
 -- name: sqlite lock
 DELETE FROM :table WHERE 0

@@ -16,6 +16,10 @@ module LockstepJob
       adapter.adapter_name.match?(/mysql|trilogy/i)
     end
 
+    def lock_clause
+      mysql? ? "FOR UPDATE" : "FOR NO KEY UPDATE"
+    end
+
     def query(sql)
       adapter.exec_query(sql)&.rows || []
     end
@@ -135,8 +139,10 @@ module LockstepJob
       end
     end
 
-    def look_up(connection, columns, keys)
-      batches = keys.each_slice(KEYS_PER_QUERY).map { |batch| select(connection, columns, "FROM #{name} WHERE #{batch.join(' OR ')}") }
+    def look_up(connection, columns, keys, lock_clause = "")
+      batches = keys.each_slice(KEYS_PER_QUERY).map do |batch|
+        select(connection, columns, "FROM #{name} WHERE #{batch.join(' OR ')} #{lock_clause}")
+      end
       {}.merge(*batches)
     end
   end

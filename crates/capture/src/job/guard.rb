@@ -81,6 +81,8 @@ module LockstepJob
       @own = own
       @catalog = Catalog.new(own)
       @tables = {}
+      # By table and row, the values that the job has written itself.
+      @written = Hash.new { |written, table| written[table] = {} }
       @repeats = Hash.new(0)
       @listed = Hash.new { |listed, table| listed[table] = [] }
       LockstepJob.read_lines("columns").each { |line| @listed[Statement.bare(line.rpartition(".").first)] << Statement.bare(line) }
@@ -132,15 +134,28 @@ module LockstepJob
       end
 
       name = Statement.bare(update.table)
-      keys = write.matching(update, table, []).keys
-      LockstepJob.end_run("no_catch_up", "loops until it has changed other values of #{name}") if endless?(statement, keys)
-      filled = table.quoted.slice(*(@listed[name] & update.values.keys))
-      kept = update.values.keys.to_h { |column| [column, filled.key?(column) ? "#{filled[column]} IS NOT NULL" : "1 = 1"] }
-      restriction = ["1 = 0", *filled.values.map { |column| "#{column} IS NULL" }].join(" OR ")
+      columns = @listed[name] & update.values.keys
+      rows = write.matching(update, table, columns)
+      LockstepJob.end_run("no_catch_up", "loops until it has changed other values of #{name}") if endless?(statement, rows.keys)
+      keys = rows.filter_map { |key, row| key if @written[table.name].key?(key) || row.value?(nil.hash) }
       # Code that expects an empty column may compute a value that another row has. The other rows still get theirs.
-      result = write.connection.skipping_duplicate { write.send_changed(update, table, kept, restriction) }
+      result = write.connection.skipping_duplicate { fill(write, update, table, columns, keys) }
       # Rails takes a count of 0 for a stale or missing row.
-      result.is_a?(Integer) ? keys.size : result
+      result.is_a?(Integer) ? rows.size : result
+    end
+
+    # The migration may also replace its own values, such as a placeholder.
+    def fill(write, update, table, columns, keys)
+      written = @written[table.name]
+      before = table.look_up(write.connection, columns, keys, write.connection.lock_clause)
+      own = columns.to_h { |column| [column, before.keys.select { |key| before.dig(key, column) == written.dig(key, column) }] }
+      is_open = own.to_h { |column, rows| [column, ["#{table.quoted[column]} IS NULL", *rows].join(" OR ")] }
+      kept = update.values.keys.to_h { |column| [column, "NOT (#{is_open.fetch(column, '1 = 0')})"] }
+      result = write.send_changed(update, table, kept, ["1 = 0", *is_open.values].join(" OR "))
+      table.look_up(write.connection, columns, before.keys).each do |key, row|
+        (written[key] ||= {}).update(row.select { |column, _| own[column].include?(key) || before.dig(key, column) == nil.hash })
+      end
+      result
     end
   end
 
@@ -152,8 +167,6 @@ module LockstepJob
     def initialize(own, is_atomic)
       super(own)
       @snapshot = own.snapshot
-      # By table and row, the values that the job has written itself.
-      @written = Hash.new { |written, table| written[table] = {} }
       @has_inserted = false
 
       @locked = LockstepJob.read_lines("locked")
@@ -224,7 +237,7 @@ module LockstepJob
     def send_checked(write, update, table, columns)
       connection = write.connection
       written = @written[table.name]
-      before = write.matching(update, table, columns, connection.mysql? ? "FOR UPDATE" : "FOR NO KEY UPDATE")
+      before = write.matching(update, table, columns, connection.lock_clause)
       expected = table.look_up(@snapshot, columns, before.keys).to_h { |key, row| [key, row.merge(written.fetch(key, {}))] }
 
       # A client's new row counts as written after the job. Another connection may lead to another database.

@@ -162,9 +162,9 @@ class Table:
             for row in rows
         }
 
-    def look_up(self, connection: Connection, columns: Sequence[str], keys: Collection[str]) -> Rows:
+    def look_up(self, connection: Connection, columns: Sequence[str], keys: Collection[str], lock_clause: str = "") -> Rows:
         rows, listed = {}, list(keys)
         for start in range(0, len(listed), KEYS_PER_QUERY):
             condition = " OR ".join(listed[start : start + KEYS_PER_QUERY])
-            rows.update(self.select(connection, columns, f"FROM {self.name} WHERE {condition}"))
+            rows.update(self.select(connection, columns, f"FROM {self.name} WHERE {condition} {lock_clause}"))
         return rows

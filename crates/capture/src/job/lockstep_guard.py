@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from typing import Any, NamedTuple, NoReturn
 
-from lockstep_connection import FOLDER, Catalog, Connection, Rows, Table
+from lockstep_connection import FOLDER, Catalog, Connection, Rows, Table, digest
 from lockstep_drivers import listeners, unreported
 from lockstep_statement import ALL_COLUMNS, Statement, Update, bare
 
@@ -42,8 +42,9 @@ class Write(NamedTuple):
     def send_changed(self, update: Update, table: Table, kept: Mapping[str, str], restriction: str = "") -> Any:
         """Leaves each column of `kept` unchanged in the rows that meet its condition."""
         is_format = self.connection.placeholder == "%s" and None not in self.parameter_sets
-        conditions = {table.quoted[column]: text.replace("%", "%%") if is_format else text for column, text in kept.items()}
-        return self.send(self.statement.changed(update, conditions, restriction))
+        percent = "%%" if is_format else "%"
+        conditions = {table.quoted[column]: text.replace("%", percent) for column, text in kept.items()}
+        return self.send(self.statement.changed(update, conditions, restriction.replace("%", percent)))
 
 
 class CountedCursor:
@@ -65,6 +66,8 @@ class Guard(ABC):
         self.timestamps: dict[str, set[str]] = {}
         self.catalog = Catalog(own)
         self.tables: dict[str, Table] = {}
+        # By table, the values that the job has written itself.
+        self.written: dict[str, Rows] = defaultdict(lambda: defaultdict(dict))
         self.repeats: Counter[int] = Counter()
         self.listed: dict[str, set[str]] = defaultdict(set)
         for table, _, column in (line.rpartition(".") for line in read_lines("columns")):
@@ -119,16 +122,26 @@ class CatchUp(Guard):
             self.note_direct(statement)
             return write.send(statement.text)
 
-        keys = [key for rows in write.matching(update, table, [], "") for key in rows]
-        if self.is_endless(statement, keys):
+        columns, written = sorted(self.listed[bare(update.table)].intersection(update.values)), self.written[table.name]
+        rows = [item for rows in write.matching(update, table, columns, "") for item in rows.items()]
+        if self.is_endless(statement, [key for key, _ in rows]):
             end_run("no_catch_up", f"loops until it has changed other values of {bare(update.table)}")
-        filled = {column: table.quoted[column] for column in self.listed[bare(update.table)].intersection(update.values)}
-        kept = {column: f"{filled[column]} IS NOT NULL" if column in filled else "1 = 1" for column in update.values}
         # Code that expects an empty column may compute a value that another row has. The other rows still get theirs.
         with write.connection.skipping_violation():
-            write.send_changed(update, table, kept, " OR ".join(f"{name} IS NULL" for name in filled.values()) or "1 = 0")
-        holder.cursor = CountedCursor(holder.cursor, len(keys))
+            self.fill(write, update, table, columns, [key for key, row in rows if key in written or digest(None) in row.values()])
+        holder.cursor = CountedCursor(holder.cursor, len(rows))
         return None
+
+    def fill(self, write: Write, update: Update, table: Table, columns: list[str], keys: list[str]) -> None:
+        """The migration may also replace its own values, such as a placeholder."""
+        connection, written = write.connection, self.written[table.name]
+        before = table.look_up(connection, columns, keys, connection.lock_clause)
+        own = {column: {key for key, row in before.items() if row[column] == written[key].get(column)} for column in columns}
+        is_open = {column: " OR ".join([f"{table.quoted[column]} IS NULL", *own[column]]) for column in columns}
+        kept = {column: f"NOT ({is_open.get(column, '1 = 0')})" for column in update.values}
+        write.send_changed(update, table, kept, " OR ".join(is_open.values()) or "1 = 0")
+        for key, row in table.look_up(connection, columns, before).items():
+            written[key] |= {column: row[column] for column in columns if key in own[column] or before[key][column] == digest(None)}
 
 
 class Comparison(Guard):
@@ -139,8 +152,6 @@ class Comparison(Guard):
         self.snapshot: Connection | None = None
         with suppress(Exception):
             self.snapshot = own.snapshot(connect)
-        # By table, the values that the job has written itself.
-        self.written: dict[str, Rows] = defaultdict(lambda: defaultdict(dict))
         self.has_inserted = False
 
         self.locked = read_lines("locked") if is_atomic else []

@@ -21,6 +21,9 @@ def upgrade():
     op.add_column("users", sa.Column("token", sa.String(40)))
     session = orm.Session(op.get_bind())
     for user in session.query(User).all():
+        if user.name == "old":
+            user.token = "placeholder"
+            session.flush()
         user.token, user.name = f"{user.name}-{token_hex(4)}", f"{user.name}!"
         if user.name == "twin!":
             user.token = "own"

@@ -5,6 +5,7 @@ class Mark < ActiveRecord::Migration[6.1]
   def up
     add_column :users, :token, :string, limit: 40
     User.find_each do |user|
+      user.update!(token: "placeholder") if user.name == "old"
       user.update!(token: user.name == "twin" ? "own" : "#{user.name}-#{SecureRandom.hex(4)}", name: "#{user.name}!")
     end
     User.create!(id: 9, name: "twice", token: "") if ENV["CASE"] == "insert"

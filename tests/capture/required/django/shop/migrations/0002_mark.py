@@ -9,6 +9,8 @@ from pause import CASE
 def run(apps, _editor):
     users = apps.get_model("shop", "User").objects
     for user in users.all():
+        if user.name == "old":
+            users.filter(pk=user.pk).update(token="placeholder")
         user.token, user.name = f"{user.name}-{token_hex(4)}", f"{user.name}!"
         if user.name == "twin!":
             user.token = "own"
