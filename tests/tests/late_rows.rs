@@ -33,15 +33,15 @@ async fn late_rows_are_filled(framework: Framework, engine: Engine) {
     assert!(filled.remove(3).starts_with("old-"));
     assert_eq!((column("name").await, filled), (names, tokens));
 
+    shop.sql(&NODES, "INSERT INTO users (id, name) VALUES (6, 'last')").await;
     // The migration gives `twin` a token that is taken. On SQLite, the key only comes in the finish.
     if engine != Sqlite {
         shop.sql(&["us"], "INSERT INTO users (id, name) VALUES (7, 'twin'), (8, 'next')").await;
-        shop.run("release deployed 2", 0, "has left NULLs on us");
-        assert!(column("token").await[5].starts_with("next-"));
+        shop.run("release finish 2 --old-release-stopped --now --reason done", 4, "has left NULLs on us");
+        assert!(column("token").await[6].starts_with("next-"));
         shop.sql(&["us"], "DELETE FROM users WHERE id = 7").await;
     }
 
-    shop.sql(&NODES, "INSERT INTO users (id, name) VALUES (6, 'last')").await;
     shop.run("release finish 2 --old-release-stopped --now --reason done", 0, "all its changes have settled");
     assert!(column("token").await[5].starts_with("last-"));
 }

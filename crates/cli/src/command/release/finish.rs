@@ -16,6 +16,11 @@ use lockstep_core::objects::listed;
 use lockstep_core::release::{Declaration, Liveness, Mark};
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{ChangeSummary, Connections, Release};
+use std::time::Duration;
+
+/// Together, long enough for a node to check a small table again.
+const RECHECK_LOOKS: u32 = 20;
+const RECHECK_PAUSE: Duration = Duration::from_millis(200);
 
 /// Retention and running clients still hold steps back: the command follows the steps up to there, and names what they wait for.
 #[derive(clap::Args, Debug)]
@@ -86,6 +91,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
 
     let (mut waiting, mut needs_repair) = (Vec::new(), false);
     for ChangeSummary { name, .. } in &changes {
+        await_recheck(&client, name).await?;
         let exit =
             Follow { name, target: Target::Parked, is_new: false, shows: Shows::Progress }.run(context).await?;
         if exit != Exit::Ok {
@@ -122,6 +128,17 @@ async fn confirm_stopped<'a>(
     let question = format!("has {} stopped everywhere", listed(unproved.iter().map(|release| &release.name)));
     let is_confirmed = !unproved.is_empty() && !arguments.yes && ask(&question) == Some(true);
     Ok(if is_confirmed { (unproved, Vec::new()) } else { (Vec::new(), unproved) })
+}
+
+/// Violations that a node has reported earlier may just have been fixed, by hand or by a catch-up.
+async fn await_recheck(client: &Client, change: &str) -> Result<(), Failure> {
+    for _ in 0..RECHECK_LOOKS {
+        if !client.change(change).await?.in_flight.is_some_and(|flight| has_violations(&flight.stage)) {
+            break;
+        }
+        tokio::time::sleep(RECHECK_PAUSE).await;
+    }
+    Ok(())
 }
 
 /// True when rows or objects of a node block the step. No waiting repairs them.
