@@ -10,6 +10,7 @@ mod locks;
 mod once;
 mod proxy;
 mod replica;
+mod scopes;
 mod tls;
 
 use crate::conformance::grants::{self, AGENT, as_user};

@@ -15,8 +15,9 @@ use super::portable;
 use super::printed::{self, Place};
 use super::sql::{canonical, literal, quote, tokens, without_database};
 use crate::error::Error;
-use lockstep_core::Engine;
+use lockstep_core::footprint::Scope;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Table};
+use lockstep_core::{Engine, text};
 use mysql_async::prelude::Queryable as _;
 use mysql_async::{Conn, Row};
 use std::collections::BTreeMap;
@@ -24,21 +25,31 @@ use std::collections::BTreeMap;
 /// An open look at an agent's own server waits this long for DDL that is just being finished.
 const SETTINGS: &str = "SET SESSION lock_wait_timeout = 5";
 
+/// Reading one table by its name costs about as much as reading so many of a whole schema.
+const TABLES_PER_LOOKUP: usize = 20;
+
 pub(super) async fn schema(server: &Server) -> Result<Schema, Error> {
-    crate::retry::introspection(|| read(server)).await
+    schema_within(server, &Scope::default()).await
 }
 
-async fn read(server: &Server) -> Result<Schema, Error> {
+/// At least the objects of a scope.
+pub(super) async fn schema_within(server: &Server, scope: &Scope) -> Result<Schema, Error> {
+    crate::retry::introspection(|| read(server, scope)).await
+}
+
+async fn read(server: &Server, scope: &Scope) -> Result<Schema, Error> {
     let (connection, release) = server.connect().await?;
-    let mut catalogue = Catalogue { server, connection, release, definitions: BTreeMap::new() };
+    let mut catalogue = Catalogue { server, connection, release, table: None, definitions: BTreeMap::new() };
     catalogue.run(SETTINGS).await?;
-    catalogue.read().await
+    catalogue.read(scope).await
 }
 
 struct Catalogue<'a> {
     server: &'a Server,
     connection: Conn,
     release: Release,
+    /// The table, view or sequence that is being read. `None`: all.
+    table: Option<String>,
     /// What `SHOW CREATE TABLE` told, by table.
     definitions: BTreeMap<String, String>,
 }
@@ -79,28 +90,53 @@ impl Catalogue<'_> {
         Ok(rows.into_iter().map(Texts::from).collect())
     }
 
-    async fn read(&mut self) -> Result<Schema, Error> {
+    async fn read(&mut self, scope: &Scope) -> Result<Schema, Error> {
         let mut schema = Schema::default();
-        self.tables(&mut schema).await?;
-        self.partitions(&mut schema).await?;
-        self.columns(&mut schema).await?;
-        self.indexes(&mut schema).await?;
-        self.foreign_keys(&mut schema).await?;
-        self.checks(&mut schema).await?;
-        self.triggers(&mut schema).await?;
-        self.views(&mut schema).await?;
+        for table in self.lookups(scope).await? {
+            self.table = table;
+            // A lookup may also match a name in another case, whose columns must not be added twice.
+            let mut earlier = std::mem::take(&mut schema.tables);
+            self.tables(&mut schema).await?;
+            self.partitions(&mut schema).await?;
+            self.columns(&mut schema).await?;
+            self.indexes(&mut schema).await?;
+            self.foreign_keys(&mut schema).await?;
+            self.checks(&mut schema).await?;
+            self.triggers(&mut schema).await?;
+            self.views(&mut schema).await?;
+            schema.tables.append(&mut earlier);
+        }
         self.routines(&mut schema).await?;
         self.events(&mut schema).await?;
         forget_database(&mut schema, self.server.database());
         Ok(schema)
     }
 
+    /// The values of [`Self::table`] that cover a scope.
+    async fn lookups(&mut self, scope: &Scope) -> Result<Vec<Option<String>>, Error> {
+        if scope.names().is_none() {
+            return Ok(vec![None]);
+        }
+        let sql = "SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()";
+        let all: Vec<String> =
+            self.connection.query(sql).await.map_err(|error| meaning(&self.server.place, sql, &error))?;
+        let is_used = |name: &&String| scope.uses(text::escape(name, false).as_ref().unwrap_or(name));
+        let used = Vec::from_iter(all.iter().filter(is_used).cloned().map(Some));
+        Ok(if used.len() * TABLES_PER_LOOKUP < all.len() { used } else { vec![None] })
+    }
+
+    /// More of a condition, which limits a query to [`Self::table`]. MariaDB opens every table unless it is an equality.
+    fn only(&self, column: &str) -> String {
+        self.table.as_ref().map(|table| format!(" AND {column} = {}", literal(table))).unwrap_or_default()
+    }
+
     /// Tables with their options, and sequences, which are tables to the server.
     async fn tables(&mut self, schema: &mut Schema) -> Result<(), Error> {
         let sql = format!(
             "SELECT TABLE_NAME, TABLE_TYPE, ENGINE, TABLE_COLLATION, CREATE_OPTIONS FROM information_schema.TABLES
-             WHERE TABLE_SCHEMA = DATABASE() AND TABLE_TYPE <> 'VIEW' AND {}",
-            not_ours("TABLE_NAME")
+             WHERE TABLE_SCHEMA = DATABASE() AND TABLE_TYPE <> 'VIEW' AND {}{}",
+            not_ours("TABLE_NAME"),
+            self.only("TABLE_NAME")
         );
         for row in self.rows(&sql).await? {
             let name = row.text("table_name");
@@ -148,8 +184,8 @@ impl Catalogue<'_> {
         let srid = if self.release.engine == Engine::Mysql { ", SRS_ID" } else { "" };
         let sql = format!(
             "SELECT TABLE_NAME, COLUMN_NAME, COLUMN_TYPE, IS_NULLABLE, COLUMN_DEFAULT, EXTRA, GENERATION_EXPRESSION,
-                COLLATION_NAME{srid} FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = DATABASE()
-             ORDER BY TABLE_NAME, ORDINAL_POSITION"
+                COLLATION_NAME{srid} FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = DATABASE(){}
+             ORDER BY TABLE_NAME, ORDINAL_POSITION", self.only("TABLE_NAME")
         );
         for mut row in self.rows(&sql).await? {
             let Some(table) = schema.tables.get_mut(row.get("table_name").unwrap_or_default()) else { continue };
@@ -201,7 +237,7 @@ impl Catalogue<'_> {
         let sql = "SELECT TABLE_NAME, CONSTRAINT_NAME, CHECK_CLAUSE FROM information_schema.CHECK_CONSTRAINTS
              WHERE CONSTRAINT_SCHEMA = DATABASE() AND LEVEL = 'Column'";
         let mut checks = BTreeMap::new();
-        for mut row in self.rows(sql).await? {
+        for mut row in self.rows(&(sql.to_owned() + &self.only("TABLE_NAME"))).await? {
             let column = row.text("constraint_name");
             self.fix(&mut row, "check_clause", Place::ColumnCheck(&column)).await?;
             checks.insert((row.text("table_name"), column), row.text("check_clause"));
@@ -216,8 +252,8 @@ impl Catalogue<'_> {
         };
         let sql = format!(
             "SELECT TABLE_NAME, INDEX_NAME, SEQ_IN_INDEX, NON_UNIQUE, COLUMN_NAME, COLLATION, SUB_PART, INDEX_TYPE, {more}
-             FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = DATABASE()
-             ORDER BY TABLE_NAME, INDEX_NAME, SEQ_IN_INDEX"
+             FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = DATABASE(){}
+             ORDER BY TABLE_NAME, INDEX_NAME, SEQ_IN_INDEX", self.only("TABLE_NAME")
         );
         let mut rows = self.rows(&sql).await?;
         for row in &mut rows {
@@ -241,14 +277,18 @@ impl Catalogue<'_> {
 
     async fn foreign_keys(&mut self, schema: &mut Schema) -> Result<(), Error> {
         // With the two schemas compared in the join, MariaDB would open the tables of all databases.
-        let sql = "SELECT k.TABLE_NAME, k.CONSTRAINT_NAME, k.COLUMN_NAME, k.REFERENCED_TABLE_NAME, k.REFERENCED_COLUMN_NAME,
+        let sql = format!(
+            "SELECT k.TABLE_NAME, k.CONSTRAINT_NAME, k.COLUMN_NAME, k.REFERENCED_TABLE_NAME, k.REFERENCED_COLUMN_NAME,
                 IF(k.REFERENCED_TABLE_SCHEMA = DATABASE(), NULL, k.REFERENCED_TABLE_SCHEMA) AS ELSEWHERE,
                 r.UPDATE_RULE, r.DELETE_RULE
              FROM information_schema.KEY_COLUMN_USAGE k JOIN information_schema.REFERENTIAL_CONSTRAINTS r
                 ON r.TABLE_NAME = k.TABLE_NAME AND r.CONSTRAINT_NAME = k.CONSTRAINT_NAME
-             WHERE k.TABLE_SCHEMA = DATABASE() AND r.CONSTRAINT_SCHEMA = DATABASE() AND k.REFERENCED_TABLE_NAME IS NOT NULL
-             ORDER BY k.TABLE_NAME, k.CONSTRAINT_NAME, k.ORDINAL_POSITION";
-        let rows = self.rows(sql).await?;
+             WHERE k.TABLE_SCHEMA = DATABASE() AND r.CONSTRAINT_SCHEMA = DATABASE() AND k.REFERENCED_TABLE_NAME IS NOT NULL{}{}
+             ORDER BY k.TABLE_NAME, k.CONSTRAINT_NAME, k.ORDINAL_POSITION",
+            self.only("k.TABLE_NAME"),
+            self.only("r.TABLE_NAME")
+        );
+        let rows = self.rows(&sql).await?;
         for parts in rows.chunk_by(|one, other| {
             one.get("table_name") == other.get("table_name")
                 && one.get("constraint_name") == other.get("constraint_name")
@@ -274,7 +314,7 @@ impl Catalogue<'_> {
                  WHERE c.CONSTRAINT_SCHEMA = DATABASE()"
             }
         };
-        for mut row in self.rows(sql).await? {
+        for mut row in self.rows(&(sql.to_owned() + &self.only("TABLE_NAME"))).await? {
             let Some(table) = schema.tables.get_mut(row.get("table_name").unwrap_or_default()) else { continue };
             let name = row.text("constraint_name");
             self.fix(&mut row, "check_clause", Place::Check(&name)).await?;
@@ -319,7 +359,7 @@ impl Catalogue<'_> {
                 IF(TRIGGER_NAME LIKE 'lockstep\\_%', 1, ROW_NUMBER() OVER (PARTITION BY EVENT_OBJECT_TABLE, ACTION_TIMING,
                     EVENT_MANIPULATION, TRIGGER_NAME LIKE 'lockstep\\_%' ORDER BY ACTION_ORDER)) AS PLACE
                 FROM information_schema.TRIGGERS WHERE EVENT_OBJECT_SCHEMA = DATABASE()";
-        for row in self.rows(sql).await? {
+        for row in self.rows(&(sql.to_owned() + &self.only("EVENT_OBJECT_TABLE"))).await? {
             let Some(table) = schema.tables.get_mut(row.get("event_object_table").unwrap_or_default()) else {
                 continue;
             };
@@ -341,7 +381,7 @@ impl Catalogue<'_> {
 
     async fn views(&mut self, schema: &mut Schema) -> Result<(), Error> {
         let sql = "SELECT TABLE_NAME FROM information_schema.VIEWS WHERE TABLE_SCHEMA = DATABASE()";
-        for row in self.rows(sql).await? {
+        for row in self.rows(&(sql.to_owned() + &self.only("TABLE_NAME"))).await? {
             let name = row.text("table_name");
             // The server leaves out the database's own name here, and nowhere else.
             let text = self.definition(&format!("SHOW CREATE VIEW {}", quote(&name)), "create view").await?;

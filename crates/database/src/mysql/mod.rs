@@ -71,6 +71,7 @@ use crate::statistics::Statement;
 use crate::tenants::Reach;
 use crate::volume::Volume;
 pub(crate) use connect::{Server, code, meaning};
+use lockstep_core::footprint::Scope;
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
@@ -178,6 +179,10 @@ impl Database for Mysql {
 
     async fn schema(&self) -> Result<Schema, Error> {
         introspect::schema(&self.server).await
+    }
+
+    async fn schema_within(&self, scope: &Scope) -> Result<Schema, Error> {
+        introspect::schema_within(&self.server, scope).await
     }
 
     async fn blueprint(&self) -> Result<Blueprint, Error> {

@@ -160,7 +160,12 @@ fn had_no_effect(sql: &str, error: &Error) -> bool {
 
 /// Of the job's own objects: what other jobs change meanwhile must not look as if this one's statement had been done.
 async fn fingerprint(run: &Run<'_>) -> Result<String, Error> {
-    Ok(introspect::schema(run.server).await?.hashed().within(&run.job.scope).fingerprint().0)
+    Ok(introspect::schema_within(run.server, &run.job.scope)
+        .await?
+        .hashed()
+        .within(&run.job.scope)
+        .fingerprint()
+        .0)
 }
 
 /// Runs one statement until it had its locks. One that was interrupted had no effect. Its `guard` is checked again before each attempt.
