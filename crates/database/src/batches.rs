@@ -66,6 +66,10 @@ pub(crate) trait Table<'a>: Send {
     fn backfill(&self) -> &Backfill;
     /// True when every column of the key is an integer, or the key is the place of a row.
     fn may_show_keys(&self) -> bool;
+    /// False when no client can wait for a batch, so that short batches would only cost more commits.
+    fn locks_rows_in_use(&self) -> bool {
+        true
+    }
 
     /// What the engine believes how many rows there are; `None` when it does not know.
     async fn estimate(&mut self) -> Result<Option<u64>, Error>;
@@ -237,11 +241,12 @@ impl Drop for Counted<'_> {
 
 /// Batch after batch, until there is none left to begin or no room.
 pub(crate) async fn work<'a>(table: &mut impl Table<'a>, shared: &Shared, seat: &Seat) -> Result<(), Error> {
-    let mut size = BatchSize::new(shared.batch_rows_max, table.around().job.patience.batch_target);
+    let (locks_rows, target) = (table.locks_rows_in_use(), table.around().job.patience.batch_target);
+    let mut size = BatchSize::new(shared.batch_rows_max, target);
     while seat.has_room() {
         let Around { job, place, attempts, .. } = table.around();
         attempts.go_on(place, &job.step_name).await?;
-        size.aim(&job.patience, seat.is_crowded());
+        size.aim(&job.patience, locks_rows && seat.is_crowded());
         match shared.take(table, size.rows()).await? {
             Taken::Nothing => break,
             Taken::Batch(batch) => one(table, shared, &mut size, batch).await?,

@@ -5,7 +5,7 @@ use crate::unfinished::Unfinished;
 use crate::{Basis, ClusterCheck, Conflict, Plan, Problem, Rejection, RevertByHand};
 use lockstep_core::Engine;
 use lockstep_core::change::{NAME_BYTES_MAX, Spec, Status};
-use lockstep_core::command::{MERGED_STEPS_FORMAT, STAYING_STEPS_FORMAT};
+use lockstep_core::command::{DEFERRED_INDEXES_FORMAT, MERGED_STEPS_FORMAT, STAYING_STEPS_FORMAT};
 use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::rehearsal::Recording;
 use lockstep_core::step::ClientRequirement;
@@ -200,6 +200,7 @@ impl PlanContext {
         catalog.has_own_indexes = cluster.has_own_indexes;
         catalog.rollback_needs_reverts = cluster.format < STAYING_STEPS_FORMAT;
         catalog.merges_steps = cluster.merges_steps();
+        catalog.can_defer_indexes = cluster.format >= DEFERRED_INDEXES_FORMAT;
         catalog.mysql = found.mysql;
         catalog.ignored.patterns = found.ignored;
         catalog.silences_triggers = found.silences_triggers;

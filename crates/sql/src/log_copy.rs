@@ -25,6 +25,10 @@ pub fn can_read_key(data_type: &str, charset: Option<&str>) -> bool {
 pub enum Task {
     /// Notes the log's position, before the first row is copied.
     Start,
+    /// Drops these indexes of the copy, and keeps their definitions.
+    DropIndexes(Vec<String>),
+    /// Builds these indexes again, after [`Task::DropIndexes`].
+    BuildIndexes(Vec<String>),
     /// Copies the rows that have changed since, and compares the tables.
     Compare,
     /// Catches up once more under a lock, and gives the copy the table's name.
@@ -86,12 +90,14 @@ impl LogCopy {
 impl fmt::Display for Call {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let LogCopy { table, copy, checkpoints, key, columns, skipped, checksum, is_same, hint } = &self.copy;
-        let (verb, retired) = match &self.task {
-            Task::Start => ("start", None),
-            Task::Compare => ("compare", None),
-            Task::Swap { retired } => ("swap", Some(retired)),
+        let (verb, of_task): (&str, &[String]) = match &self.task {
+            Task::Start => ("start", &[]),
+            Task::DropIndexes(indexes) => ("unindex", indexes),
+            Task::BuildIndexes(indexes) => ("index", indexes),
+            Task::Compare => ("compare", &[]),
+            Task::Swap { retired } => ("swap", std::slice::from_ref(retired)),
         };
-        let tables = Vec::from_iter([table, copy, checkpoints].into_iter().chain(retired).cloned());
+        let tables = Vec::from_iter([table, copy, checkpoints].into_iter().chain(of_task).cloned());
         write!(formatter, "CALL lockstep.{verb}_copy(")?;
         for names in [&tables, key, columns, skipped] {
             write!(formatter, "({}), ", Vec::from_iter(names.iter().map(|name| quote(Mysql, name))).join(", "))?;
@@ -114,14 +120,16 @@ impl Call {
                 _ => {}
             }
         }
-        let [mut tables, key, columns, skipped] = lists.try_into().ok()?;
+        let [tables, key, columns, skipped] = lists.try_into().ok()?;
+        let (tables, of_task) = tables.split_first_chunk()?;
         let task = match verb {
             "start" => Task::Start,
+            "unindex" => Task::DropIndexes(of_task.to_vec()),
+            "index" => Task::BuildIndexes(of_task.to_vec()),
             "compare" => Task::Compare,
-            _ => Task::Swap { retired: tables.pop()? },
+            _ => Task::Swap { retired: of_task.first()?.clone() },
         };
-        let ([table, copy, checkpoints], [checksum, is_same, hint]) =
-            (tables.try_into().ok()?, texts.try_into().ok()?);
+        let ([table, copy, checkpoints], [checksum, is_same, hint]) = (tables.clone(), texts.try_into().ok()?);
         let call = Self {
             task,
             copy: LogCopy { table, copy, checkpoints, key, columns, skipped, checksum, is_same, hint },
@@ -143,5 +151,15 @@ mod tests {
             (Task::Swap { retired: "o`ld".to_owned() }, "t (", r"`a\` = 'x' ")
         );
         assert_eq!(Call::parse(&format!("{sql}; DROP TABLE t")), None);
+
+        let indexes = vec!["a".to_owned(), "b, c".to_owned()];
+        for (verb, task) in
+            [("unindex", Task::DropIndexes(indexes.clone())), ("index", Task::BuildIndexes(indexes))]
+        {
+            let sql = format!(
+                "CALL lockstep.{verb}_copy((`t`, `new`, `log`, `a`, `b, c`), (`id`), (`id`), (), '', '', '')"
+            );
+            assert_eq!(Call::parse(&sql).unwrap().task, task);
+        }
     }
 }

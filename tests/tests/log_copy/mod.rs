@@ -4,6 +4,7 @@ mod audit;
 mod by_triggers;
 mod cases;
 mod debezium;
+mod large_tables;
 mod obstacles;
 pub(crate) mod scene;
 mod twin;

@@ -33,6 +33,9 @@ pub const STAYING_STEPS_FORMAT: u32 = 17;
 /// The first format that has [`crate::Step::substeps`].
 pub const MERGED_STEPS_FORMAT: u32 = 17;
 
+/// The first format whose agents can build the indexes of a table copy after its rows.
+pub const DEFERRED_INDEXES_FORMAT: u32 = 17;
+
 /// The first format in which a rollback that drops data only goes forward.
 pub const FORWARD_ROLLBACKS_FORMAT: u32 = 17;
 

@@ -27,8 +27,8 @@ mod upgrade;
 pub(crate) use breach::judge_canary;
 pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired};
 pub use format::{
-    FLEETS_FORMAT, FORMAT, FORWARD_ROLLBACKS_FORMAT, LARGE_FLEETS_FORMAT, MERGED_STEPS_FORMAT, OLDEST_FORMAT,
-    STAYING_STEPS_FORMAT,
+    DEFERRED_INDEXES_FORMAT, FLEETS_FORMAT, FORMAT, FORWARD_ROLLBACKS_FORMAT, LARGE_FLEETS_FORMAT,
+    MERGED_STEPS_FORMAT, OLDEST_FORMAT, STAYING_STEPS_FORMAT,
 };
 pub(crate) use recover::note_proved;
 

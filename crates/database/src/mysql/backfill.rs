@@ -124,6 +124,11 @@ impl<'a> Table<'a> for Rows<'_, 'a> {
         self.columns.iter().all(KeyColumn::is_integer)
     }
 
+    /// A copy by the log has no locking clause.
+    fn locks_rows_in_use(&self) -> bool {
+        !matches!(&self.backfill.write, RowWrite::Insert { end, .. } if end.starts_with("ON DUPLICATE "))
+    }
+
     async fn estimate(&mut self) -> Result<Option<u64>, Error> {
         // What the server's own statistics say.
         let sql =
@@ -170,7 +175,7 @@ impl Rows<'_, '_> {
     /// What writes the rows of a batch.
     fn statements(&self, batch: &Batch<'_>, until: &Key) -> String {
         let write = self.backfill.statement(Some(&within(&self.columns, &batch.after, until)));
-        if !matches!(&self.backfill.write, RowWrite::Insert { end, .. } if !end.starts_with("ON DUPLICATE ")) {
+        if !matches!(self.backfill.write, RowWrite::Insert { .. }) || !self.locks_rows_in_use() {
             return write;
         }
         let write = match self.run.server.engine {

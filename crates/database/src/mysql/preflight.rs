@@ -2,7 +2,7 @@
 //!
 //! Not looked at: free space on disk (SQL does not tell it), syntax (the server offers no check without running).
 
-mod cluster;
+pub(super) mod cluster;
 
 use super::claim::READ_ONLY;
 use super::connect::{Server, meaning};

@@ -2,6 +2,7 @@
 
 use super::connect::{Server, meaning};
 use super::ledger::OBJECTS;
+use super::preflight::cluster::cluster;
 use super::sql::quote;
 use super::{log_copy, sessions};
 use crate::error::Error;
@@ -38,7 +39,8 @@ pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
             && log_copy::support::obstacle(server, &mut connection).await?.is_none(),
         has_log_readers: sessions
             .iter()
-            .any(|session| session.command.starts_with("Binlog Dump") && session.user != server.user()),
+            .any(|session| session.command.starts_with("Binlog Dump") && session.user != server.user())
+            || (release.engine == Engine::Mysql && cluster(server, &mut connection).await?.is_some()),
         has_row_log: connection.query_first::<u8, _>(ROW_LOG).await.map_err(failed)?.is_some(),
         always_copies: server.options.always_copies,
     };

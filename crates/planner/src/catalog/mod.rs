@@ -56,6 +56,8 @@ pub struct Catalog {
     pub rollback_needs_reverts: bool,
     /// True: short steps become [substeps](lockstep_core::substep) of one. Only for PostgreSQL.
     pub merges_steps: bool,
+    /// True: all agents can build the indexes of a table copy after its rows.
+    pub can_defer_indexes: bool,
     /// Tables that this change makes: empty, and nobody uses them yet.
     created: BTreeSet<String>,
     /// Columns that this change adds, with their tables: no client uses them yet.

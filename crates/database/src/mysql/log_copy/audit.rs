@@ -5,6 +5,7 @@
 
 use super::Follower;
 use super::checkpoint::{self, Checkpoint};
+use super::scan::Scan;
 use crate::error::Error;
 use crate::mysql::transaction::Run;
 use lockstep_sql::log_copy::LogCopy;
@@ -22,12 +23,18 @@ impl Follower<'_, '_> {
         while !self.checkpoint.audited.has_ended() {
             self.run.go_on().await?;
             self.run.attempts.next_transaction();
-            let (range, after) = self.next_range(self.checkpoint.audited.clone(), &[retired]).await?;
-            self.checkpoint.checksum -= self.checksum(retired, &range).await?;
+            let (first, between) = self.next_range(self.checkpoint.audited.clone(), &[retired]).await?;
+            let (second, after) = match between {
+                Scan::EndedAt(_) => ("FALSE".to_owned(), between),
+                _ => self.next_range(between, &[retired]).await?,
+            };
+            let checksums = self.two_checksums((retired, &first), (retired, &second)).await?;
+            self.checkpoint.checksum -= checksums.0 + checksums.1;
             self.checkpoint.audited = after;
             self.save().await?;
             self.run.progress.send_modify(|progress| progress.batches += 1);
         }
+        self.close_second_session().await;
         if self.checkpoint.checksum == 0 {
             self.checkpoint = Checkpoint::default();
             return self.save().await;

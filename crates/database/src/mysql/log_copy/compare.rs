@@ -3,6 +3,7 @@
 use super::Follower;
 use super::reader::Outcome;
 use super::refresh::{ROWS_MAX, unequal_row};
+use super::scan;
 use crate::error::Error;
 use crate::mysql::key::{KeyColumn, one_of};
 use crate::mysql::sql::quote;
@@ -33,6 +34,7 @@ impl Follower<'_, '_> {
             if self.failures.values().any(|failures| *failures > 1) {
                 continue;
             } else if self.checkpoint.compared.has_ended() {
+                self.close_second_session().await;
                 return Ok(());
             }
             self.run.attempts.next_transaction();
@@ -76,8 +78,9 @@ impl Follower<'_, '_> {
         let LogCopy { table, copy, .. } = self.spec;
         let is_dirty = one_of(&self.key, &Vec::from_iter(self.checkpoint.dirty.iter().cloned()));
         let clean_rows = format!("{range} AND {is_dirty} IS NOT TRUE");
-        let clean = self.checksum(copy, &clean_rows).await?;
-        if clean != self.checksum(table, &clean_rows).await? {
+        // The copy needs no snapshot: only this session writes it.
+        let (expected, clean) = self.two_checksums((table, &clean_rows), (copy, &clean_rows)).await?;
+        if clean != expected {
             return Ok(Comparison::Different);
         }
         if let Some(sql) = unequal_row(self.spec, &clean_rows)
@@ -85,7 +88,7 @@ impl Follower<'_, '_> {
         {
             return Ok(Comparison::Different);
         }
-        let dirty = self.checksum(copy, &format!("{range} AND {is_dirty}")).await?;
+        let dirty = scan::checksum(self.run, self.spec, (copy, &format!("{range} AND {is_dirty}"))).await?;
         Ok(Comparison::Equal { checksum: clean + dirty })
     }
 

@@ -6,6 +6,7 @@
 mod audit;
 mod checkpoint;
 mod compare;
+mod indexes;
 mod logged_key;
 mod reader;
 mod refresh;
@@ -36,6 +37,8 @@ pub(super) async fn run(run: &mut Run<'_>, call: &Call, guard: Option<&String>) 
     let spec = &call.copy;
     match &call.task {
         Task::Start => Follower::resume(run, spec).await?.start_over().await,
+        Task::DropIndexes(names) => indexes::drop(run, spec, names).await,
+        Task::BuildIndexes(names) => indexes::build(run, spec, names).await,
         Task::Compare => Follower::resume(run, spec).await?.compare().await,
         Task::Swap { retired } => {
             if !swap::is_done(run, spec, retired).await? {
@@ -51,6 +54,8 @@ pub(super) async fn run(run: &mut Run<'_>, call: &Call, guard: Option<&String>) 
 /// Keeps this true: a row of the copy differs only if it is dirty, has changed after the position, or is not compared yet.
 struct Follower<'r, 'a> {
     run: &'r mut Run<'a>,
+    /// Computes every second checksum during a long scan.
+    second_session: Option<Run<'a>>,
     spec: &'r LogCopy,
     key: Vec<KeyColumn>,
     /// `None` in a rehearsal, where nobody else writes.
@@ -73,7 +78,7 @@ impl<'r, 'a> Follower<'r, 'a> {
             }
         };
         let checkpoint = Checkpoint::load(run, spec).await?;
-        Ok(Self { run, spec, key, reader, checkpoint, failures: BTreeMap::new(), gaps: 0 })
+        Ok(Self { run, second_session: None, spec, key, reader, checkpoint, failures: BTreeMap::new(), gaps: 0 })
     }
 
     /// Follows the log from now on, and knows nothing about the rows.
@@ -133,14 +138,18 @@ impl<'r, 'a> Follower<'r, 'a> {
         Error::Blocked { database: self.run.server.place.clone(), problem, remedy: remedy.to_owned() }
     }
 
-    /// A query that is tried again while others hold its table. NULL becomes an empty text.
     async fn texts(&mut self, sql: &str) -> Result<Vec<Vec<String>>, Error> {
-        loop {
-            self.run.attempts.begin();
-            match self.run.rows(sql).await {
-                Err(Error::Busy { .. }) => self.run.pause().await?,
-                rows => return Ok(rows.map_err(without_keys)?.iter().map(texts_of).collect()),
-            }
+        query_texts(self.run, sql).await
+    }
+}
+
+/// A query that is tried again while others hold its table. NULL becomes an empty text.
+async fn query_texts(run: &mut Run<'_>, sql: &str) -> Result<Vec<Vec<String>>, Error> {
+    loop {
+        run.attempts.begin();
+        match run.rows(sql).await {
+            Err(Error::Busy { .. }) => run.pause().await?,
+            rows => return Ok(rows.map_err(without_keys)?.iter().map(texts_of).collect()),
         }
     }
 }

@@ -238,11 +238,13 @@ impl Reader {
             behind_set_statement(&all).iter().map(|token| lockstep_sql::unquoted(token.text).to_lowercase()),
         );
         let is_here = self.is_own_database(&query.schema()) || words.iter().any(|word| self.is_own_database(word));
-        match Vec::from_iter(words.iter().take(2).map(String::as_str))[..] {
-            ["xa", "commit"] => Err(Gap::Xa),
-            ["analyze" | "grant" | "revoke" | "savepoint" | "rollback", _] => Ok(()),
+        match Vec::from_iter(words.iter().take(5).map(String::as_str))[..] {
+            ["xa", "commit", ..] => Err(Gap::Xa),
+            ["analyze" | "grant" | "revoke" | "savepoint" | "rollback", _, ..] => Ok(()),
             // The swap that made the copy a follower.
-            ["rename", _] if words.contains(&self.copy) => Ok(()),
+            ["rename", _, ..] if words.contains(&self.copy) => Ok(()),
+            // An index or its column may have the table's name.
+            ["alter", "table", table, "add" | "drop", "key"] if table == self.copy => Ok(()),
             _ if is_here && (words.contains(&self.table) || is_transactional(&sql)) => Err(Gap::Statement),
             _ => Ok(()),
         }

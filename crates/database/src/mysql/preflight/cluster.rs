@@ -56,7 +56,10 @@ pub(super) async fn stall(server: &Server, connection: &mut Conn, step: &Step) -
 }
 
 /// What the server is a member of.
-async fn cluster(server: &Server, connection: &mut Conn) -> Result<Option<&'static str>, Error> {
+pub(in crate::mysql) async fn cluster(
+    server: &Server,
+    connection: &mut Conn,
+) -> Result<Option<&'static str>, Error> {
     let variables: Vec<(String, String)> =
         connection.query(VARIABLES).await.map_err(|error| meaning(&server.place, VARIABLES, &error))?;
     let variables: BTreeMap<String, String> =

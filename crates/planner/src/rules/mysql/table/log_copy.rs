@@ -1,5 +1,6 @@
 //! A [rebuild](super::rebuild) without triggers: the agent follows the binary log. The swap is reverted by the same swap in the other direction.
 
+use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts, Finish, Role};
 use crate::name::{own, own_last};
 use crate::rules::mysql::column::{charset_of, conversion, types};
@@ -7,7 +8,7 @@ use crate::rules::mysql::dialect::{Mysql, RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::schema;
 use crate::rules::mysql::table::copy::Copy;
-use crate::rules::mysql::table::definition;
+use crate::rules::mysql::table::{definition, one_copy, vector_index};
 use crate::rules::rule::on;
 use crate::rules::strategy::unknown_objects::KnownObjects;
 use crate::rules::strategy::{guard, shadow_column};
@@ -16,6 +17,7 @@ use lockstep_core::schema::Table;
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::log_copy::{Task, can_read_key};
 use lockstep_sql::mysql::clause::Clause;
+use lockstep_sql::mysql::key::{Key, KeyKind};
 use lockstep_sql::mysql::text::quote;
 
 /// The helper tables. One upgrade may copy a table twice, and keeps both old ones.
@@ -110,7 +112,7 @@ pub(super) fn plan(
     };
     definition::refuse_computed_in_utc(&forth)?;
 
-    let mut steps = build(&forth, &names);
+    let mut steps = build(&forth, &names, deferred_indexes(rule, &after));
     steps[0].require(definition::conditions(found, clauses).chain(definition::collisions(found, &becomes)));
     let (changed, is_needed) =
         (definition::changed_types(found, &becomes), definition::is_needed(found, &becomes, clauses));
@@ -137,10 +139,44 @@ pub(super) fn plan(
     Ok(Some(drafts.with_hazards(hazards)))
 }
 
-fn build(copy: &Copy<'_>, names: &Names) -> Vec<Draft> {
+/// The indexes that the copy gets after its rows: sorting once is faster than inserting each entry.
+///
+/// That build cannot be throttled, and a replica applies nothing else meanwhile. People who ask for a copy want to avoid such builds.
+fn deferred_indexes(rule: &RuleContext<'_>, copy: &TableInfo) -> Vec<String> {
+    let server = rule.catalog.mysql;
+    let avoids_builds = server.has_log_readers || server.always_copies || one_copy::asks_for_copy(rule);
+    if !rule.catalog.can_defer_indexes
+        || avoids_builds
+        || !one_copy::is_large(copy)
+        || vector_index::of(copy).is_some()
+    {
+        return Vec::new();
+    }
+    // AUTO_INCREMENT needs its index, and a computed value may depend on the session's settings.
+    let is_ordinary = |name: &str| {
+        copy.column(name).is_ok_and(|column| column.generated.is_none() && !Attributes::of(column).auto_increment)
+    };
+    let can_wait = |key: &Key| {
+        key.kind == KeyKind::Plain
+            && key.parts.iter().all(|(column, _)| column.as_deref().is_some_and(is_ordinary))
+    };
+    schema::keys(&copy.table).filter(can_wait).map(|key| key.name).collect()
+}
+
+fn build(copy: &Copy<'_>, names: &Names, deferred_indexes: Vec<String>) -> Vec<Draft> {
     let (table, to, spec) = (copy.from, quote(&copy.to), copy.by_log(&names.checkpoints));
     let mut forward = vec![format!("CREATE TABLE {to} LIKE {}", table.sql())];
     forward.extend(copy.form.iter().cloned().chain([spec.create_checkpoints(), spec.call(Task::Start)]));
+    let mut index = None;
+    if !deferred_indexes.is_empty() {
+        let drop = spec.call(Task::DropIndexes(deferred_indexes.clone()));
+        let build = spec.call(Task::BuildIndexes(deferred_indexes));
+        forward.push(drop.clone());
+        let draft = step(format!("index a copy of {table}"), Phase::Validate, build, drop)
+            .goes_through(table.rows)
+            .why("The non-unique indexes are built after the rows are copied, which is faster. No client uses the copy yet.");
+        index = Some(draft.unmerged());
+    }
     let revert = vec![format!("DROP TABLE {}", quote(&names.checkpoints)), format!("DROP TABLE {to}")];
     let mut make = step(format!("make a copy of {table}"), Phase::Expand, forward, revert)
         .role(Role::TableCopy)
@@ -153,7 +189,7 @@ fn build(copy: &Copy<'_>, names: &Names) -> Vec<Draft> {
         .reverted_by(Action::Nothing)
         .goes_through(table.rows)
         .why("Rows that the binary log shows as changed are copied again, and checksums compare all rows.");
-    vec![make.unmerged(), fill, compare]
+    [make.unmerged(), fill].into_iter().chain(index).chain([compare]).collect()
 }
 
 fn swap(rule: &RuleContext<'_>, forth: &Copy<'_>, back: &Copy<'_>, names: &Names, phase: Phase) -> Draft {

@@ -65,8 +65,7 @@ pub(super) fn plan(
 
     let before = rule.catalog.clone();
     let in_place = with(rule, Copying::Unavoidable)?;
-    let burdens_replicas =
-        rule.catalog.mysql.has_log_readers && found.rows.is_none_or(|rows| rows > SMALL_ROWS_MAX);
+    let burdens_replicas = rule.catalog.mysql.has_log_readers && is_large(found);
     let copying = match () {
         () if asks_for_copy(rule) => Copying::All,
         () if in_place.has_backfill() || burdens_replicas || rule.catalog.mysql.always_copies => Copying::Heavy,
@@ -82,6 +81,10 @@ pub(super) fn plan(
     }))
 }
 
+pub(super) fn is_large(found: &TableInfo) -> bool {
+    found.rows.is_none_or(|rows| rows > SMALL_ROWS_MAX)
+}
+
 fn is_named_later(rule: &RuleContext<'_>, found: &TableInfo) -> bool {
     rule.later
         .iter()
@@ -92,9 +95,10 @@ fn waits_for_clients(drafts: &Drafts) -> bool {
     drafts.steps.iter().any(|draft| draft.step.phase == Phase::SwitchWrites)
 }
 
-/// `ALGORITHM [=] COPY`
-fn asks_for_copy(rule: &RuleContext<'_>) -> bool {
+/// By the directive, or by `ALGORITHM [=] COPY`.
+pub(super) fn asks_for_copy(rule: &RuleContext<'_>) -> bool {
     let mut words = tokens(rule.target.engine, &rule.statement.sql);
     words.retain(|token| !token.is_symbol("="));
-    words.windows(2).any(|pair| pair[0].is_word("algorithm") && pair[1].is_word("copy"))
+    rule.statement.says(&Directive::Copy)
+        || words.windows(2).any(|pair| pair[0].is_word("algorithm") && pair[1].is_word("copy"))
 }
