@@ -3,6 +3,7 @@
 use crate::schema::Schema;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
@@ -104,6 +105,11 @@ impl Claim {
     pub fn conflicts_with(&self, other: &Self) -> bool {
         (self.writes || other.writes) && self.object.overlaps(&other.object)
     }
+
+    /// True when its [`Seen::Hash`] also covers the objects that depend on it.
+    fn covers_dependents(&self) -> bool {
+        self.writes && (self.object.table.is_none() || self.object.kind == "column")
+    }
 }
 
 /// What a change writes and reads.
@@ -179,6 +185,12 @@ impl Footprint {
         }
     }
 
+    /// False when [`Footprint::outdated`] needs only the objects of its [`Scope`]. A dependent object can be anywhere.
+    #[must_use]
+    pub fn needs_whole_schema(&self) -> bool {
+        self.claims.iter().any(|claim| claim.covers_dependents() && matches!(claim.seen, Some(Seen::Hash(_))))
+    }
+
     /// Objects of which `schema` has something else than the plan was based on.
     #[must_use]
     pub fn outdated(&self, schema: &Schema) -> Vec<&Object> {
@@ -251,11 +263,15 @@ fn names(definition: &str, name: &str) -> bool {
 }
 
 /// The definitions of a schema's objects.
-struct Definitions(BTreeMap<Object, String>);
+struct Definitions<'s> {
+    schema: &'s Schema,
+    /// Printed only once dependents are looked for.
+    all: OnceCell<BTreeMap<Object, String>>,
+}
 
-impl Definitions {
-    fn of(schema: &Schema) -> Self {
-        Self(schema.definitions())
+impl<'s> Definitions<'s> {
+    fn of(schema: &'s Schema) -> Self {
+        Self { schema, all: OnceCell::new() }
     }
 
     /// Indexes, constraints, views and the like that name an object. A plan carries over only those that it knew.
@@ -269,23 +285,24 @@ impl Definitions {
                 && names(definition, &object.name)
                 && (known.owner() == object.owner() || names(definition, object.owner()))
         };
-        self.0.iter().filter(depends).map(|(known, _)| known)
+        self.all.get_or_init(|| self.schema.definitions()).iter().filter(depends).map(|(known, _)| known)
     }
 
-    fn seen(&self, Claim { object, writes, .. }: &Claim) -> Seen {
+    fn seen(&self, claim: &Claim) -> Seen {
+        let object = &claim.object;
         let mut hasher = Sha256::new();
         let mut is_absent = true;
         let is_meant = |(known, _): &(&Object, &String)| {
             *known == object || object.table.is_none() && known.table.as_ref() == Some(&object.name)
         };
-        for (known, definition) in self.0.iter().filter(is_meant) {
+        for (known, definition) in self.schema.definitions_of(object.owner()).iter().filter(is_meant) {
             is_absent = false;
             hasher.update(format!("{known}\n{definition}\n"));
         }
         if is_absent {
             return Seen::Absent;
         }
-        if *writes && (object.table.is_none() || object.kind == "column") {
+        if claim.covers_dependents() {
             self.dependents(object).for_each(|dependent| hasher.update(format!("{dependent}\n")));
         }
         let mut hash = crate::version::hex(&hasher.finalize());

@@ -192,6 +192,17 @@ impl Schema {
         });
         tables.chain(others).collect()
     }
+
+    /// The [definitions](Self::definitions) with this [owner](Object::owner).
+    #[must_use]
+    pub fn definitions_of(&self, owner: &str) -> BTreeMap<Object, String> {
+        let table = self.tables.get(owner).into_iter().flat_map(|table| table.definitions(owner));
+        let others = self
+            .objects
+            .iter()
+            .filter_map(|(kind, objects)| Some((Object::whole(kind, owner), objects.get(owner)?.clone())));
+        table.chain(others).collect()
+    }
 }
 
 impl Table {

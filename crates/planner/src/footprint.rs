@@ -33,13 +33,12 @@ pub(crate) fn of(
     Created(created): Created,
     reads: BTreeSet<Object>,
 ) -> Option<Footprint> {
-    let (definitions, left) = (&before.schema.definitions(), after.schema.definitions());
+    let (definitions, left) = (differing(&before.schema, &after.schema), differing(&after.schema, &before.schema));
     let tables = before.schema.tables.iter().chain(&after.schema.tables);
     let mut claims = Claims {
         engine,
         before,
         after,
-        definitions,
         tables: NameIndex::of(tables.map(|(name, table)| (name.as_str(), (name, table)))),
         objects_before: objects_by_name(&before.schema),
         objects_after: objects_by_name(&after.schema),
@@ -48,7 +47,7 @@ pub(crate) fn of(
         writes: created,
         reads,
     };
-    claims.write_differences(&left);
+    claims.write_differences(&definitions, &left);
     for (statement, drafts) in drafted {
         if claims.writes.len() > CLAIMS_MAX {
             return None;
@@ -69,6 +68,13 @@ pub(crate) fn of(
         footprint.note_seen(observed, &before.schema);
     }
     (footprint.claims.len() <= CLAIMS_MAX).then_some(footprint)
+}
+
+/// The definitions of a schema, without the tables that are the same in `other`.
+fn differing(schema: &Schema, other: &Schema) -> BTreeMap<Object, String> {
+    let tables = schema.tables.iter().filter(|(name, table)| other.tables.get(*name) != Some(table));
+    let tables = tables.map(|(name, table)| (name.clone(), table.clone())).collect();
+    Schema { tables, objects: schema.objects.clone() }.definitions()
 }
 
 /// The tables that recorded code names, also in strings. On a node where one of them differs, it might have executed other statements.
@@ -118,8 +124,6 @@ struct Claims<'a> {
     engine: Engine,
     before: &'a Catalog,
     after: &'a Catalog,
-    /// The definition of each object before the change.
-    definitions: &'a BTreeMap<Object, String>,
     /// Those before the change, and those after it.
     tables: NameIndex<'a, (&'a String, &'a Table)>,
     objects_before: NameIndex<'a, (Object, &'a String)>,
@@ -132,8 +136,12 @@ struct Claims<'a> {
 }
 
 impl<'a> Claims<'a> {
-    fn write_differences(&mut self, after: &BTreeMap<Object, String>) {
-        let before = self.definitions;
+    /// An object's definition before the change.
+    fn definition(&self, object: &Object) -> Option<String> {
+        self.before.schema.definitions_of(object.owner()).remove(object)
+    }
+
+    fn write_differences(&mut self, before: &BTreeMap<Object, String>, after: &BTreeMap<Object, String>) {
         for object in before.keys().chain(after.keys()).filter(|object| before.get(object) != after.get(object)) {
             let is_altered = before.contains_key(object) && after.contains_key(object);
             let written = match &object.table {
@@ -259,8 +267,8 @@ impl<'a> Claims<'a> {
 
     fn read_views_and_triggers(&mut self) {
         if self.rereads_views_and_triggers {
-            let is_read = |one: &&Object| one.kind == "view" || (one.kind == "trigger" && one.table.is_some());
-            self.reads.extend(self.definitions.keys().filter(is_read).cloned());
+            let is_read = |one: &Object| one.kind == "view" || (one.kind == "trigger" && one.table.is_some());
+            self.reads.extend(self.before.schema.definitions().into_keys().filter(is_read));
         }
     }
 
@@ -389,7 +397,7 @@ impl<'a> Claims<'a> {
     /// An old column needs its type and the functions of its default until it is dropped.
     fn read_types(&mut self) {
         let columns = self.writes.iter().filter(|object| object.kind == "column");
-        let words = Words::of(columns.filter_map(|column| self.definitions.get(column)));
+        let words = Words::of(&Vec::from_iter(columns.filter_map(|column| self.definition(column))));
         self.reads.extend(self.mentioned_objects(&words));
     }
 
@@ -397,7 +405,7 @@ impl<'a> Claims<'a> {
     fn add_sequences(&mut self) {
         let sequences: Vec<&String> = self.before.objects("sequence").map(|(name, _)| name).collect();
         for column in self.writes.iter().filter(|object| object.kind == "column") {
-            let Some(definition) = self.definitions.get(column) else { continue };
+            let Some(definition) = &self.definition(column) else { continue };
             let words = Words::of([definition]);
             let usual = format!("{}_{}_seq", bare(column.owner()), column.name);
             // An identity does not name its sequence, which keeps its name when the table or column is renamed.
@@ -504,9 +512,12 @@ impl<'a> Claims<'a> {
     /// Objects whose definition names something that the change alters: the engine rewrites a view or a foreign key by itself.
     fn add_dependents(&mut self) {
         let mut altered: Vec<&Object> =
-            self.writes.iter().filter(|object| self.definitions.contains_key(object)).collect();
+            self.writes.iter().filter(|object| self.definition(object).is_some()).collect();
         altered.retain(|object| object.table.is_none() || object.kind == "column");
-        for (object, definition) in self.definitions.iter().filter(|_| !altered.is_empty()) {
+        if altered.is_empty() {
+            return;
+        }
+        for (object, definition) in &self.before.schema.definitions() {
             let words = Words::of([definition]);
             if altered.iter().any(|altered| words.mentions(altered.owner()) && words.mentions(&altered.name)) {
                 self.reads.insert(Object::side_effect(object.owner()));
