@@ -54,7 +54,7 @@ sentences! {
         "detached: the change goes on without this terminal\nhint: lockstep change watch {name} comes back to \
          it, lockstep change cancel {name} --reason ... stops it";
     DropHiddenNow { name }:
-        "drop it now, with its values: lockstep change approve {name} --all --now --reason ...";
+        "drop it now, with its values; {name} then cannot be rolled back: lockstep change approve {name} --all --now --reason ...";
     EarlierStepsStay { name }:
         "earlier steps stay in effect (lockstep change rollback {name} --reason ... reverts them)";
     IrreversibleStepStays { step, name }:
