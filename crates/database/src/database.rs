@@ -15,6 +15,7 @@ use crate::preflight::Limits;
 use crate::probe::Probe;
 use crate::sizes::Sizes;
 use crate::statistics::Statement;
+use crate::survey::Survey;
 use crate::tenants::Visit;
 use crate::volume::Volume;
 use crate::{mysql, postgres, sqlite};
@@ -190,6 +191,14 @@ pub trait Database: Debug + Send + Sync {
     /// What stands in the way of the step's execution here, now. Empty: nothing. An unreachable database is an obstacle, not an
     /// error. Does not look at the ledger or the fingerprint: the caller knows what they should be.
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle>;
+
+    /// Reads a PostgreSQL tenant's ledger and a scope, and looks for obstacles to a step. The reading begins after the call. The schemas
+    /// of one database share their queries and one connection, however many ask at once.
+    ///
+    /// `None` for other databases, and after any failure or a few seconds of silence. The separate calls then name the cause.
+    async fn survey(&self, _floor: Version, _scope: &Scope, _step: Option<&Step>) -> Option<Survey> {
+        None
+    }
 
     /// What would keep a replica from replaying the step. Only a logical subscriber has such obstacles.
     async fn replica_preflight(&self, _step: &Step, _limits: &Limits) -> Vec<Obstacle> {

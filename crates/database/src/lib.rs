@@ -45,6 +45,7 @@ mod spare;
 mod sqlite;
 mod statement;
 pub mod statistics;
+mod survey;
 mod tenants;
 mod tls;
 pub mod usage;
@@ -66,6 +67,7 @@ pub use postgres::{Pooler, ignored_libpq_variables};
 pub use preflight::Limits;
 pub use probe::Probe;
 pub use sizes::Sizes;
+pub use survey::Survey;
 pub use tenants::{Host, Visit};
 pub use volume::Volume;
 

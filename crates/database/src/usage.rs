@@ -15,6 +15,10 @@ const CALLS_MIN: u64 = 5;
 /// One row for each consumer of the database's changes.
 const SLOTS: &str = "SELECT 1 FROM pg_catalog.pg_replication_slots WHERE database = pg_catalog.current_database()";
 
+/// Has a row if [`published_query`], which is costly to plan, may have one.
+const MAY_PUBLISH: &str =
+    "SELECT 1 FROM pg_catalog.pg_publication UNION ALL SELECT 1 FROM pg_catalog.pg_get_replication_slots()";
+
 /// Each published table, also through its parents or children, with a publication. Then each slot that needs no publication, without
 /// a table. Then, without a publication, those of the `tables` that do not exist yet, if the database publishes anything.
 fn published_query(tables: &[String]) -> String {
@@ -60,6 +64,7 @@ pub async fn look_up(
     };
     let published = match tables(true) {
         tables if tables.is_empty() || engine != Engine::Postgres => Vec::new(),
+        _ if database.text_rows(MAY_PUBLISH).await?.is_empty() => Vec::new(),
         _ if subscribers > 0 && database.text_rows(SLOTS).await?.len() <= subscribers => Vec::new(),
         tables => database.text_rows(&published_query(&tables)).await?,
     };

@@ -12,6 +12,7 @@ mod pgbouncer;
 mod pooler;
 mod standby;
 mod substeps;
+mod surveys;
 mod tenants;
 mod tls;
 

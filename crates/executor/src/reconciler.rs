@@ -22,6 +22,7 @@ mod slot;
 mod soak;
 mod standbys;
 mod subscription;
+mod survey;
 mod tenant_schema;
 mod work;
 

@@ -137,10 +137,11 @@ impl Databases {
         clients.watch &= wanted.tenant_schema().is_none();
         let has_clients = wanted.settings.engine != Engine::Sqlite && wanted.tenant_schema().is_none();
         let watcher = Arc::new(Watcher::new(node, Arc::clone(&database), pooler, around, clients, is_first));
+        // Boxed, so that thousands of tenants have no room for what they never run.
         let ended = tokio::select! {
             ended = self.reconciler(node, &wanted, database, Arc::clone(&watcher)).run(stop) => ended,
-            never = watcher.run(), if has_clients => match never {},
-            error = incarnation.contradicted(), if is_first => return Err(error),
+            never = async { Box::pin(watcher.run()).await }, if has_clients => match never {},
+            error = async { Box::pin(incarnation.contradicted()).await }, if is_first => return Err(error),
         };
         if ended == Ended::Removed {
             tracing::info!(node = name, "the node was removed");

@@ -10,7 +10,7 @@ use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 
 /// Between two batches: for each database beyond the first, and in all.
-const PAUSE_EACH: Duration = Duration::from_millis(1);
+const PAUSE_EACH: Duration = Duration::from_micros(100);
 const PAUSE_MAX: Duration = Duration::from_millis(100);
 
 /// A quarter of what an entry may have.

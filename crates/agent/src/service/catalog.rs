@@ -23,9 +23,11 @@ pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
     let _turn = context.catalog.lock().await;
     let (node_name, database) = context.planning_node()?;
     let version = database.ledger().await.map_err(|error| status_of(&error))?.head;
-    let (schema, facts) = database.schema_with_facts().await.map_err(|error| status_of(&error))?;
-    let mut sizes = database.sizes().await.map_err(|error| status_of(&error))?;
-    sizes_of_others(context, &node_name).await.iter().for_each(|other| sizes.raise_to(other));
+    let (schema, sizes, others) =
+        tokio::join!(database.schema_with_facts(), database.sizes(), sizes_of_others(context, &node_name));
+    let (schema, facts) = schema.map_err(|error| status_of(&error))?;
+    let mut sizes = sizes.map_err(|error| status_of(&error))?;
+    others.iter().for_each(|other| sizes.raise_to(other));
     let rails_selects_all = rails::tables_selected_whole(context, &schema).await;
     Ok(Catalog {
         node_name,

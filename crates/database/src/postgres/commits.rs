@@ -19,28 +19,46 @@ pub(super) const REMEDY: &str =
 ///
 /// [`Error::InvalidAction`], with what to do instead.
 pub(super) async fn check(place: &str, client: &Client, step: &str, statements: &[String]) -> Result<(), Error> {
-    statement::check_statements(step, statements, Engine::Postgres)?;
-    for sql in statements {
-        let tokens = tokens(Engine::Postgres, sql);
-        let refused = |reason: &str| Error::InvalidAction {
-            step: step.to_owned(),
-            reason: format!("`{}` {reason}", beginning(sql)),
-        };
-        let is_call = statement::begins(&tokens, &["call"]);
-        if is_call && calls_one_that_commits(place, client, &tokens).await?
-            || statement::begins(&tokens, &["do"])
-                && !is_planned_loop(&tokens)
-                && tokens.iter().any(literal_commits)
-        {
-            return Err(refused(&format!("has a COMMIT or ROLLBACK: {REMEDY}")));
-        }
-        if is_unnamed_concurrent_index(&tokens) {
-            return Err(refused(
-                "makes an index without a name, so that after a crash nothing tells whether it was made; give it a name",
-            ));
+    for call in check_texts(step, statements)? {
+        if calls_one_that_commits(place, client, &tokens(Engine::Postgres, call)).await? {
+            return Err(refused_commit(step, call));
         }
     }
     Ok(())
+}
+
+/// True when [`check`] passes without asking the server.
+pub(super) fn passes_by_text(step: &str, statements: &[String]) -> bool {
+    check_texts(step, statements).is_ok_and(|calls| calls.is_empty())
+}
+
+/// Returns the calls of procedures, whose texts only the server has.
+fn check_texts<'a>(step: &str, statements: &'a [String]) -> Result<Vec<&'a String>, Error> {
+    statement::check_statements(step, statements, Engine::Postgres)?;
+    let mut calls = Vec::new();
+    for sql in statements {
+        let tokens = tokens(Engine::Postgres, sql);
+        if statement::begins(&tokens, &["do"]) && !is_planned_loop(&tokens) && tokens.iter().any(literal_commits) {
+            return Err(refused_commit(step, sql));
+        }
+        if is_unnamed_concurrent_index(&tokens) {
+            return Err(refused(
+                step,
+                sql,
+                "makes an index without a name, so that after a crash nothing tells whether it was made; give it a name",
+            ));
+        }
+        calls.extend(statement::begins(&tokens, &["call"]).then_some(sql));
+    }
+    Ok(calls)
+}
+
+fn refused(step: &str, sql: &str, reason: &str) -> Error {
+    Error::InvalidAction { step: step.to_owned(), reason: format!("`{}` {reason}", beginning(sql)) }
+}
+
+fn refused_commit(step: &str, sql: &str) -> Error {
+    refused(step, sql, &format!("has a COMMIT or ROLLBACK: {REMEDY}"))
 }
 
 /// True for a loop that the planner wrote, known by its quotes: it commits each of its passes, and can be run again.

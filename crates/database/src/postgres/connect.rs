@@ -9,7 +9,9 @@ pub use self::dsn::ignored_libpq_variables;
 use self::dsn::{Dsn, Wanted};
 pub(super) use self::reuse::{Reusable, SessionState, still_answers};
 use super::clients::KnownEntries;
+use super::lookout::FreeTables;
 use super::tls;
+use super::watchdog::Waiters;
 use crate::dsn::{DataSource, Failure, Logins, Parsed as _};
 use crate::error::{Error, beginning};
 use crate::options::Options;
@@ -23,7 +25,6 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use tokio_postgres::config::{LoadBalanceHosts, SslMode};
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{Client, Config, SimpleQueryMessage};
-use tokio_postgres_rustls::MakeRustlsConnect;
 
 /// What the agent's connections are called in `pg_stat_activity`.
 pub(super) const APPLICATION_NAME: &str = "lockstep";
@@ -57,6 +58,10 @@ pub(crate) struct Server {
     pub(super) options: Options,
     /// Left by the watchdog of the previous execution.
     pub(super) watcher: Spare<Arc<Client>>,
+    /// Shared by the watchdogs of a host and its tenants.
+    pub(super) waiters: Arc<Waiters>,
+    /// Left by the previous survey.
+    pub(super) free_tables: Arc<FreeTables>,
     /// Left by the previous preflight or execution.
     released: Spare<Reusable>,
     /// Left by the previous census.
@@ -91,6 +96,8 @@ impl Server {
             database: dsn.hosts[0].get_dbname().unwrap_or(user).to_owned(),
             options: options.clone(),
             watcher: Spare::default(),
+            waiters: Arc::default(),
+            free_tables: Arc::default(),
             released: Spare::default(),
             known_entries: Arc::default(),
             tenant: None,
@@ -106,6 +113,7 @@ impl Server {
             tenant: Some(schema.to_owned()),
             place: format!("{}/{schema}", self.place),
             watcher: self.watcher.pool(),
+            free_tables: Arc::default(),
             released: self.released.pool(),
             ..self.searching(schema)
         }
@@ -116,7 +124,17 @@ impl Server {
         if self.user != host.user {
             return self;
         }
-        Self { watcher: host.watcher.pool(), host: Some(Arc::new(host.clone())), ..self }
+        Self {
+            watcher: host.watcher.pool(),
+            waiters: Arc::clone(&host.waiters),
+            host: Some(Arc::new(host.clone())),
+            ..self
+        }
+    }
+
+    /// With a connection of its own instead of the pool's.
+    pub(super) fn with_spare(&self, spare: &Spare<Reusable>) -> Self {
+        Self { released: spare.clone(), ..self.clone() }
     }
 
     /// True for one of many schemas or databases that share connections.
@@ -182,7 +200,8 @@ impl Server {
 
     /// A connection as the server gives it.
     pub(crate) async fn connect_plain(&self) -> Result<Client, Error> {
-        self.logins.log_in(|dsn| self.open(dsn)).await
+        // Boxed: its state is several times larger than that of the calls which seldom need it.
+        Box::pin(self.logins.log_in(|dsn| self.open(dsn))).await
     }
 
     /// Why new connections fail.
@@ -249,11 +268,6 @@ impl Server {
         let is_true = |message: &_| matches!(message, SimpleQueryMessage::Row(row) if row.get(0) == Some("t"));
         let is_standby = answer.map_err(|error| self.failure(&error))?.iter().any(is_true);
         Ok((client, is_standby != (dsn.wanted == Wanted::Primary)))
-    }
-
-    /// What makes connections secure, those that cancel statements too.
-    pub(super) fn connector(&self) -> Result<MakeRustlsConnect, Error> {
-        tls::connector(&self.tls()).map_err(unusable)
     }
 
     fn failure(&self, error: &tokio_postgres::Error) -> Failure {

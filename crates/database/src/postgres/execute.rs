@@ -95,8 +95,7 @@ impl Work for OneTransaction<'_> {
         let published = self.publisher.map(|publisher| publisher.around(self.statements, in_doubt));
         let statements = published.as_deref().unwrap_or(self.statements);
         if decision == Decision::Run && only_define(self.statements) && !self.may_write_shared(here) {
-            here.finish(0).await?;
-            return here.run_and_commit(statements).await;
+            return here.finish_with(statements).await;
         }
         let rows = run_all(here, statements, in_doubt).await?;
         here.finish(rows).await?;

@@ -36,9 +36,16 @@ pub(super) struct Rows {
     domains: Vec<Row>,
 }
 
-pub(super) async fn read(catalogue: &mut Catalogue<'_>) -> Result<Rows, Error> {
+pub(super) async fn read(catalogue: &Catalogue<'_>) -> Result<Rows, Error> {
     let schemas = catalogue.visible.schemas();
-    let objects = catalogue.rows(&objects_query(&schemas)).await?;
+    // One scan of all tenants' relations, instead of one for each kind of object.
+    let own_relations = catalogue.visible.hides_tenants().then(|| {
+        format!(
+            "WITH pg_class AS MATERIALIZED (SELECT tableoid, * FROM pg_catalog.pg_class
+                WHERE relnamespace = ANY (ARRAY(SELECT oid FROM pg_namespace n WHERE {schemas}))) "
+        )
+    });
+    let objects = catalogue.rows(&(own_relations.unwrap_or_default() + &objects_query(&schemas))).await?;
     let mut dependencies = DEPENDENCIES.to_owned();
     if catalogue.visible.hides_tenants() {
         let list = |column: usize| {

@@ -2,20 +2,23 @@
 
 mod part;
 
-use self::part::Part;
+pub(super) use self::part::Part;
 use super::connect::{Reusable, Server, meaning, still_answers};
 use super::facts;
 use super::pipeline;
 use super::prepared::PreparedQueries;
 use super::printed::{in_order, settled};
 use super::schemas::{Renaming, Visible};
+use super::survey::SHORT_LOCK_TIMEOUT;
 use crate::error::Error;
 use crate::spare::Spare;
-use futures_util::TryFutureExt as _;
 use futures_util::future::OptionFuture;
+use futures_util::{FutureExt as _, TryFutureExt as _};
 use lockstep_core::facts::Facts;
 use lockstep_core::footprint::Scope;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Table};
+use lockstep_sql::postgres::quote_if_needed;
+use std::collections::BTreeMap;
 use tokio_postgres::{Client, Row};
 
 /// With an empty search path the server prints every name with its schema, so that no session's setting shows. With a large
@@ -55,20 +58,61 @@ pub(super) async fn schema_with_facts(server: &Server, spare: &Spare<Session>) -
 /// It uses the connection of the step, whose caches it warms.
 pub(super) async fn schema_within(server: &Server, scope: &Scope) -> Result<Schema, Error> {
     crate::retry::introspection(|| async {
-        let mut connection = server.acquire_for_own().await?;
-        let Reusable { client, session } = &mut connection;
-        let (schema, _) = read(server, client, &mut session.queries, Extent::Within(scope)).await?;
+        let connection = server.acquire_for_own().await?;
+        let Reusable { client, session } = &connection;
+        let (schema, _) = read(server, client, &session.queries, Extent::Within(&Part::of(scope))).await?;
         server.release_unchanged(connection);
-        Ok(schema)
+        as_compared(server, schema)
     })
     .await
+}
+
+/// A part of each tenant: of one database, or of any number of schemas. `None` for a schema that does not exist.
+pub(super) async fn of_tenants(
+    server: &Server,
+    Reusable { client, session }: &Reusable,
+    tenants: &[&Server],
+    part: Part,
+) -> Result<Vec<Option<Schema>>, Error> {
+    let (all, _) = read(server, client, &session.queries, Extent::OfTenants(&part, tenants)).await?;
+    let own =
+        |tenant: &Server| tenant.tenant.as_ref().map_or_else(|| all.clone(), |name| namespace_of(&all, name));
+    Ok(tenants.iter().map(|tenant| as_compared(tenant, own(tenant)).ok()).collect())
+}
+
+/// One namespace with its objects.
+fn namespace_of(all: &Schema, name: &str) -> Schema {
+    fn members<T: Clone>(objects: &BTreeMap<String, T>, namespace: &str) -> BTreeMap<String, T> {
+        let is_member =
+            |name: &str| name.strip_prefix(namespace).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'));
+        objects
+            .iter()
+            .filter(|(name, _)| is_member(name))
+            .map(|(name, object)| (name.clone(), object.clone()))
+            .collect()
+    }
+    let name = quote_if_needed(name);
+    let objects = all.objects.iter().map(|(kind, objects)| (kind.clone(), members(objects, &name)));
+    Schema { tables: members(&all.tables, &name), objects: objects.collect() }
+}
+
+/// With the template's name in the place of a tenant's.
+fn as_compared(server: &Server, schema: Schema) -> Result<Schema, Error> {
+    let Some(host) = &server.options.host_schemas else { return Ok(schema) };
+    let renaming = Renaming::of(server, &host.template);
+    renaming.schema_to_template(schema).ok_or_else(|| Error::Unreachable {
+        database: server.place.clone(),
+        reason: format!("schema {} does not exist", renaming.tenant),
+    })
 }
 
 /// How much is read.
 #[derive(Clone, Copy)]
 enum Extent<'a> {
     /// At least the objects of a scope.
-    Within(&'a Scope),
+    Within(&'a Part),
+    /// The same of several tenants.
+    OfTenants(&'a Part, &'a [&'a Server]),
     Schema,
     SchemaAndFacts,
 }
@@ -79,10 +123,10 @@ async fn introspect(
     extent: Extent<'_>,
 ) -> Result<(Schema, Facts), Error> {
     crate::retry::introspection(|| async {
-        let mut session = Session::acquire(server, spare).await?;
-        let found = read(server, &session.client, &mut session.queries, extent).await?;
+        let session = Session::acquire(server, spare).await?;
+        let (schema, facts) = read(server, &session.client, &session.queries, extent).await?;
         spare.keep(session);
-        Ok(found)
+        Ok((as_compared(server, schema)?, facts))
     })
     .await
 }
@@ -95,23 +139,24 @@ fn printed(row: &Row, column: usize) -> String {
 async fn read(
     server: &Server,
     client: &Client,
-    queries: &mut PreparedQueries,
+    queries: &PreparedQueries,
     extent: Extent<'_>,
 ) -> Result<(Schema, Facts), Error> {
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "introspection", &error);
-    let (visible, select_tenant) = Visible::by_setting(server);
-    let renaming = server.options.host_schemas.as_ref().map(|host| Renaming::of(server, &host.template));
-    let part = if let Extent::Within(scope) = extent { Part::of(scope) } else { Part::everything() };
-    // A tenant's database is left before a query would run again.
-    let prepares = server.host.is_none();
-    let begin = format!("{BEGIN}; {select_tenant}; {}", part.settings());
-    let mut catalogue = Catalogue { place: &server.place, client, queries, prepares, part, visible };
+    let (part, tenants, lock_timeout) = match extent {
+        Extent::OfTenants(part, tenants) => (part.clone(), tenants, format!("SET LOCAL {SHORT_LOCK_TIMEOUT}")),
+        Extent::Within(part) => (part.clone(), &[server][..], String::new()),
+        Extent::Schema | Extent::SchemaAndFacts => (Part::everything(), &[server][..], String::new()),
+    };
+    let (visible, select_tenants) = Visible::by_setting(server, tenants);
+    let begin = format!("{BEGIN}; {lock_timeout}; {select_tenants}; {}", part.settings());
+    let catalogue = Catalogue { place: &server.place, client, queries, part, visible };
     let (mut schema, objects) = (Schema::default(), objects(&catalogue.visible));
 
     // One round trip reads the tables, and finds out which other kinds there are.
     let mut sections = vec![catalogue.tables(), catalogue.columns(), catalogue.constraints(), catalogue.indexes()];
     let is_read_first = |kind: &str| match kind {
-        "schema" => renaming.is_some() || catalogue.part.may_have_global_objects(),
+        "schema" => server.options.host_schemas.is_some() || catalogue.part.may_have_global_objects(),
         "extension" => server.tenant.is_none() && catalogue.part.may_have_global_objects(),
         _ => false,
     };
@@ -119,7 +164,11 @@ async fn read(
         objects.into_iter().partition(|(kind, _)| ["schema", "extension"].contains(kind));
     sections.extend(first.into_iter().filter(|(kind, _)| is_read_first(kind)).map(Section::of_objects));
     let finding = catalogue.part.finding(&catalogue.visible);
-    catalogue.prepare(Vec::from_iter(finding.iter().chain(sections.iter().map(|section| &section.sql)))).await?;
+    catalogue
+        .prepare(Vec::from_iter(
+            finding.as_deref().into_iter().chain(sections.iter().map(|section| &*section.sql)),
+        ))
+        .await?;
     let found = pipeline::both(client.batch_execute(&begin).map_err(failed), async {
         OptionFuture::from(finding.as_ref().map(|sql| catalogue.query(sql))).await.transpose()
     });
@@ -131,22 +180,19 @@ async fn read(
     sections.extend(has("policy").then(|| catalogue.policies()));
     sections.extend(others.into_iter().filter(|(kind, _)| has(kind)).map(Section::of_objects));
     let facts = match extent {
-        Extent::Within(_) | Extent::Schema => facts::Rows::default(),
-        Extent::SchemaAndFacts => facts::read(&mut catalogue).await?,
+        Extent::Within(_) | Extent::OfTenants(..) | Extent::Schema => facts::Rows::default(),
+        Extent::SchemaAndFacts => facts::read(&catalogue).await?,
     };
-    catalogue.prepare(Vec::from_iter(sections.iter().map(|section| &section.sql))).await?;
-    pipeline::both(catalogue.add(&sections, &mut schema), client.batch_execute("ROLLBACK").map_err(failed))
-        .await?;
+    catalogue.prepare(Vec::from_iter(sections.iter().map(|section| &*section.sql))).await?;
+    pipeline::both(catalogue.add(&sections, &mut schema), async {
+        // Sent, but not awaited, as when the driver drops a transaction.
+        client.batch_execute("ROLLBACK").now_or_never().unwrap_or(Ok(())).map_err(failed)
+    })
+    .await?;
 
     // What was dropped meanwhile has only its number left.
     schema.tables.retain(|name, _| name.parse::<u32>().is_err());
     schema.objects.values_mut().for_each(|objects| objects.retain(|name, _| name.parse::<u32>().is_err()));
-    if let Some(renaming) = renaming {
-        schema = renaming.schema_to_template(schema).ok_or_else(|| Error::Unreachable {
-            database: server.place.clone(),
-            reason: format!("schema {} does not exist", renaming.tenant),
-        })?;
-    }
     Ok((schema, facts.into_facts()))
 }
 
@@ -154,8 +200,7 @@ async fn read(
 pub(super) struct Catalogue<'a> {
     place: &'a str,
     client: &'a Client,
-    queries: &'a mut PreparedQueries,
-    prepares: bool,
+    queries: &'a PreparedQueries,
     part: Part,
     pub(super) visible: Visible,
 }
@@ -183,17 +228,15 @@ impl Section {
 }
 
 impl Catalogue<'_> {
-    pub(super) async fn rows(&mut self, sql: &str) -> Result<Vec<Row>, Error> {
+    pub(super) async fn rows(&self, sql: &str) -> Result<Vec<Row>, Error> {
         self.prepare(vec![sql]).await?;
         self.query(sql).await
     }
 
-    async fn prepare(&mut self, texts: Vec<impl AsRef<str>>) -> Result<(), Error> {
-        for sql in if self.prepares { texts } else { Vec::new() } {
-            let sql = sql.as_ref();
-            self.queries.prepare(self.client, sql, &[]).await.map_err(|error| meaning(self.place, sql, &error))?;
-        }
-        Ok(())
+    /// At most one round trip.
+    async fn prepare(&self, texts: Vec<&str>) -> Result<(), Error> {
+        let requests = Vec::from_iter(texts.into_iter().map(|sql| self.queries.prepare(self.client, sql, &[])));
+        pipeline::all(requests).await.map(drop).map_err(|error| meaning(self.place, "introspection", &error))
     }
 
     async fn query(&self, sql: &str) -> Result<Vec<Row>, Error> {

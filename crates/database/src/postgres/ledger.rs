@@ -352,6 +352,37 @@ pub(super) async fn rows_after(
     rows.map_err(|error| meaning(place, &sql, &error))?.iter().map(|row| parse(place, row)).collect()
 }
 
+/// For each ledger: its database id, the rows above a version, and the claimed rows. `None` where [`read`] would fail.
+pub(super) async fn tails(
+    place: &str,
+    client: &tokio_postgres::Client,
+    floors: &[(&Server, Version)],
+) -> Result<Vec<Option<(String, Vec<Row>)>>, Error> {
+    let (mut metas, mut ledgers) = (Vec::new(), Vec::new());
+    for (at, (server, Version(floor))) in floors.iter().enumerate() {
+        let prefix = prefix(server);
+        metas.push(format!("SELECT {at} AS at, format, database_id FROM {prefix}meta"));
+        ledgers.push(format!(
+            "SELECT {at} AS at, * FROM {prefix}ledger WHERE version > {floor} OR state = 'claimed'"
+        ));
+    }
+    let (metas, ledgers) = (
+        metas.join(" UNION ALL "),
+        format!("SELECT {ROW_COLUMNS}, at FROM ({}) ledgers", ledgers.join(" UNION ALL ")),
+    );
+    let answers = pipeline::both(client.query_typed(&metas, &[]), client.query_typed(&ledgers, &[])).await;
+    let (metas, rows) = answers.map_err(|error| meaning(place, "reading the ledgers", &error))?;
+
+    let tail = |at: i32| {
+        let is_own = |row: &&tokio_postgres::Row| row.get::<_, i32>("at") == at;
+        let meta = metas.iter().find(is_own)?;
+        require_readable(place, meta.get::<_, i32>("format").cast_unsigned(), true).ok()?;
+        let rows: Result<_, _> = rows.iter().filter(is_own).map(|row| parse(place, row)).collect();
+        Some((meta.get("database_id"), rows.ok()?))
+    };
+    Ok((0..).take(floors.len()).map(tail).collect())
+}
+
 async fn one_row(server: &Server, client: &impl GenericClient, version: Version) -> Result<Option<Row>, Error> {
     Ok(rows_of(server, client, &[version]).await?.pop())
 }

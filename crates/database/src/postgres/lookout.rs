@@ -6,6 +6,8 @@ use crate::error::Error;
 use crate::holders::{Holder, Lookout};
 use lockstep_core::progress::LockHolder;
 use std::collections::HashMap;
+use std::sync::{Mutex, PoisonError};
+use std::time::{Duration, Instant};
 use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Row};
 
@@ -25,10 +27,30 @@ WHERE l.locktype = 'relation' AND l.granted AND l.pid IS DISTINCT FROM pg_backen
 GROUP BY l.pid, l.virtualtransaction, a.usename, p.owner, a.application_name, a.query, p.gid, a.xact_start, p.prepared
 ORDER BY 7 DESC NULLS LAST, 1";
 
-/// A condition that another session may hold one of the tables `$1`. Mostly none does, and the full queries are costly to plan.
-pub(super) const IS_ANY_HELD: &str =
-    "EXISTS (SELECT FROM pg_lock_status() WHERE pid IS DISTINCT FROM pg_backend_pid()
-    AND relation = ANY (ARRAY(SELECT to_regclass(unnest($1))::oid)))";
+/// Has a row if another session may hold one of the tables `$1`. Mostly none does, and the full queries are costly to plan.
+const IS_ANY_HELD: &str = "SELECT FROM pg_lock_status() WHERE pid IS DISTINCT FROM pg_backend_pid()
+    AND relation = ANY (ARRAY(SELECT to_regclass(unnest($1))::oid)) LIMIT 1";
+
+/// The default lock timeout: a transaction that has begun since then is too young to be waited out.
+const FREE_AGE_MAX: Duration = Duration::from_millis(100);
+
+/// The tables that a tenant's survey has found without any holder, and when.
+#[derive(Default)]
+pub(super) struct FreeTables(Mutex<Option<(Vec<String>, Instant)>>);
+
+impl FreeTables {
+    pub(super) fn note(&self, tables: &[String], at: Instant) {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((tables.to_vec(), at));
+    }
+
+    /// True when these tables need no second look yet.
+    pub(super) fn include(&self, tables: &[String]) -> bool {
+        let noted = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        noted.as_ref().is_some_and(|(free, at)| {
+            at.elapsed() < FREE_AGE_MAX && tables.iter().all(|table| free.contains(table))
+        })
+    }
+}
 
 /// As [`SQL`], for the transactions that process `$1` waits for. The agent's other builds end by themselves.
 const AWAITED: &str = "
@@ -48,7 +70,7 @@ pub(super) async fn awaited_by(watcher: &Client, process: i32) -> Vec<LockHolder
 
 /// See [`IS_ANY_HELD`].
 pub(super) async fn is_any_held(place: &str, client: &Client, tables: &[String]) -> Result<bool, Error> {
-    let rows = client.query_typed(&format!("SELECT WHERE {IS_ANY_HELD}"), &[(&tables, Type::TEXT_ARRAY)]).await;
+    let rows = client.query_typed(IS_ANY_HELD, &[(&tables, Type::TEXT_ARRAY)]).await;
     Ok(!rows.map_err(|error| meaning(place, "looking who holds the tables", &error))?.is_empty())
 }
 

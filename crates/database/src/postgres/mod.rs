@@ -42,6 +42,7 @@ mod sizes;
 mod small_index;
 mod standbys;
 mod substeps;
+mod survey;
 mod template;
 mod tenants;
 mod tls;
@@ -62,6 +63,7 @@ use crate::probe::Probe;
 use crate::sizes::Sizes;
 use crate::spare::Spare;
 use crate::statistics::Statement;
+use crate::survey::Survey;
 use crate::tenants::Reach;
 use crate::volume::Volume;
 pub use clients::Pooler;
@@ -89,6 +91,8 @@ pub(crate) struct Postgres {
     /// For the probe. `None` after one that was not answered in time.
     prober: Mutex<Option<Client>>,
     introspection: Spare<introspect::Session>,
+    /// Shared by a host and its tenants' schemas.
+    surveys: Arc<survey::Queue>,
     /// On a logical subscriber, the hash of the last step that passed its trial.
     tried_step: Mutex<Option<String>>,
 }
@@ -111,6 +115,7 @@ impl Postgres {
             reader: Reader::default(),
             prober: Mutex::new(None),
             introspection: Spare::default(),
+            surveys: Arc::default(),
             tried_step: Mutex::new(None),
         }
     }
@@ -254,6 +259,10 @@ impl Database for Postgres {
 
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle> {
         schemas::preflight(&self.server, step, limits).await
+    }
+
+    async fn survey(&self, floor: Version, scope: &Scope, step: Option<&Step>) -> Option<Survey> {
+        survey::read(self, floor, scope, step).await
     }
 
     async fn replica_preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle> {

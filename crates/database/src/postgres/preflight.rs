@@ -3,19 +3,18 @@
 //! Not looked at: free space on disk (SQL does not tell it), syntax (the server offers no check without running).
 
 mod columns;
+pub(super) mod glance;
 
-use super::connect::{Reusable, Server, meaning};
-use super::lookout::IS_ANY_HELD;
+use self::glance::{Glance, Glances, StepTables};
+use super::connect::{Server, meaning};
 use super::{commits, pipeline, rights};
 use crate::error::{Error, beginning};
 use crate::preflight::{Limits, Violation, failed_look, statements_of};
 use crate::retry::milliseconds;
 use futures_util::future::join;
+use lockstep_core::Step;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::Assertion;
-use lockstep_core::{Engine, Step};
-use lockstep_sql::token::tokens;
-use tokio_postgres::types::Type;
 use tokio_postgres::{Client, SimpleQueryMessage};
 
 pub(super) async fn preflight(server: &Server, step: &Step, limits: &Limits) -> Vec<Obstacle> {
@@ -25,12 +24,14 @@ pub(super) async fn preflight(server: &Server, step: &Step, limits: &Limits) -> 
     }
 }
 
+/// A survey skips this after a clear glance, so each check needs a [`Glance`] field or a condition in [`StepTables::if_sufficient`].
 async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obstacle>, Error> {
+    let tables = StepTables::of(step);
     // Under one search path for all tenants, the first query is planned once.
-    let is_repeated = server.tenant.is_some() && step.targets.iter().all(|target| has_schema(target));
+    let is_repeated = server.tenant.is_some() && tables.are_qualified();
     let mut connection = if is_repeated { server.acquire_for_own().await? } else { server.acquire().await? };
-    let Glance { is_read_only, is_any_held, has_prepared, may_lack_rights } =
-        glance(server, &mut connection, &step.targets, is_repeated).await?;
+    let Glance { is_read_only, is_any_held, has_prepared, may_lack_rights, may_be_full } =
+        Glances::read(server, &connection, &[&tables], is_repeated).await?.of(&tables);
     server.set_path_of_steps(&mut connection).await?;
     let client = &connection.client;
     let mut obstacles = Vec::new();
@@ -42,7 +43,9 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
     if may_lack_rights {
         obstacles.extend(rights::missing(server, client, Some(&step.targets)).await?);
     }
-    obstacles.extend(columns::full_tables(server, client, &step.forward).await?);
+    if may_be_full {
+        obstacles.extend(columns::full_tables(server, client, &tables.new_columns).await?);
+    }
     if is_any_held {
         obstacles.extend(old_transactions(server, client, &step.targets, limits).await?);
     }
@@ -57,42 +60,6 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
         false => server.release(connection).await,
     }
     Ok(obstacles)
-}
-
-/// Tells which of the costlier queries can find anything.
-struct Glance {
-    is_read_only: bool,
-    is_any_held: bool,
-    has_prepared: bool,
-    may_lack_rights: bool,
-}
-
-fn has_schema(name: &str) -> bool {
-    tokens(Engine::Postgres, name).iter().any(|token| token.is_symbol("."))
-}
-
-async fn glance(
-    server: &Server,
-    connection: &mut Reusable,
-    targets: &[String],
-    is_repeated: bool,
-) -> Result<Glance, Error> {
-    let sql = format!(
-        "SELECT pg_is_in_recovery() OR current_setting('default_transaction_read_only')::boolean, {IS_ANY_HELD}, EXISTS (SELECT FROM pg_prepared_xact()), {}",
-        rights::MAY_LACK_ANY
-    );
-    let Reusable { client, session } = connection;
-    let failed = |error| meaning(&server.place, "looking for locks", &error);
-    if is_repeated {
-        session.queries.prepare(client, &sql, &[Type::TEXT_ARRAY]).await.map_err(failed)?;
-    }
-    let row = &session.queries.query(client, &sql, &[(&targets, Type::TEXT_ARRAY)]).await.map_err(failed)?[0];
-    Ok(Glance {
-        is_read_only: row.get(0),
-        is_any_held: row.get(1),
-        has_prepared: row.get(2),
-        may_lack_rights: row.get(3),
-    })
 }
 
 fn read_only(server: &Server) -> Obstacle {

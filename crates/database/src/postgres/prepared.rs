@@ -1,17 +1,23 @@
 //! Queries that a connection runs for one tenant after another. Planning them costs more than running them.
 
 use std::collections::HashMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Error, Row, Statement};
 
 /// The prepared queries of one connection, by their text. The server plans one again if the search path has changed.
 #[derive(Default)]
-pub(super) struct PreparedQueries(HashMap<String, Statement>);
+pub(super) struct PreparedQueries(Mutex<HashMap<String, Statement>>);
 
 impl PreparedQueries {
-    pub(super) async fn prepare(&mut self, client: &Client, sql: &str, types: &[Type]) -> Result<(), Error> {
-        if !self.0.contains_key(sql) {
-            self.0.insert(sql.to_owned(), client.prepare_typed(sql, types).await?);
+    fn known(&self) -> MutexGuard<'_, HashMap<String, Statement>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) async fn prepare(&self, client: &Client, sql: &str, types: &[Type]) -> Result<(), Error> {
+        if !self.known().contains_key(sql) {
+            let statement = client.prepare_typed(sql, types).await?;
+            self.known().insert(sql.to_owned(), statement);
         }
         Ok(())
     }
@@ -23,7 +29,8 @@ impl PreparedQueries {
         sql: &str,
         values: &[(&(dyn ToSql + Sync), Type)],
     ) -> Result<Vec<Row>, Error> {
-        match self.0.get(sql) {
+        let prepared = self.known().get(sql).cloned();
+        match &prepared {
             Some(statement) => {
                 client.query(statement, &Vec::from_iter(values.iter().map(|(value, _)| *value))).await
             }

@@ -26,10 +26,9 @@ WHERE c.relkind IN ('r', 'p') AND n.nspname NOT IN ('pg_catalog', 'information_s
     AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid AND d.deptype = 'e')
 ORDER BY 1";
 
-/// A condition that [`missing`] may find something for the tables `$1`.
-pub(super) const MAY_LACK_ANY: &str = "NOT pg_has_role('pg_read_all_stats', 'USAGE') OR EXISTS (
-    SELECT FROM pg_class WHERE oid = ANY (ARRAY(SELECT to_regclass(unnest($1))::oid))
-        AND NOT (pg_has_role(relowner, 'USAGE') AND has_schema_privilege(relnamespace, 'CREATE')))";
+/// A condition that [`missing`] may find something for the table `id`.
+pub(super) const MAY_LACK_ANY: &str = "NOT pg_has_role('pg_read_all_stats', 'USAGE') OR (
+    SELECT NOT (pg_has_role(relowner, 'USAGE') AND has_schema_privilege(relnamespace, 'CREATE')) FROM pg_class WHERE oid = id::oid)";
 
 /// The role, whether it can create the ledger, and whether it has nowhere to create a table. Then the database, and whether it is managed.
 const FIRST_START: &str = "

@@ -41,8 +41,7 @@ impl Work for Build<'_> {
         if !is_tiny(here, self.table).await? || here.decide().await? != Decision::Run {
             return Ok(false);
         }
-        here.finish(0).await?;
-        here.run_and_commit(&statements(here, self.sql, self.table)).await.map(|_| true)
+        here.finish_with(&statements(here, self.sql, self.table)).await.map(|_| true)
     }
 }
 

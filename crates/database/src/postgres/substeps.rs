@@ -188,7 +188,10 @@ impl Chain<'_> {
             return Ok(Some(Stop::Concurrent(position)));
         }
 
-        let is_in_use = lookout::is_any_held(&here.server.place, here.transaction.client(), targets);
+        let is_in_use = async {
+            Ok(!here.server.free_tables.include(targets)
+                && lookout::is_any_held(&here.server.place, here.transaction.client(), targets).await?)
+        };
         if pipeline::both(is_in_use, note).await?.0 && self.waited_for != Some(at) {
             return Ok(Some(Stop::TableInUse { at }));
         }

@@ -63,7 +63,11 @@ impl Adapter for Postgres {
     }
 
     fn tenant_schema(&self, name: &str) -> Option<Arc<dyn Adapter>> {
-        Some(Arc::new(Self { introspection: self.introspection.pool(), ..Self::on(self.server.for_tenant(name)) }))
+        Some(Arc::new(Self {
+            introspection: self.introspection.pool(),
+            surveys: Arc::clone(&self.surveys),
+            ..Self::on(self.server.for_tenant(name))
+        }))
     }
 
     fn close_idle(&self) {

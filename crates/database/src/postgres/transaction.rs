@@ -12,7 +12,7 @@ use crate::control::Control;
 use crate::error::Error;
 use crate::holders;
 use crate::job::Job;
-use crate::ledger_update::LedgerUpdate;
+use crate::ledger_update::{LedgerUpdate, OpenLedger as _};
 use crate::retry::{Attempts, milliseconds};
 use futures_util::TryFutureExt as _;
 use lockstep_core::Engine;
@@ -22,11 +22,11 @@ use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_sql::guard::Form;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::{CancelToken, Client, Transaction};
-use tokio_postgres_rustls::MakeRustlsConnect;
 use tokio_util::sync::CancellationToken;
 
 /// A cancellation that comes between two statements has no effect, so it is repeated at this rhythm until the work ends.
@@ -46,7 +46,6 @@ pub(super) struct Run<'a> {
     control: &'a Control,
     prepared: ledger::Prepared,
     watchdog: Watchdog,
-    tls: MakeRustlsConnect,
 }
 
 /// What it takes to work on the same job with another connection.
@@ -71,6 +70,8 @@ pub(super) struct Here<'a> {
     pub(super) transaction: &'a Transaction<'a>,
     pub(super) prepared: &'a ledger::Prepared,
     pub(super) job: &'a Job,
+    /// True when nothing is left to commit.
+    is_finished: AtomicBool,
 }
 
 impl Here<'_> {
@@ -92,6 +93,15 @@ impl Here<'_> {
     /// As [`Here::run_together`], with the commit: a slow network, or an agent that hangs, holds no lock.
     pub(super) async fn run_and_commit(&self, statements: &[String]) -> Result<u64, Error> {
         self.run_together(&[statements, &["COMMIT AND CHAIN".to_owned()]].concat()).await.map_err(unanswered)
+    }
+
+    /// Ends a job that writes no rows: its ledger row, its statements and the commit take one round trip. Only after `decide` in the
+    /// same transaction, which has checked the fence under the version's lock.
+    pub(super) async fn finish_with(mut self: &Self, statements: &[String]) -> Result<u64, Error> {
+        let commit = self.run_and_commit(statements);
+        let ((), rows) = pipeline::both(self.finish(0), commit).await.map_err(unanswered)?;
+        self.is_finished.store(true, Ordering::Relaxed);
+        Ok(rows)
     }
 }
 
@@ -147,9 +157,11 @@ impl<'a> Run<'a> {
         progress: &'a watch::Sender<Progress>,
         control: &'a Control,
     ) -> Result<Self, Error> {
-        let Reusable { client, session } = server.acquire().await?;
-        let settings =
-            format!("SET lock_timeout = {}; {END_WHEN_CUT_OFF}", milliseconds(job.patience.lock_timeout));
+        let (Reusable { client, session }, set_path) = server.acquire_for_job().await?;
+        let settings = format!(
+            "{set_path}; SET lock_timeout = {}; {END_WHEN_CUT_OFF}",
+            milliseconds(job.patience.lock_timeout)
+        );
         let set = client.batch_execute(&settings).map_err(|error| meaning(&server.place, "SET", &error));
         let ((), watchdog) = pipeline::both(set, Watchdog::start(server, &client, job)).await?;
         if let Action::Backfill(Backfill { table, write: RowWrite::Copy(_), .. }) = &job.action {
@@ -162,8 +174,8 @@ impl<'a> Run<'a> {
             set.map_err(|error| meaning(&server.place, "SET", &error))?;
         }
         let attempts = Attempts::new(&job.patience, control, progress);
-        let (prepared, tls) = (ledger::Prepared::default(), server.connector()?);
-        Ok(Self { server, client, session, job, attempts, progress, control, prepared, watchdog, tls })
+        let prepared = ledger::Prepared::default();
+        Ok(Self { server, client, session, job, attempts, progress, control, prepared, watchdog })
     }
 
     /// Leaves its connection to the next step.
@@ -216,7 +228,7 @@ impl<'a> Run<'a> {
     fn stop(&self) -> Stop<'a> {
         let (place, what) = (self.server.place.as_str(), self.job.step_name.as_str());
         let (watcher, pid) = self.watchdog.watching();
-        let token = Canceller { watcher, pid, token: self.client.cancel_token(), tls: self.tls.clone() };
+        let token = Canceller { watcher, pid, token: self.client.cancel_token(), tls: self.server.tls() };
         Stop { token, cancel: &self.control.cancel, alarm: self.watchdog.begin(), place, what }
     }
 
@@ -236,7 +248,9 @@ impl<'a> Run<'a> {
         tables: &[String],
         mode: Option<LockMode>,
     ) -> Result<(), Error> {
-        let Some(mode) = mode.filter(|_| !tables.is_empty()) else { return Ok(()) };
+        let Some(mode) = mode.filter(|_| !tables.is_empty() && !self.server.free_tables.include(tables)) else {
+            return Ok(());
+        };
         let (place, job) = (self.server.place.as_str(), self.job);
         let mut lookout = TableHolders::new(place, &self.client, tables, mode);
         holders::wait_out(&mut self.attempts, &job.patience, place, &job.step_name, &mut lookout).await.map(drop)
@@ -284,8 +298,11 @@ async fn attempt<W: Work>(
 ) -> Result<W::Output, Error> {
     let place = &server.place;
     let transaction = client.transaction().await.map_err(|error| meaning(place, "BEGIN", &error))?;
-    let here = Here { server, transaction: &transaction, prepared, job };
+    let here = Here { server, transaction: &transaction, prepared, job, is_finished: AtomicBool::new(false) };
     let output = work.run(&here).await?;
+    if here.is_finished.load(Ordering::Relaxed) {
+        return Ok(output);
+    }
     if work.may_write_shared(&here) {
         shared_writes::refuse(&here).await?;
     }
@@ -299,15 +316,17 @@ struct Canceller {
     watcher: Arc<Client>,
     pid: i32,
     token: CancelToken,
-    tls: MakeRustlsConnect,
+    tls: crate::tls::Settings,
 }
 
 impl Canceller {
     async fn cancel(&self) {
         // What matters is the statement's own answer; a cancellation that does not get through is repeated. The protocol's own way
         // comes second: the driver hangs up without waiting, which ends PgBouncer 1.18 for everybody.
-        if self.watcher.execute("SELECT pg_cancel_backend($1)", &[&self.pid]).await.is_err() {
-            let _ = self.token.cancel_query(self.tls.clone()).await;
+        if self.watcher.execute("SELECT pg_cancel_backend($1)", &[&self.pid]).await.is_err()
+            && let Ok(connector) = super::tls::connector(&self.tls)
+        {
+            let _ = self.token.cancel_query(connector).await;
         }
     }
 }

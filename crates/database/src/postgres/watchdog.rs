@@ -1,28 +1,32 @@
 //! A second connection that watches who waits behind an execution: it counts them, and says when the execution must give way.
 
-use super::connect::{Server, still_answers};
+use super::connect::{Server, meaning, still_answers};
 use super::liveness;
 use crate::error::Error;
 use crate::job::Job;
 use crate::queue::Queue;
 use crate::spare::Spare;
+use crate::tenants::Recent;
+use futures_util::TryFutureExt as _;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
-use tokio_postgres::Client;
+use tokio_postgres::{Client, Row};
 
 /// Somebody who waits is seen after one such pause at the latest, and the watched statement cancelled after one more than
 /// [`crate::Patience::queue_wait_max`].
 const RHYTHM: Duration = Duration::from_millis(20);
 
-/// Who waits behind a session, and whether it is for what applications do: other schema changes and vacuums can wait. Asks the one
+/// Who waits behind whom, and whether it is for what applications do: other schema changes and vacuums can wait. Asks the one
 /// view that every role may read whole.
 const SQL: &str = "
-SELECT l.pid, bool_or(l.mode IN ('AccessShareLock', 'RowShareLock', 'RowExclusiveLock') OR l.locktype IN ('transactionid', 'tuple'))
-FROM pg_locks l WHERE NOT l.granted AND l.pid <> $1 AND $1 = ANY (pg_blocking_pids(l.pid))
-GROUP BY l.pid";
+SELECT pid, pg_blocking_pids(pid), mode IN ('AccessShareLock', 'RowShareLock', 'RowExclusiveLock') OR locktype IN ('transactionid', 'tuple')
+FROM pg_locks WHERE NOT granted AND pid IS NOT NULL";
+
+/// The newest answer to [`SQL`], which covers the whole server.
+pub(super) type Waiters = Recent<(), Vec<Row>>;
 
 /// Watches until it is dropped.
 pub(super) struct Watchdog {
@@ -52,6 +56,7 @@ impl Watchdog {
         let (is_running, running) = watch::channel(false);
         let watched = Watched {
             client: Arc::clone(&client),
+            waiters: Arc::clone(&server.waiters),
             pid,
             running,
             blocked_sessions_max: Arc::clone(&blocked_sessions_max),
@@ -102,21 +107,36 @@ impl Drop for Alarm {
 
 struct Watched {
     client: Arc<Client>,
+    waiters: Arc<Waiters>,
     pid: i32,
     running: watch::Receiver<bool>,
     blocked_sessions_max: Arc<AtomicU32>,
 }
 
+impl Watched {
+    /// The shared reading, unless that is late: another watchdog's connection may have gone silent.
+    async fn read_waiters(&self) -> Result<Arc<Vec<Row>>, Error> {
+        let read =
+            || self.client.query_typed(SQL, &[]).map_err(|error| meaning("the watched server", SQL, &error));
+        match tokio::time::timeout(RHYTHM * 2, self.waiters.get((), RHYTHM / 2, read())).await {
+            Ok(shared) => shared,
+            Err(_) => read().await.map(Arc::new),
+        }
+    }
+}
+
 async fn watch(mut watched: Watched, mut queue: Queue<i32>, ring: watch::Sender<()>) {
     // Most executions end before anybody can have waited for long.
     tokio::time::sleep(RHYTHM).await;
-    // Without readings the lock timeout still holds: the execution does not depend on them.
-    let Ok(who_waits) = watched.client.prepare(SQL).await else { return };
-    while watched.running.wait_for(|running| *running).await.is_ok() {
-        let Ok(rows) = watched.client.query(&who_waits, &[&watched.pid]).await else { return };
+    while watched.running.wait_for(|running| *running).await.is_ok() && !watched.client.is_closed() {
+        // Without readings the lock timeout still holds: the execution does not depend on them.
+        let all = watched.read_waiters().await.unwrap_or_default();
+        let is_behind =
+            |row: &&Row| row.get::<_, i32>(0) != watched.pid && row.get::<_, Vec<i32>>(1).contains(&watched.pid);
+        let rows = Vec::from_iter(all.iter().filter(is_behind));
         let blocked = u32::try_from(rows.len()).unwrap_or(u32::MAX);
         watched.blocked_sessions_max.fetch_max(blocked, Ordering::Relaxed);
-        let clients: Vec<i32> = rows.iter().filter(|row| row.get(1)).map(|row| row.get(0)).collect();
+        let clients: Vec<i32> = rows.iter().filter(|row| row.get(2)).map(|row| row.get(0)).collect();
         if queue.is_too_long(&clients, Instant::now()) {
             tracing::info!(sessions = clients.len(), "gives way to those who wait behind the statement");
             ring.send_replace(());

@@ -13,7 +13,7 @@ use lockstep_core::Engine;
 use lockstep_core::connection::Login;
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
-use recent::Recent;
+pub(crate) use recent::Recent;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 pub use tenant::Visit;

@@ -7,7 +7,7 @@ use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 /// The newest answer to a question.
-pub(super) struct Recent<Question, Answer>(Mutex<Option<Reading<Question, Answer>>>);
+pub(crate) struct Recent<Question, Answer>(Mutex<Option<Reading<Question, Answer>>>);
 
 struct Reading<Question, Answer> {
     question: Question,
@@ -23,7 +23,7 @@ impl<Question, Answer> Default for Recent<Question, Answer> {
 
 impl<Question: PartialEq, Answer> Recent<Question, Answer> {
     /// An answer whose reading began at most `age_max` before this call. Even with zero, callers that wait together share one.
-    pub(super) async fn get(
+    pub(crate) async fn get(
         &self,
         question: Question,
         age_max: Duration,

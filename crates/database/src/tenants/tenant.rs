@@ -7,7 +7,7 @@ use crate::ledger::Row;
 use crate::statistics::Statement;
 use crate::{
     Blueprint, Control, DataSource, Database, Error, Grant, Health, Job, Ledger, Limits, Owner, Probe,
-    ReplayPosition, Sizes, Volume,
+    ReplayPosition, Sizes, Survey, Volume,
 };
 use lockstep_core::footprint::Scope;
 use lockstep_core::in_flight::{Measurement, Obstacle};
@@ -180,6 +180,12 @@ impl Database for Tenant {
             Ok(adapter) => self.giving_way(adapter.preflight(step, limits)).await,
             Err(error) => vec![crate::preflight::failed_look(&error)],
         }
+    }
+
+    async fn survey(&self, floor: Version, scope: &Scope, step: Option<&Step>) -> Option<Survey> {
+        let survey = self.giving_way(self.open().ok()?.survey(floor, scope, step)).await?;
+        self.state().failed_login = None;
+        Some(survey)
     }
 
     async fn execute(

@@ -9,7 +9,7 @@ use lockstep_database::{DataSource, Database, Error, Host, HostSchemas, Job, Opt
 use std::sync::Arc;
 use std::time::Duration;
 
-const OBJECTS: &str = r#"
+pub(super) const OBJECTS: &str = r#"
     CREATE TYPE mood AS ENUM ('ok'); CREATE TYPE pair AS (a int, b int); CREATE DOMAIN age AS int; CREATE SEQUENCE numbers;
     CREATE TABLE plain (a int PRIMARY KEY, b int); CREATE TABLE "Guarded" (a int REFERENCES plain);
     CREATE FUNCTION touch() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
@@ -18,7 +18,7 @@ const OBJECTS: &str = r#"
     CREATE VIEW ids AS SELECT a FROM plain; CREATE MATERIALIZED VIEW kept AS SELECT b FROM plain"#;
 
 /// The stand's database as a tenant, claimed.
-async fn tenant(stand: &Stand) -> Arc<dyn Database> {
+pub(super) async fn tenant(stand: &Stand) -> Arc<dyn Database> {
     let source = DataSource::fixed(stand.dsn.replace("dbname=shard", "dbname=postgres"));
     let host = Arc::new(Host::new(Engine::Postgres, &source, &Options::default()).unwrap());
     let tenant = host.tenant_named("shard").unwrap();

@@ -28,7 +28,7 @@ impl Running {
     /// Call it after `version` is executed, and its objects are read for the report.
     pub(super) async fn preflight_next_step(&mut self, duty: &Duty, version: Version) {
         let is_done = self.shared.early_preflight.borrow().is_some_and(|early| early.after == version);
-        if !self.parts.settings.is_tenant || is_done {
+        if !self.parts.settings.is_tenant || self.slot.is_none() || is_done {
             return;
         }
         let Some((change, index, step)) = self.look(|state| next_step(state, version)) else { return };

@@ -31,6 +31,9 @@ impl Running {
             // Rows that are copied are only read: nobody waits for them who does not write them.
             patience.batch_target_crowded = patience.batch_target / 2;
         }
+        if self.parts.settings.is_tenant {
+            patience.backfill_sessions_max = 1;
+        }
         let configured = Job { patience, subscribers: self.subscribers(), ..job.clone() };
         let rollback = self.rollback_reverted_by(&configured);
         let (database, shared) = (Arc::clone(&self.parts.database), Arc::clone(&self.shared));
@@ -47,8 +50,13 @@ impl Running {
         let control = Control { cancel: cancel.clone(), hold, parallelism };
         let shutdown = self.shutdown.clone();
         // The server looks at every file, which in a large schema takes longer than a short step.
-        let is_short = matches!(job.action, Action::Nothing | Action::Statements { transactional: true, .. })
-            || !job.substeps.is_empty();
+        let is_short = match job.action {
+            Action::Nothing | Action::Statements { transactional: true, .. } => true,
+            Action::Statements { .. } => {
+                !job.substeps.is_empty() || self.step(job.version).is_some_and(|step| !step.is_heavy)
+            }
+            Action::Backfill(_) | Action::Assert { .. } => false,
+        };
         let measured = Some(&database).filter(|_| !(is_short && self.reads_scope_only()));
         let mut executing = std::pin::pin!(async {
             if let Some(rollback) = &rollback {

@@ -30,6 +30,10 @@ impl Running {
 
     /// The schema as it is: at least the objects of `scope`. `None` when the duty is another one by now.
     pub(super) async fn schema(&mut self, duty: &Duty, scope: &Scope) -> Option<Result<Schema, Error>> {
+        if let Some((_, schema)) = self.surveyed.schema.take_if(|(surveyed, _)| surveyed == scope) {
+            return Some(Ok(self.parts.settings.ignored.strip(schema)));
+        }
+        self.visit(duty).await?;
         let (parts, shared) = (Arc::clone(&self.parts), Arc::clone(&self.shared));
         let liveness = self.liveness.clone();
         let reads_scope_only = self.reads_scope_only();
@@ -49,17 +53,21 @@ impl Running {
         (schema, objects)
     }
 
-    /// True when a look at this scope alone finds it as expected. Otherwise it takes [`Running::inspect`] to say what differs.
-    pub(super) async fn is_scope_in_order(&mut self, duty: &Duty, version: Version, scope: &Scope) -> bool {
+    /// The objects of a scope, if a look at them alone finds them as expected. Otherwise it takes [`Running::inspect`] to say what differs.
+    pub(super) async fn scope_if_in_order(
+        &mut self,
+        duty: &Duty,
+        version: Version,
+        scope: &Scope,
+    ) -> Option<Schema> {
         if !self.reads_scope_only() || self.own_index_in_the_way(version).is_some() {
-            return false;
+            return None;
         }
-        let (Some(Ok(schema)), Some(ledger)) = (self.schema(duty, scope).await, &self.ledger) else {
-            return false;
-        };
-        let (_, objects) = self.common_part(schema);
-        let delta = self.look(|state| state.unexplained(&objects, &ledger.position(state), &[]));
-        !self.own_part(delta).keys().any(|name| scope.uses(name))
+        let found = self.schema(duty, scope).await?.ok()?;
+        let ((schema, objects), ledger) = (self.common_part(found), self.ledger.as_ref()?);
+        let mut delta = self.look(|state| state.unexplained(&objects, &ledger.position(state), &[]));
+        delta.retain(|name, _| scope.uses(name));
+        self.own_part(delta).is_empty().then_some(schema)
     }
 
     /// The schema, and what the ledger does not explain of it. Other lanes go on meanwhile, so the ledger is read before and after.

@@ -3,6 +3,7 @@
 //! Only what moves forward waits. A revert is the way out of trouble, and does not.
 
 use super::running::Running;
+use super::survey::Surveyed;
 use crate::duty::Duty;
 use crate::monitor::Doing;
 use lockstep_core::limits::Stop;
@@ -21,6 +22,7 @@ impl Running {
             if !self.must_wait(job) {
                 break true;
             }
+            self.surveyed = Surveyed::default();
             self.show_stops(job);
             self.tell_waiting();
             let shutdown = self.shutdown.clone();

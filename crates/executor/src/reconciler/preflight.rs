@@ -5,6 +5,7 @@ use super::liveness::Liveness;
 use super::running::{Next, Running};
 use crate::duty::{Duty, Lane};
 use crate::failpoint::{self, Failpoint};
+use lockstep_core::footprint::Footprint;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind, Preparation, Stage};
 use lockstep_core::node::Role;
 use lockstep_core::progress::Activity;
@@ -54,14 +55,19 @@ impl Running {
 
     /// Compares the schema with the expected one, and with the one that the change was planned on.
     async fn schema_obstacle(&mut self, duty: &Duty, version: Version) -> Result<Option<Obstacle>, Next> {
-        let known = self
-            .look(|state| Some((state.scope_of(state.flight(version)?.change), state.objects().fingerprint())));
-        let (scope, expected) = known.ok_or(Next::AtOnce)?;
-        let has_begun = self.look(|state| {
-            state.flight(version).is_some_and(|flight| state.changes()[&flight.change].is_in_effect())
+        let known = self.look(|state| {
+            let change = &state.changes()[&state.flight(version)?.change];
+            // A host compares the plan for its schemas.
+            let has_dependents = state.nodes().get(&self.parts.node)?.tenant_schema.is_none()
+                && !change.is_in_effect()
+                && change.footprint.as_ref().is_none_or(Footprint::needs_whole_schema);
+            Some((state.scope_of(change.id), has_dependents.then(|| state.objects().fingerprint())))
         });
-        if (has_begun || self.parts.slots.is_plan_current(version, &expected))
-            && self.is_scope_in_order(duty, version, &scope).await
+        // `whole` is set if the plan depends on objects outside its scope.
+        let (scope, whole) = known.ok_or(Next::AtOnce)?;
+        if whole.as_ref().is_none_or(|expected| self.parts.slots.is_plan_current(version, expected))
+            && let Some(part) = self.scope_if_in_order(duty, version, &scope).await
+            && (whole.is_some() || self.outdated(version, &part).is_none())
         {
             return Ok(None);
         }
@@ -74,7 +80,7 @@ impl Running {
             return Err(Next::After(attempts::jittered(self.parts.settings.recheck_interval)));
         }
         let outdated = self.outdated(version, &schema);
-        if outdated.is_none() && drift.objects.is_empty() {
+        if let Some(expected) = whole.filter(|_| outdated.is_none() && drift.objects.is_empty()) {
             self.parts.slots.note_current_plan(version, expected);
         }
         Ok(outdated.or_else(|| self.own_index_in_the_way(version)))
@@ -107,6 +113,10 @@ impl Running {
 
     /// What the database finds in the way.
     pub(super) async fn obstacles(&mut self, duty: &Duty, step: &Step) -> Option<Vec<Obstacle>> {
+        if std::mem::take(&mut self.surveyed.is_ready) {
+            return Some(Vec::new());
+        }
+        self.visit(duty).await?;
         let is_replica = self.member().is_some_and(|node| node.role == Role::Replica);
         let (parts, shared) = (Arc::clone(&self.parts), Arc::clone(&self.shared));
         let liveness = self.liveness.clone();

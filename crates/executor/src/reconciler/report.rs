@@ -153,6 +153,7 @@ impl Running {
         if let Some((_, measurement)) = self.measured.as_ref().filter(|measured| measured.0 == version) {
             return Some(measurement.clone());
         }
+        self.visit(duty).await?;
         let (database, liveness) = (std::sync::Arc::clone(&self.parts.database), self.liveness.clone());
         let before = Version(version.0.saturating_sub(1));
         let rows = self.while_owed(duty, liveness.call(database.ledger_rows(before, 1))).await?;

@@ -5,6 +5,7 @@ use super::liveness::Liveness;
 use super::preflight::out_of_reach;
 use super::report::Told;
 use super::slot::Slot;
+use super::survey::Surveyed;
 use super::{Reconciler, Shared};
 use crate::duty::{Duty, Lane, detour, duty, presumed};
 use crate::ledger_view::LedgerView;
@@ -38,6 +39,8 @@ pub(super) struct Running {
     pub(super) ledger: Option<LedgerView>,
     /// True when a tenant has executed its step since then. That has checked the older rows, so only the newest are read.
     pub(super) has_just_executed: bool,
+    /// Valid for one turn.
+    pub(super) surveyed: Surveyed,
     /// The ledger is read again when the database has reconnected more often than this.
     reconnections: u64,
     /// Every call to the database goes through it.
@@ -110,6 +113,7 @@ impl Running {
             slot: None,
             ledger: None,
             has_just_executed: false,
+            surveyed: Surveyed::default(),
             held: None,
             hurried_at: LogIndex::default(),
             out_of_reach: None,
@@ -126,7 +130,10 @@ impl Running {
         while !self.shutdown.is_cancelled() {
             self.applied.borrow_and_update();
             self.applied_promptly.borrow_and_update();
-            match self.turn().await {
+            // Boxed, because thousands of lanes wait for each one that works.
+            let next = Box::pin(self.turn()).await;
+            self.surveyed = Surveyed::default();
+            match next {
                 Next::AtOnce => {}
                 Next::After(pause) => self.wait(pause).await,
                 Next::End => break,
@@ -233,11 +240,13 @@ impl Running {
         if let Some(next) = Box::pin(self.preflight_without_visit(&before)).await {
             return self.hold_back(before, next);
         }
-        if is_tenant && !self.await_slot(&before).await {
-            return Next::AtOnce;
-        }
-        if let Err(error) = Box::pin(self.read_ledger()).await {
-            return Box::pin(self.lost_the_database(&error)).await;
+        if !is_tenant || self.survey(&before).await.is_none() {
+            if is_tenant && (self.owed() != before || !self.await_slot(&before).await) {
+                return Next::AtOnce;
+            }
+            if let Err(error) = Box::pin(self.read_ledger()).await {
+                return Box::pin(self.lost_the_database(&error)).await;
+            }
         }
         self.out_of_reach = None;
         let duty = self.owed();
@@ -256,10 +265,9 @@ impl Running {
         self.held = None;
         if !duty.needs_slot() {
             self.slot = None;
-        } else if !self.await_slot(&duty).await {
+        } else if !self.surveyed.suffices_for(&duty) && !self.await_slot(&duty).await {
             return Next::AtOnce;
         }
-        // Boxed, because thousands of lanes wait for each one that works.
         let next = Box::pin(self.perform(&duty)).await;
         if !self.parts.settings.is_tenant {
             self.slot = None;
@@ -309,21 +317,31 @@ impl Running {
             (true, Some(known)) => known.floor,
             _ => self.read_floor().await?,
         };
-        self.ledger = Some(self.ledger_above(floor).await?);
-        self.shared.ledger.send_replace(self.ledger.clone());
+        let ledger = self.ledger_above(floor).await?;
+        self.note_ledger(ledger);
         Ok(())
+    }
+
+    pub(super) fn note_ledger(&mut self, ledger: LedgerView) {
+        self.has_just_executed = false;
+        self.ledger = Some(ledger);
+        self.shared.ledger.send_replace(self.ledger.clone());
     }
 
     async fn read_floor(&self) -> Result<Version, Error> {
         let Ledger { head, head_hash, claimed, .. } = self.liveness.call(self.claim()).await?;
-        Ok(self.look(|state| {
-            let base = |version, hash: &str| {
+        Ok(self.floor_of((head, &head_hash), claimed.as_ref().map(|row| (row.version, row.hash.as_str()))))
+    }
+
+    /// The floor of a ledger, from its newest executed version and its oldest claimed one, each with its hash.
+    pub(super) fn floor_of(&self, head: (Version, &str), claimed: Option<(Version, &str)>) -> Version {
+        self.look(|state| {
+            let base = |(version, hash): (Version, &str)| {
                 state.entry(version).filter(|entry| entry.hash == hash).map(|entry| entry.base)
             };
-            let oldest =
-                claimed.map(|row| base(row.version, &row.hash)).into_iter().fold(base(head, &head_hash), Ord::min);
+            let oldest = claimed.map(base).into_iter().fold(base(head), Ord::min);
             detour::floor(state, oldest.unwrap_or(Version::BASELINE))
-        }))
+        })
     }
 
     pub(super) async fn ledger_above(&self, floor: Version) -> Result<LedgerView, Error> {
@@ -414,7 +432,7 @@ impl Running {
         match duty {
             Duty::Preflight { version, step } => self.preflight(duty, *version, step).await,
             Duty::Observe { version, .. } => self.observe(duty, *version).await,
-            Duty::Execute(job) | Duty::Revert(job) | Duty::CatchUp(job) => self.work(duty, job).await,
+            Duty::Execute(job) | Duty::Revert(job) | Duty::CatchUp(job) => Box::pin(self.work(duty, job)).await,
             Duty::AwaitReplication { version, .. } => {
                 self.show(Activity::AwaitingReplication, Some(*version));
                 Next::After(attempts::jittered(self.parts.settings.replication_interval))

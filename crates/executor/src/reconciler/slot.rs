@@ -1,4 +1,4 @@
-//! Waiting for a slot. A tenant needs one even to read its ledger, and keeps it, with its connections, until it reports or waits.
+//! Waiting for a slot. A tenant needs one for any connection of its own, and keeps both until it reports or waits.
 
 use super::running::Running;
 use crate::duty::{Duty, Lane};
@@ -37,13 +37,14 @@ impl Duty {
 impl Running {
     /// Waits for a slot, unless the lane has one that will do. False when the duty is another one by then.
     pub(super) async fn await_slot(&mut self, duty: &Duty) -> bool {
-        let queue = match duty.job() {
+        let job = duty.job().filter(|_| !self.has_just_executed);
+        let queue = match job {
             Some(_) => Queue::Jobs(self.lane),
             // Any number of steps may prepare at once, and must not multiply the connections.
             None if self.parts.settings.is_tenant => Queue::Looks(Lane::Node),
             None => Queue::Looks(self.lane),
         };
-        if self.slot.as_ref().is_some_and(|slot| slot.queue == queue || duty.job().is_none()) {
+        if self.slot.as_ref().is_some_and(|slot| slot.queue == queue || job.is_none()) {
             return true;
         }
         self.slot = None;
@@ -52,7 +53,7 @@ impl Running {
             Duty::Preflight { version, .. } => {
                 Some(*version).filter(|version| self.reported_preparation(*version).is_none())
             }
-            _ => duty.job().map(|job| job.version),
+            _ => job.map(|job| job.version),
         };
         if awaited.is_some() && slots.available_permits() == 0 {
             self.show(Activity::AwaitingItsTurn, awaited);
@@ -62,6 +63,11 @@ impl Running {
         self.count_waiting(since.elapsed());
         self.slot = permit.and_then(Result::ok).map(|permit| self.slot_of(queue, permit));
         self.slot.is_some()
+    }
+
+    /// Waits for the slot that a tenant has done without, thanks to its survey. `None` when the duty is another one by then.
+    pub(super) async fn visit(&mut self, duty: &Duty) -> Option<()> {
+        (!self.parts.settings.is_tenant || self.await_slot(duty).await).then_some(())
     }
 
     /// A paused change may stay so for hours, and must not keep a tenant from being copied or dropped.

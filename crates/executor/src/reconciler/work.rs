@@ -80,7 +80,7 @@ impl Running {
             };
             return clients.pop().map_or(Ok(None), |client| Err(client.into()));
         }
-        let drift = if self.is_scope_in_order(duty, job.version, &job.scope).await {
+        let drift = if self.scope_if_in_order(duty, job.version, &job.scope).await.is_some() {
             Drift::default()
         } else {
             let Some(found) = self.inspect(duty).await else { return Ok(Some(Next::AtOnce)) };
@@ -127,7 +127,7 @@ impl Running {
         Next::After(pause)
     }
 
-    fn step(&self, version: Version) -> Option<Step> {
+    pub(super) fn step(&self, version: Version) -> Option<Step> {
         self.look(|state| state.entry(version).map(|entry| state.record_of(entry).step.clone()))
     }
 

@@ -5,8 +5,8 @@ use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
 use lockstep_core::{Engine, Schema, Step, Version};
 use lockstep_database::{
-    Blueprint, Control, Database, Error, Health, Job, Ledger, Limits, Owner, Probe, ReplayPosition, Sizes, Volume,
-    ledger,
+    Blueprint, Control, Database, Error, Health, Job, Ledger, Limits, Owner, Probe, ReplayPosition, Sizes, Survey,
+    Volume, ledger,
 };
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -37,6 +37,8 @@ pub(crate) struct Wires {
     pub(crate) loses_next_answer: AtomicBool,
     /// Somebody has made a primary of it: it follows nobody any more.
     pub(crate) is_promoted: AtomicBool,
+    /// It answers surveys, as a tenant of PostgreSQL does.
+    pub(crate) has_surveys: AtomicBool,
     /// Its ledger cannot be read.
     pub(crate) is_down: AtomicBool,
     /// Its ledger is read, and no answer comes.
@@ -108,6 +110,7 @@ impl Default for Wires {
             probe: Mutex::default(),
             loses_next_answer: AtomicBool::new(false),
             is_promoted: AtomicBool::new(false),
+            has_surveys: AtomicBool::new(false),
             is_down: AtomicBool::new(false),
             is_silent: AtomicBool::new(false),
             is_working: AtomicBool::new(true),
@@ -189,6 +192,18 @@ impl Database for Watched {
             Some(_) => self.database.schema_within(scope).await,
             None => self.schema().await,
         }
+    }
+
+    async fn survey(&self, floor: Version, _: &Scope, step: Option<&Step>) -> Option<Survey> {
+        if !self.wires.has_surveys.load(Ordering::SeqCst) {
+            return None;
+        }
+        Some(Survey {
+            database_id: self.ledger().await.ok()?.database_id,
+            rows: self.ledger_rows(floor, u32::MAX).await.ok()?,
+            schema: self.database.schema().await.ok()?,
+            is_ready: step.is_some_and(|step| step.preconditions.is_empty()),
+        })
     }
 
     async fn sizes(&self) -> Result<Sizes, Error> {

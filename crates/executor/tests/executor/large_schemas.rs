@@ -4,6 +4,9 @@ use crate::cluster::{Cluster, counted};
 use crate::commands::{spec_on, statements, step, submission};
 use crate::fixing::drift;
 use crate::life::leave_a_trace;
+use lockstep_core::State;
+use lockstep_core::change::StepStatus;
+use lockstep_core::in_flight::RevertReason;
 use lockstep_core::step::{Action, Phase};
 use std::time::Duration;
 
@@ -26,12 +29,35 @@ async fn large_node(drift_interval: Duration) -> Cluster {
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_the_first_step_reads_the_whole_schema_and_short_steps_measure_no_files() {
+async fn new_columns_need_no_whole_schema_and_short_steps_measure_no_files() {
     let cluster = large_node(Duration::from_secs(3_600)).await;
     cluster.apply(submission(spec_on("users", "columns", ["a", "b", "c", "d"].map(leave_a_trace).into())));
     cluster.settled(14).await;
     let wires = &cluster.nodes[0].wires;
-    assert_eq!((*wires.looks.borrow(), *wires.volumes.borrow()), (1, 0));
+    assert_eq!((*wires.looks.borrow(), *wires.volumes.borrow()), (0, 0));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_plan_is_compared_with_the_whole_schema_once_if_its_objects_can_have_dependents() {
+    let cluster = large_node(Duration::from_secs(3_600)).await;
+    let planned_on = cluster.schema(0).await;
+    let submit = |column: &str, steps| {
+        let mut spec = spec_on("users", column, steps);
+        spec.footprint.as_mut().unwrap().note_seen(&planned_on, &planned_on);
+        cluster.apply(submission(spec));
+    };
+    submit("id", ["a", "b"].map(leave_a_trace).into());
+    cluster.settled(12).await;
+    assert_eq!(*cluster.nodes[0].wires.looks.borrow(), 1);
+
+    submit("a", vec![leave_a_trace("c")]);
+    let is_outdated = |state: &State| {
+        matches!(
+            state.change_named("a").unwrap().steps[0].status,
+            StepStatus::Reverted { reason: RevertReason::Outdated { .. }, .. }
+        )
+    };
+    cluster.until("the plan that expects no such column ends", is_outdated).await;
 }
 
 #[tokio::test(start_paused = true)]

@@ -16,4 +16,5 @@ mod load;
 mod model;
 mod outages;
 mod outdated;
+mod surveys;
 mod tenants;

@@ -66,6 +66,14 @@ impl Server {
         self.acquire_with(|_| OWN_SCHEMAS.to_owned()).await
     }
 
+    /// As [`Server::acquire`], with a statement that sets the search path. The caller sends it with its own settings.
+    pub(in crate::postgres) async fn acquire_for_job(&self) -> Result<(Reusable, String), Error> {
+        let mut connection = self.acquire_with(|session| session.search_path.clone()).await?;
+        connection.session.search_path = self.path_of_steps(&connection.session);
+        let set_path = path_statement(&connection.session.search_path);
+        Ok((connection, set_path))
+    }
+
     async fn acquire_with(&self, path: impl Fn(&SessionState) -> String) -> Result<Reusable, Error> {
         if let Some(mut kept) = self.released.take().filter(|kept| !kept.client.is_closed()) {
             let reuse = async {
@@ -107,7 +115,7 @@ impl Server {
 
     async fn set_path(&self, Reusable { client, session }: &mut Reusable, path: String) -> Result<(), Error> {
         if session.search_path != path {
-            let sql = format!("SELECT pg_catalog.set_config('search_path', {}, false)", literal(&path));
+            let sql = path_statement(&path);
             client.batch_execute(&sql).await.map_err(|error| meaning(&self.place, &sql, &error))?;
             session.search_path = path;
         }
@@ -119,11 +127,16 @@ impl Server {
         // The ledger is read next.
         let reset = format!("{RESET}; {SETTINGS}; SET search_path = {OWN_SCHEMAS}");
         OWN_SCHEMAS.clone_into(&mut connection.session.search_path);
-        let client = &connection.client;
+        let Reusable { client, session } = &connection;
         // The next tenant may not check it, and the step may have changed what a login reads.
         let is_unchanged = async {
-            Ok(!self.is_tenant()
-                || first_column(&client.simple_query(LOGIN_STATE).await?) == connection.session.login.settings)
+            if !self.is_tenant() {
+                return Ok(true);
+            } else if self.tenant.is_some() {
+                session.queries.prepare(client, LOGIN_STATE, &[]).await?;
+            }
+            let rows = session.queries.query(client, LOGIN_STATE, &[]).await?;
+            Ok(rows.iter().map(|row| row.get::<_, &str>(0)).eq(&session.login.settings))
         };
         if let Ok(Ok(((), true))) =
             timeout(ANSWER_TIMEOUT, pipeline::both(client.batch_execute(&reset), is_unchanged)).await
@@ -152,6 +165,10 @@ impl Server {
         let mut texts = first_column(&messages).into_iter();
         Ok(LoginState { search_path: texts.next().unwrap_or_default(), settings: texts.collect() })
     }
+}
+
+fn path_statement(path: &str) -> String {
+    format!("SELECT pg_catalog.set_config('search_path', {}, false)", literal(path))
 }
 
 fn first_column(messages: &[SimpleQueryMessage]) -> Vec<String> {

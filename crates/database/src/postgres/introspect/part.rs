@@ -4,12 +4,14 @@
 use super::{Visible, classes};
 use crate::statement::literal;
 use lockstep_core::footprint::Scope;
+use std::collections::BTreeSet;
 
 /// The ids of its tables. Settings keep the text of the queries the same.
 const TABLES: &str = "(SELECT current_setting('lockstep.tables')::oid[])::oid[]";
 
 /// The names of its objects. `None`: everything.
-pub(super) struct Part(Option<Vec<String>>);
+#[derive(Clone)]
+pub(in crate::postgres) struct Part(Option<BTreeSet<String>>);
 
 impl Part {
     pub(super) fn everything() -> Self {
@@ -17,13 +19,22 @@ impl Part {
     }
 
     /// Everything, unless each name of the scope is a plain one that the server folds as the scope does.
-    pub(super) fn of(scope: &Scope) -> Self {
+    pub(in crate::postgres) fn of(scope: &Scope) -> Self {
         let plain = |name: &str| {
             let is_plain = name.matches('.').count() <= 1
                 && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_.".contains(&byte));
             is_plain.then(|| name.to_owned())
         };
         Self(scope.names().and_then(|names| names.into_iter().map(plain).collect()))
+    }
+
+    pub(in crate::postgres) fn union<'a>(parts: impl Iterator<Item = &'a Self>) -> Self {
+        let names: Option<Vec<_>> = parts.map(|part| part.0.as_ref()).collect();
+        Self(names.map(|names| names.into_iter().flatten().cloned().collect()))
+    }
+
+    pub(in crate::postgres) fn is_everything(&self) -> bool {
+        self.0.is_none()
     }
 
     /// For the transaction that reads it. The statistics of a catalogue that grows with each tenant are often too low.
@@ -62,8 +73,8 @@ impl Part {
                     WHEN 'pg_statistic_ext'::regclass THEN 'statistics' END
                     FROM {members} AND classid <> 'pg_class'::regclass), NULL),
                 set_config('lockstep.tables', coalesce(array_agg(c.oid) FILTER (WHERE relkind IN ('r', 'p', 'm', 'f')), '{{}}')::text, true)
-             FROM pg_class c WHERE c.oid = ANY (ARRAY(SELECT objid FROM {members})) AND {table_name}{without_ledger} AND NOT EXISTS (
-                SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e' OFFSET 0)",
+             FROM pg_class c WHERE c.oid = ANY (ARRAY(SELECT objid FROM {members})) AND CASE WHEN {table_name} THEN NOT EXISTS (
+                SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e' OFFSET 0){without_ledger} END",
             members = visible.members(),
             without_ledger = visible.without_ledger(),
             type_name = is_named("typname"),

@@ -12,11 +12,7 @@ use std::collections::BTreeMap;
 use tokio_postgres::types::{ToSql, Type};
 use tokio_postgres::{Client, Row};
 
-const COLUMNS_MAX: i64 = 1_600;
-
-/// Has a row if [`FULL_TABLES`], which is costly to plan, may have one.
-const MAY_BE_FULL: &str = "SELECT FROM pg_catalog.pg_class
-    WHERE oid = pg_catalog.to_regclass($1) AND (relhassubclass OR relnatts + cardinality($2) > $3)";
+pub(super) const COLUMNS_MAX: i64 = 1_600;
 
 /// The table and those that inherit from it, if the columns in `$2` do not fit.
 const FULL_TABLES: &str = "
@@ -33,17 +29,22 @@ SELECT * FROM (
 /// What follows `ADD` in a clause that adds no column.
 const CONSTRAINTS: [&str; 7] = ["constraint", "check", "unique", "primary", "foreign", "exclude", "not"];
 
-/// The tables that have no room for the columns that the action adds.
-pub(super) async fn full_tables(
-    server: &Server,
-    client: &Client,
-    action: &Action,
-) -> Result<Vec<Obstacle>, Error> {
-    let Action::Statements { statements, .. } = action else { return Ok(Vec::new()) };
+/// The columns that an action adds, by table.
+pub(super) fn added_by(action: &Action) -> BTreeMap<String, Vec<String>> {
     let mut added: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    let Action::Statements { statements, .. } = action else { return added };
     for (table, columns) in statements.iter().filter_map(|sql| added_columns(sql)) {
         added.entry(table).or_default().extend(columns);
     }
+    added
+}
+
+/// The tables that have no room for their new columns.
+pub(super) async fn full_tables(
+    server: &Server,
+    client: &Client,
+    added: &BTreeMap<String, Vec<String>>,
+) -> Result<Vec<Obstacle>, Error> {
     let looks = Vec::from_iter(added.iter().map(|(table, columns)| full_table(client, table, columns)));
     let found = pipeline::all(looks).await.map_err(|error| meaning(&server.place, "counting columns", &error))?;
     let mut obstacles = Vec::new();
@@ -73,9 +74,6 @@ async fn full_table(
 ) -> Result<Option<Row>, tokio_postgres::Error> {
     let values: [(&(dyn ToSql + Sync), Type); 3] =
         [(&table, Type::TEXT), (&columns, Type::TEXT_ARRAY), (&COLUMNS_MAX, Type::INT8)];
-    if client.query_typed(MAY_BE_FULL, &values).await?.is_empty() {
-        return Ok(None);
-    }
     client.query_typed_opt(FULL_TABLES, &values).await
 }
 

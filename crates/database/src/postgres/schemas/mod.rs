@@ -42,11 +42,18 @@ impl Visible {
     }
 
     /// As [`Visible::to`], with conditions that are the same for all tenants, so that a query is planned once. The statement selects
-    /// the tenant until its transaction ends.
-    pub(super) fn by_setting(server: &Server) -> (Self, String) {
-        let Some(schema) = &server.tenant else { return (Self::to(server), String::new()) };
-        let ids = "ARRAY(SELECT to_regnamespace(quote_ident(current_setting('lockstep.tenant')))::oid)";
-        (Self(Some(ids.to_owned())), format!("SET LOCAL lockstep.tenant = {}", literal(schema)))
+    /// the tenants until its transaction ends.
+    pub(super) fn by_setting(server: &Server, tenants: &[&Server]) -> (Self, String) {
+        if server.tenant.is_none() {
+            return (Self::to(server), String::new());
+        }
+        let element = |name: &str| format!("\"{}\"", name.replace('\\', r"\\").replace('"', "\\\""));
+        let names = Vec::from_iter(tenants.iter().filter_map(|tenant| tenant.tenant.as_deref()).map(element));
+        let ids = "ARRAY(SELECT to_regnamespace(quote_ident(unnest((SELECT current_setting('lockstep.tenants')::text[]))))::oid)";
+        (
+            Self(Some(ids.to_owned())),
+            format!("SET LOCAL lockstep.tenants = {}", literal(&format!("{{{}}}", names.join(",")))),
+        )
     }
 
     /// True where most of the catalog belongs to other nodes.
@@ -111,16 +118,20 @@ fn renaming<'a>(server: &'a Server, part: Option<&'a Part>) -> Option<Renaming<'
     Some(Renaming::of(server, part?.template()?))
 }
 
+/// The step with the node's own names. `None` for a tenant, if only its host runs the step.
+pub(super) fn own_step(server: &Server, step: &Step) -> Option<Step> {
+    let Some(renaming) = renaming(server, step.part.as_ref()) else {
+        return server.tenant.is_none().then(|| step.clone());
+    };
+    let mut own = step.clone();
+    own.sql_mut().into_iter().for_each(|sql| *sql = renaming.to_tenant(sql));
+    Some(own)
+}
+
 pub(super) async fn preflight(server: &Server, step: &Step, limits: &Limits) -> Vec<Obstacle> {
-    match renaming(server, step.part.as_ref()) {
-        Some(renaming) => {
-            let mut step = step.clone();
-            step.sql_mut().into_iter().for_each(|sql| *sql = renaming.to_tenant(sql));
-            preflight::preflight(&server.searching(renaming.tenant), &step, limits).await
-        }
-        None if server.tenant.is_some() => Vec::new(),
-        None => preflight::preflight(server, step, limits).await,
-    }
+    let Some(own) = own_step(server, step) else { return Vec::new() };
+    let searching = renaming(server, step.part.as_ref()).map(|renaming| server.searching(renaming.tenant));
+    preflight::preflight(searching.as_ref().unwrap_or(server), &own, limits).await
 }
 
 pub(super) async fn execute(
