@@ -261,6 +261,12 @@ impl Agent {
         self.process.is_some()
     }
 
+    /// `None` unless it runs.
+    #[must_use]
+    pub fn process_id(&self) -> Option<u32> {
+        self.process.as_ref().map(|child| child.id())
+    }
+
     /// Sends it a signal, e.g. `STOP`, `CONT`, `TERM`.
     ///
     /// # Errors

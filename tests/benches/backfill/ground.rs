@@ -1,6 +1,7 @@
 //! A server, and the table on it.
 
 use crate::change::Change;
+use crate::options::Options;
 use crate::way::Way;
 use anyhow::{Context, Result, bail, ensure};
 use lockstep_core::Engine;
@@ -29,6 +30,7 @@ pub(crate) struct Ground {
     server: LocalServer,
     /// On MySQL.
     replica: Option<LocalServer>,
+    has_indexes: bool,
     places_made: usize,
     // Last: the server must be gone before its files are.
     directory: TempDir,
@@ -48,7 +50,7 @@ pub(crate) struct Place {
 }
 
 impl Ground {
-    pub(crate) fn start(engine: Engine) -> Result<Self> {
+    pub(crate) fn start(engine: Engine, options: &Options) -> Result<Self> {
         let directory = tempfile::Builder::new().prefix("lockstep-bench-").tempdir()?;
         // A server does not run as root, and must be able to walk down to its data.
         std::fs::set_permissions(directory.path(), std::fs::Permissions::from_mode(0o755))?;
@@ -62,9 +64,16 @@ impl Ground {
         let server = server.context("the engine has no servers")?;
         // It shares the primary's disk.
         let unsynced = Settings { fsync: false, ..settings };
-        let replica =
-            (engine == Engine::Mysql).then(|| server.start_replica(&directory.path().join("replica"), &unsynced));
-        Ok(Self { engine, server, replica: replica.transpose()?, places_made: 0, directory })
+        let replica = (engine == Engine::Mysql && options.has_replica)
+            .then(|| server.start_replica(&directory.path().join("replica"), &unsynced));
+        Ok(Self {
+            engine,
+            server,
+            replica: replica.transpose()?,
+            has_indexes: options.has_indexes,
+            places_made: 0,
+            directory,
+        })
     }
 
     pub(crate) async fn version(&self) -> Result<String> {
@@ -121,6 +130,9 @@ impl Ground {
                 connection.query("ANALYZE TABLE accounts", &[]).await?;
             }
             other => bail!("{other} is not measured"),
+        }
+        for column in ["owner", "balance", "note"].into_iter().filter(|_| self.has_indexes) {
+            connection.batch(&format!("CREATE INDEX by_{column} ON accounts ({column})")).await?;
         }
         // What was written and dropped before is not to be flushed while something is measured.
         let sync = std::process::Command::new("sync").status().context("sync")?;

@@ -38,7 +38,7 @@ fn main() -> Result<()> {
 
 async fn run(options: &Options) -> Result<()> {
     for &engine in &options.engines {
-        let mut ground = Ground::start(engine)?;
+        let mut ground = Ground::start(engine, options)?;
         println!("\n# {engine} {}\n", ground.version().await?);
         let peers = installed_peers(engine).await?;
         let with_peers = |ways: &[Way]| options.chosen(&[ways, &peers].concat());
@@ -57,7 +57,8 @@ async fn run(options: &Options) -> Result<()> {
             ground.warm_up(options.rows).await?;
         }
         if options.has(Part::Fill) {
-            let ways = with_peers(&[Way::Lockstep, Way::ByHand, Way::Plain]);
+            let mut ways = with_peers(&[Way::Lockstep, Way::Copy, Way::ByHand, Way::Plain]);
+            ways.retain(|way| *way != Way::Copy || engine == Engine::Mariadb);
             traffic::run(&mut ground, Change::FilledColumn, &ways, options).await?;
         }
         if options.has(Part::Quiet) {

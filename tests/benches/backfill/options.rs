@@ -21,7 +21,8 @@ pub(crate) enum Part {
 /// `--only fill|quiet|reader|copy`, `--engines postgres,mariadb`, `--rounds 3`, `--rows 1000000`, `--rate 300` (transactions a second),
 /// `--before 10` (seconds of traffic before each way begins, measured as "no change"), `--holding 10` (seconds that the reader holds the table),
 /// `--reads-first true` (each update reads its row before, in one transaction),
-/// `--ways lockstep,triggers,paused,loop,retry,plain,reshape,pt-online-schema-change,gh-ost` (default: all).
+/// `--indexes true` (the table has three secondary indexes), `--replica true` (MySQL has one),
+/// `--ways lockstep,triggers,copy,paused,loop,retry,plain,reshape,pt-online-schema-change,gh-ost` (default: all).
 #[derive(Debug)]
 pub(crate) struct Options {
     only: Option<Part>,
@@ -36,6 +37,8 @@ pub(crate) struct Options {
     pub(crate) rate: u32,
     /// Such a transaction can deadlock with a statement that waits for its table.
     pub(crate) reads_first: bool,
+    pub(crate) has_indexes: bool,
+    pub(crate) has_replica: bool,
     /// How long the application is watched before a way begins.
     pub(crate) before: Duration,
     /// How long the reader holds the table.
@@ -52,6 +55,8 @@ impl Options {
             rows: 1_000_000,
             rate: 300,
             reads_first: false,
+            has_indexes: false,
+            has_replica: false,
             before: Duration::from_secs(10),
             holding: Duration::from_secs(10),
         };
@@ -79,6 +84,8 @@ impl Options {
             "--rows" => self.rows = value.parse()?,
             "--rate" => self.rate = value.parse()?,
             "--reads-first" => self.reads_first = value.parse()?,
+            "--indexes" => self.has_indexes = value.parse()?,
+            "--replica" => self.has_replica = value.parse()?,
             "--before" => self.before = Duration::from_secs(value.parse()?),
             "--holding" => self.holding = Duration::from_secs(value.parse()?),
             _ => bail!("there is no such option"),
@@ -110,12 +117,13 @@ fn way(name: &str) -> Result<Way> {
     match name {
         "lockstep" => Ok(Way::Lockstep),
         "triggers" => Ok(Way::Triggers),
+        "copy" => Ok(Way::Copy),
         "paused" => Ok(Way::Paused),
         "loop" => Ok(Way::ByHand),
         "retry" => Ok(Way::Retry),
         "plain" => Ok(Way::Plain),
         _ => Peer::ALL.into_iter().find(|peer| peer.program() == name).map(Way::Peer).context(
-            "the ways are lockstep, triggers, paused, loop, retry, plain, reshape, pt-online-schema-change and gh-ost",
+            "the ways are lockstep, triggers, copy, paused, loop, retry, plain, reshape, pt-online-schema-change and gh-ost",
         ),
     }
 }

@@ -59,7 +59,8 @@ async fn main() -> Result<()> {
             ("simulated", nodes) => simulated::run(nodes.parse()?)?,
             ("schemas", tenants) => schemas::run(tenants.parse()?, round_trip).await?,
             ("django", tenants) => django::run(tenants.parse()?).await?,
-            ("tables", tables) => tables::run(tables.parse()?).await,
+            ("tables", tables) => tables::run(Engine::Postgres, tables.parse()?).await,
+            ("mysql-tables", tables) => tables::run(Engine::Mysql, tables.parse()?).await,
             ("story", tenants) => story::run(tenants.parse()?).await?,
             (engine, tenants) => {
                 measure(engine.parse().ok().context("no such engine")?, tenants.parse()?, round_trip).await?
@@ -159,14 +160,21 @@ async fn measure(engine: Engine, tenants: usize, round_trip: Duration) -> Result
     Ok(())
 }
 
-/// With the engine's own client. Debian's `psql` on the path is a slow wrapper.
+/// Debian's `psql` on the path is a slow wrapper.
+fn psql(dsn: &str) -> Result<Command> {
+    static DIRECTORY: std::sync::LazyLock<Vec<u8>> = std::sync::LazyLock::new(|| {
+        Command::new("pg_config").arg("--bindir").output().expect("pg_config is installed").stdout
+    });
+    let mut psql = Command::new(format!("{}/psql", str::from_utf8(&DIRECTORY)?.trim()));
+    psql.args([dsn, "-qX", "--set=ON_ERROR_STOP=1"]);
+    Ok(psql)
+}
+
+/// With the engine's own client.
 fn by_hand(cluster: &Cluster, database: &str, sql: &str) -> Result<()> {
     let dsn = cluster.shards.remote_dsn(database);
     let status = if cluster.shards.engine == Engine::Postgres {
-        static DIRECTORY: std::sync::LazyLock<Vec<u8>> = std::sync::LazyLock::new(|| {
-            Command::new("pg_config").arg("--bindir").output().expect("pg_config is installed").stdout
-        });
-        Command::new(format!("{}/psql", str::from_utf8(&DIRECTORY)?.trim())).args([&dsn, "-qXc", sql]).status()?
+        psql(&dsn)?.args(["-c", sql]).status()?
     } else {
         let port = dsn.rsplit(':').next().and_then(|rest| rest.split('/').next()).context("it has a port")?;
         Command::new("mariadb").args(["-uroot", "-h127.0.0.1", "-P", port, database, "-e", sql]).status()?
@@ -193,6 +201,10 @@ async fn idle(cluster: &mut Cluster) -> Result<()> {
     println!(
         "  idle: {connections} connections; % of a core: agent {agent:.1}, server {watched:.1}, server without the agent {alone:.1}"
     );
+    let process = cluster.agent(&node(1)).process_id().context("the agent has ended")?;
+    let status = std::fs::read_to_string(format!("/proc/{process}/status"))?;
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).context("no VmHWM")?;
+    println!("  the agent's peak memory: {}", peak.trim());
     Ok(())
 }
 

@@ -1,10 +1,9 @@
 //! One database with a schema for each tenant and durable commits, beside a loop in one session on a twin of it.
 
 use crate::summary::Rounds;
-use crate::{ANALYZE_CATALOG, ROUNDS, await_joins, delay, idle, schema, tenant};
+use crate::{ANALYZE_CATALOG, ROUNDS, await_joins, delay, idle, psql, schema, tenant};
 use anyhow::{Result, ensure};
 use lockstep_core::Engine;
-use lockstep_database::plain::connect;
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::fleet::TEMPLATE;
 use std::time::{Duration, Instant};
@@ -43,7 +42,7 @@ pub(crate) async fn run(tenants: usize, round_trip: Duration) -> Result<()> {
         let (mut ours, mut loops) = (Rounds::default(), Rounds::default());
         for release in releases.by_ref().take(ROUNDS).map(|number| number.to_string()) {
             let files = Vec::from_iter(files.iter().map(|file| file.replace('#', &release)));
-            loops.push(in_a_loop(&cluster, tenants, &files).await?.as_secs_f64());
+            loops.push(in_a_loop(&cluster, tenants, &files)?.as_secs_f64());
             ours.push(prepare(&cluster, &release, &files).await?.as_secs_f64());
         }
         println!("  {title}, s: {ours}; a loop in one session: {loops}");
@@ -66,16 +65,14 @@ async fn create(cluster: &Cluster, database: &str, name: &str) {
     cluster.sql(database, &format!("{enter}; {}", schema())).await;
 }
 
-/// One statement at a time, as `psql` sends a file.
-async fn in_a_loop(cluster: &Cluster, tenants: usize, files: &[String]) -> Result<Duration> {
+/// One `psql` session runs the files for each tenant.
+fn in_a_loop(cluster: &Cluster, tenants: usize, files: &[String]) -> Result<Duration> {
+    let script = cluster.shards.directory().join("loop.sql");
+    let of_tenant = |name: String| format!("SET search_path = {name};\n{};\n", files.join(";\n"));
+    std::fs::write(&script, String::from_iter((0..tenants).map(tenant).map(of_tenant)))?;
+    let mut session = psql(&cluster.shards.remote_dsn(TWIN))?;
     let begun = Instant::now();
-    let session = connect(Engine::Postgres, &cluster.shards.remote_dsn(TWIN)).await?;
-    for name in (0..tenants).map(tenant) {
-        session.batch(&format!("SET search_path = {name}")).await?;
-        for statement in files.iter().flat_map(|file| file.split(';')) {
-            session.batch(statement).await?;
-        }
-    }
+    ensure!(session.arg("-f").arg(script).status()?.success(), "the loop has failed");
     Ok(begun.elapsed())
 }
 

@@ -1,4 +1,4 @@
-//! One PostgreSQL database with many tables.
+//! One database with many tables.
 
 use crate::summary::Rounds;
 use crate::{ANALYZE_CATALOG, ROUNDS};
@@ -9,14 +9,18 @@ use std::time::Instant;
 /// A transaction has room for few locks.
 const TABLES_PER_SCRIPT: usize = 100;
 
-pub(crate) async fn run(tables: usize) {
+pub(crate) async fn run(engine: Engine, tables: usize) {
     let tables = Vec::from_iter(
         (0..tables).map(|number| format!("CREATE TABLE table_{number} (id bigint PRIMARY KEY, amount int);")),
     );
-    let scripts =
-        tables.chunks(TABLES_PER_SCRIPT).map(|tables| format!("SET ROLE shop_owner; {}", tables.concat()));
-    let cluster =
-        Cluster::start_on_schema(Engine::Postgres, scripts.chain([ANALYZE_CATALOG.to_owned()]).collect()).await;
+    let scripts = tables.chunks(TABLES_PER_SCRIPT).map(<[String]>::concat);
+    let scripts = match engine {
+        Engine::Postgres => {
+            scripts.map(|sql| format!("SET ROLE shop_owner; {sql}")).chain([ANALYZE_CATALOG.to_owned()]).collect()
+        }
+        _ => scripts.collect(),
+    };
+    let cluster = Cluster::start_on_schema(engine, scripts).await;
     let mut times = Rounds::default();
     for round in 1..=ROUNDS {
         let begun = Instant::now();

@@ -22,6 +22,8 @@ pub(crate) enum Way {
     Lockstep,
     /// The same with `copy.by_log = false`.
     Triggers,
+    /// The statement with `-- lockstep: copy`, by the log.
+    Copy,
     /// A copy by the log that is paused in its backfill, and never ends.
     Paused,
     /// A nullable column, batches by the key, then NOT NULL. For [`Change::FilledColumn`] only.
@@ -37,6 +39,7 @@ pub(crate) enum Way {
 /// A way with everything that must run before the clock starts.
 pub(crate) enum Ready {
     Lockstep(Box<Agent>),
+    Copy(Box<Agent>),
     Paused { _agent: Box<Agent> },
     ByHand,
     Retry,
@@ -49,6 +52,7 @@ impl fmt::Display for Way {
         formatter.write_str(match self {
             Self::Lockstep => "Lockstep",
             Self::Triggers => "Lockstep with triggers",
+            Self::Copy => "Lockstep with `copy`",
             Self::Paused => "Lockstep, paused",
             Self::ByHand => "hand-written loop",
             Self::Retry => "lock timeout and retry",
@@ -64,6 +68,7 @@ impl Way {
             Self::Lockstep | Self::Triggers => {
                 Ready::Lockstep(Box::new(Agent::start(place, self == Self::Lockstep).await?))
             }
+            Self::Copy => Ready::Copy(Box::new(Agent::start(place, true).await?)),
             Self::Paused => {
                 let agent = Agent::start(place, true).await?;
                 agent.pause_in_backfill(&Change::WiderKey.statement(place.engine), place).await?;
@@ -83,6 +88,7 @@ impl Ready {
         let statement = change.statement(place.engine);
         match self {
             Self::Lockstep(agent) => return agent.apply(&statement, place).await,
+            Self::Copy(agent) => return agent.apply(&format!("-- lockstep: copy\n{statement}"), place).await,
             Self::ByHand => {
                 ensure!(change == Change::FilledColumn, "there is no hand-written loop for {change:?}");
                 return by_hand::fill(place).await.map(Some);
