@@ -397,7 +397,7 @@ impl<'a> Claims<'a> {
     /// An old column needs its type and the functions of its default until it is dropped.
     fn read_types(&mut self) {
         let columns = self.writes.iter().filter(|object| object.kind == "column");
-        let words = Words::of(&Vec::from_iter(columns.filter_map(|column| self.definition(column))));
+        let words = Words::of(columns.filter_map(|column| self.definition(column)));
         self.reads.extend(self.mentioned_objects(&words));
     }
 
