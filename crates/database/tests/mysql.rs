@@ -491,6 +491,22 @@ async fn keys_of_many_types_go_through_text_without_loss() {
     assert!(matches!(error, Error::InvalidAction { .. }), "{error}");
 }
 
+/// With skip scans, the time of a backfill grows with the square of its rows.
+#[tokio::test]
+async fn a_backfill_runs_without_skip_scans() {
+    let stand = stand().await;
+    let plain = stand.users(3).await;
+    let fill = Backfill {
+        table: "users".to_owned(),
+        key: vec!["id".to_owned()],
+        write: RowWrite::Set("touched = @@optimizer_switch NOT LIKE '%skip_scan=on%'".to_owned()),
+        only_where: None,
+        batch_rows_max: 9,
+    };
+    execute(&stand.claimed().await, &forward(1, Action::Backfill(fill))).await.unwrap();
+    assert_eq!(one_integer(&plain, "SELECT COUNT(*) FROM users WHERE touched = 1").await, 3);
+}
+
 /// What is read is what a revert runs.
 #[tokio::test]
 async fn defaults_checks_and_expressions_are_read_as_they_can_be_written() {

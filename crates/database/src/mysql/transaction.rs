@@ -25,6 +25,9 @@ use tokio_util::sync::CancellationToken;
 /// With snapshot isolation, the default since MariaDB 11.6, a batch also waits for locked rows that it does not change.
 const NO_SNAPSHOT_ISOLATION: &str = "/*M!110602 , innodb_snapshot_isolation = OFF */";
 
+/// To find the end of a batch, MySQL may otherwise skip-scan a secondary index, and sort all remaining keys each time.
+const NO_SKIP_SCAN: &str = "/*!80013 , optimizer_switch = 'skip_scan=off' */";
+
 /// What one job works with.
 pub(super) struct Run<'a> {
     pub(super) server: &'a Server,
@@ -302,7 +305,7 @@ fn settings(job: &Job, locks_gaps: bool) -> String {
         _ => String::new(),
     };
     format!(
-        "SET SESSION lock_wait_timeout = {seconds}, innodb_lock_wait_timeout = {seconds} {NO_SNAPSHOT_ISOLATION};
+        "SET SESSION lock_wait_timeout = {seconds}, innodb_lock_wait_timeout = {seconds} {NO_SNAPSHOT_ISOLATION} {NO_SKIP_SCAN};
          SET SESSION TRANSACTION ISOLATION LEVEL {isolation}{mode}{dates}"
     )
 }
