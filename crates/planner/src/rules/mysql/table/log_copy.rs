@@ -8,10 +8,11 @@ use crate::rules::mysql::dialect::{Mysql, RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::schema;
 use crate::rules::mysql::table::copy::Copy;
-use crate::rules::mysql::table::{definition, one_copy, vector_index};
+use crate::rules::mysql::table::{definition, vector_index};
 use crate::rules::rule::on;
 use crate::rules::strategy::unknown_objects::KnownObjects;
 use crate::rules::strategy::{guard, shadow_column};
+use crate::script::Directive;
 use crate::wording::{Notice, Refused, hazard, notice};
 use lockstep_core::schema::Table;
 use lockstep_core::step::{Action, Phase};
@@ -19,6 +20,10 @@ use lockstep_sql::log_copy::{Task, can_read_key};
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::key::{Key, KeyKind};
 use lockstep_sql::mysql::text::quote;
+use lockstep_sql::token::tokens;
+
+/// A replica repeats a build of so many rows within about a second.
+const SMALL_ROWS_MAX: u64 = 100_000;
 
 /// The helper tables. One upgrade may copy a table twice, and keeps both old ones.
 struct Names {
@@ -39,6 +44,18 @@ impl Names {
 
 pub(super) fn suits(rule: &RuleContext<'_>, found: &TableInfo) -> bool {
     rule.catalog.mysql.copies_by_log && obstacle(rule, found).is_none()
+}
+
+pub(super) fn is_large(found: &TableInfo) -> bool {
+    found.rows.is_none_or(|rows| rows > SMALL_ROWS_MAX)
+}
+
+/// By the directive, or by `ALGORITHM [=] COPY`.
+pub(super) fn asks_for_copy(rule: &RuleContext<'_>) -> bool {
+    let mut words = tokens(rule.target.engine, &rule.statement.sql);
+    words.retain(|token| !token.is_symbol("="));
+    rule.statement.says(&Directive::Copy)
+        || words.windows(2).any(|pair| pair[0].is_word("algorithm") && pair[1].is_word("copy"))
 }
 
 /// Triggers and foreign keys would stay with the old table, and the log does not show what a key cascades. The driver cannot decode a
@@ -144,12 +161,8 @@ pub(super) fn plan(
 /// That build cannot be throttled, and a replica applies nothing else meanwhile. People who ask for a copy want to avoid such builds.
 fn deferred_indexes(rule: &RuleContext<'_>, copy: &TableInfo) -> Vec<String> {
     let server = rule.catalog.mysql;
-    let avoids_builds = server.has_log_readers || server.always_copies || one_copy::asks_for_copy(rule);
-    if !rule.catalog.can_defer_indexes
-        || avoids_builds
-        || !one_copy::is_large(copy)
-        || vector_index::of(copy).is_some()
-    {
+    let avoids_builds = server.has_log_readers || server.always_copies || asks_for_copy(rule);
+    if !rule.catalog.can_defer_indexes || avoids_builds || !is_large(copy) || vector_index::of(copy).is_some() {
         return Vec::new();
     }
     // AUTO_INCREMENT needs its index, and a computed value may depend on the session's settings.

@@ -11,9 +11,6 @@ use lockstep_sql::mysql::key::KeyKind;
 use lockstep_sql::mysql::table_option::OptionKind;
 use lockstep_sql::token::tokens;
 
-/// A replica repeats a build of so many rows within about a second.
-const SMALL_ROWS_MAX: u64 = 100_000;
-
 /// Which clauses go into a copy of the table.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Copying {
@@ -65,9 +62,9 @@ pub(super) fn plan(
 
     let before = rule.catalog.clone();
     let in_place = with(rule, Copying::Unavoidable)?;
-    let burdens_replicas = rule.catalog.mysql.has_log_readers && is_large(found);
+    let burdens_replicas = rule.catalog.mysql.has_log_readers && log_copy::is_large(found);
     let copying = match () {
-        () if asks_for_copy(rule) => Copying::All,
+        () if log_copy::asks_for_copy(rule) => Copying::All,
         () if in_place.has_backfill() || burdens_replicas || rule.catalog.mysql.always_copies => Copying::Heavy,
         () => return Ok(in_place),
     };
@@ -81,10 +78,6 @@ pub(super) fn plan(
     }))
 }
 
-pub(super) fn is_large(found: &TableInfo) -> bool {
-    found.rows.is_none_or(|rows| rows > SMALL_ROWS_MAX)
-}
-
 fn is_named_later(rule: &RuleContext<'_>, found: &TableInfo) -> bool {
     rule.later
         .iter()
@@ -93,12 +86,4 @@ fn is_named_later(rule: &RuleContext<'_>, found: &TableInfo) -> bool {
 
 fn waits_for_clients(drafts: &Drafts) -> bool {
     drafts.steps.iter().any(|draft| draft.step.phase == Phase::SwitchWrites)
-}
-
-/// By the directive, or by `ALGORITHM [=] COPY`.
-pub(super) fn asks_for_copy(rule: &RuleContext<'_>) -> bool {
-    let mut words = tokens(rule.target.engine, &rule.statement.sql);
-    words.retain(|token| !token.is_symbol("="));
-    rule.statement.says(&Directive::Copy)
-        || words.windows(2).any(|pair| pair[0].is_word("algorithm") && pair[1].is_word("copy"))
 }
