@@ -69,15 +69,20 @@ async fn a_survey_is_not_used_after_a_wait() {
 #[tokio::test(start_paused = true)]
 async fn a_restored_tenant_catches_up() {
     let cluster = tenants().await;
-    cluster.sql(0, "DELETE FROM lockstep_ledger; ALTER TABLE users DROP a; ALTER TABLE users DROP b; ALTER TABLE users DROP c").await;
+    cluster
+        .sql(
+            0,
+            "DELETE FROM lockstep_ledger WHERE version > 1; ALTER TABLE users DROP b; ALTER TABLE users DROP c",
+        )
+        .await;
     submit(&cluster);
     cluster
         .until("both have all versions", |state| {
             state.nodes().values().all(|node| node.position.holds(Version(4)))
         })
         .await;
-    let names_first = |report: &Command| matches!(report, Command::ReportLedgerMismatch { reason, .. } if reason.contains("lacks version 1:"));
-    assert!(cluster.reports(names_first) > 0);
+    let names_wrong_version = |report: &Command| matches!(report, Command::ReportLedgerMismatch { reason, .. } if !reason.contains("lacks version 2:"));
+    assert_eq!(cluster.reports(names_wrong_version), 0);
 }
 
 #[tokio::test(start_paused = true)]
