@@ -17,7 +17,7 @@ const FAR_BEYOND: u32 = 3;
 const ROWS_SHORT_MIN: f64 = 100.0;
 /// A short batch may take as long as so many commits. Finding its end, planning it and committing it cost a server as much as one to
 /// three hundred rows, so much shorter batches would take more CPU time from applications, not less.
-const COMMITS_A_SHORT_BATCH: u32 = 16;
+const COMMITS_A_SHORT_BATCH: u32 = 24;
 
 /// Follows a target time for each batch, within bounds.
 pub(crate) struct BatchSize {
@@ -194,8 +194,8 @@ mod tests {
     #[test]
     fn a_short_batch_spends_little_time_on_its_commit() {
         let mut size = BatchSize::new(100_000, TARGET);
-        // The short target, sixteen commits, half the usual target, one commit, the usual target.
-        for (commit, rows) in [(100, 200), (1_000, 1_600), (10_000, 5_000), (70_000, 7_000), (1_000_000, 10_000)] {
+        // The short target, 24 commits, half the usual target, one commit, the usual target.
+        for (commit, rows) in [(50, 200), (1_000, 2_400), (10_000, 5_000), (70_000, 7_000), (1_000_000, 10_000)] {
             for _ in 0..100 {
                 size.observe_commit(Duration::from_micros(commit));
             }

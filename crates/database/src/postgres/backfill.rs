@@ -2,10 +2,12 @@
 
 use super::analyze;
 use super::connect::meaning;
+use super::here::Here;
 use super::ledger;
 use super::pages;
 use super::pipeline;
-use super::transaction::{Again, Here, Run, Work};
+use super::schemas::shared_writes;
+use super::transaction::{Again, Run, Work};
 use crate::batches::{self, Around, Batch, Crew, End, Key, Seat, Shared, Table, Turn};
 use crate::error::Error;
 use crate::ledger::Reached;
@@ -172,13 +174,17 @@ pub(super) struct OneBatch<'a, 's> {
 impl<'s> Work for OneBatch<'_, 's> {
     type Output = Turn<'s>;
 
+    const BEGINS_ITSELF: bool = true;
+
     async fn run(&self, here: &Here<'_>) -> Result<Turn<'s>, Error> {
+        ledger::prepare_write(here).await?;
         let written = match &self.batch.until {
-            None => 0,
-            Some(until) => pipeline::both(commit_at_leisure(here), self.update(here, until)).await?.1,
+            None => here.begin("").await.map(|()| 0)?,
+            Some(until) => pipeline::both(here.begin(BATCH_SETTINGS), self.update(here, until)).await?.1,
         };
+        shared_writes::refuse(here).await?;
         let turn = self.batch.turn(written).await;
-        ledger::write(here, self.batch.state, &turn.reached).await?;
+        here.commit_behind(ledger::write(here, self.batch.state, &turn.reached)).await?;
         Ok(turn)
     }
 }
@@ -186,16 +192,19 @@ impl<'s> Work for OneBatch<'_, 's> {
 impl OneBatch<'_, '_> {
     async fn update(&self, here: &Here<'_>, until: &Key) -> Result<u64, Error> {
         let values: Vec<_> = bounds(until, self.after).collect();
-        let written = here.transaction.execute(self.update, &values).await;
+        let written = here.client.execute(self.update, &values).await;
         written.map_err(|error| here.meaning("writing the rows of a batch", &error))
     }
 }
 
 /// A crash of the server may take the newest batches back: each with its cursor, so they are done again. What ends the backfill is
 /// committed after them, and waits for the disk. Applications, whose commits wait for the same disk, have it to themselves meanwhile.
-async fn commit_at_leisure(here: &Here<'_>) -> Result<(), Error> {
-    let sql = "SET LOCAL synchronous_commit = off";
-    here.transaction.batch_execute(sql).await.map_err(|error| here.meaning(sql, &error))
+const BATCH_SETTINGS: &str = "SET LOCAL synchronous_commit = off; SET LOCAL lockstep.batch = on";
+
+/// The statement that writes a batch. It is sent with its `BEGIN`, and writes nothing if that has failed.
+pub(super) async fn update_within(run: &Run<'_>, backfill: &Backfill, bounds: &str) -> Result<Statement, Error> {
+    let rows = format!("{bounds} AND pg_catalog.current_setting('lockstep.batch', true) = 'on'");
+    statement(run, &backfill.statement(Some(&rows))).await
 }
 
 pub(super) fn bounds<'k>(until: &'k Key, after: &'k Key) -> impl Iterator<Item = &'k (dyn ToSql + Sync)> {
@@ -250,7 +259,7 @@ async fn within(run: &Run<'_>, backfill: &Backfill, types: &[String], is_beyond:
     Ok(Within {
         end: statement(run, &end).await?,
         count: statement(run, &format!("SELECT count(*) FROM {table} WHERE {}", bounds(0))).await?,
-        update: statement(run, &backfill.statement(Some(&bounds(0)))).await?,
+        update: update_within(run, backfill, &bounds(0)).await?,
     })
 }
 

@@ -174,27 +174,22 @@ impl Server {
     /// A connection for Lockstep's own queries, which run all the time. Nothing that others made in the application's schemas can take the place
     /// of a function or an operator in them.
     pub(super) async fn connect_for_own(&self) -> Result<Client, Error> {
-        let client = self.connect().await?;
-        let sql = &format!("SET search_path = {OWN_SCHEMAS}; SET jit = off");
-        client.batch_execute(sql).await.map_err(|error| meaning(&self.place, sql, &error))?;
-        Ok(client)
+        self.connect_with(&format!("{SETTINGS}; SET search_path = {OWN_SCHEMAS}; SET jit = off")).await
     }
 
     /// A connection for steps and what else people wrote, with an agent's settings.
     pub(super) async fn connect(&self) -> Result<Client, Error> {
-        let client = self.connect_plain().await?;
-        let settings = format!("{SETTINGS}; {}", self.set_search_path());
-        client.batch_execute(&settings).await.map_err(|error| meaning(&self.place, "SET", &error))?;
-        Ok(client)
+        self.connect_with(&format!("{SETTINGS}; {}", self.set_search_path())).await
     }
 
     /// A connection that finds tables where an agent does, and else is as the server gives it.
     pub(crate) async fn connect_confined(&self) -> Result<Client, Error> {
+        self.connect_with(&self.set_search_path()).await
+    }
+
+    async fn connect_with(&self, settings: &str) -> Result<Client, Error> {
         let client = self.connect_plain().await?;
-        client
-            .batch_execute(&self.set_search_path())
-            .await
-            .map_err(|error| meaning(&self.place, "SET", &error))?;
+        client.batch_execute(settings).await.map_err(|error| meaning(&self.place, "SET", &error))?;
         Ok(client)
     }
 

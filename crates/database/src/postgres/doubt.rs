@@ -1,6 +1,6 @@
 //! Statements of which an earlier attempt may have done the work already: recognised by what the server says.
 
-use super::transaction::Here;
+use super::here::Here;
 use crate::error::Error;
 use crate::statement;
 use lockstep_core::Engine;
@@ -41,13 +41,13 @@ pub(super) fn rest_of_detach(sql: &str, error: &tokio_postgres::Error) -> Option
 /// Runs a statement inside a transaction; one whose effect is there already counts as done.
 pub(super) async fn run_in_transaction(here: &Here<'_>, sql: &str) -> Result<u64, Error> {
     let own = |sql: &'static str| async move {
-        here.transaction.batch_execute(sql).await.map_err(|error| here.meaning(sql, &error))
+        here.client.batch_execute(sql).await.map_err(|error| here.meaning(sql, &error))
     };
     if is_in_catalog(here, sql).await? {
         return Ok(0);
     }
     own("SAVEPOINT lockstep").await?;
-    match here.transaction.execute(sql, &[]).await {
+    match here.client.execute(sql, &[]).await {
         Ok(rows) => own("RELEASE SAVEPOINT lockstep").await.map(|()| rows),
         Err(error) if is_done(sql, &error) => {
             tracing::info!(
@@ -71,7 +71,7 @@ async fn is_in_catalog(here: &Here<'_>, statement: &str) -> Result<bool, Error> 
     } else {
         return Ok(false);
     };
-    let found = here.transaction.query_opt(sql, &[&name, &table]).await;
+    let found = here.client.query_opt(sql, &[&name, &table]).await;
     Ok(found.map_err(|error| here.meaning(sql, &error))?.is_some())
 }
 

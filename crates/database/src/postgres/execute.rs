@@ -2,11 +2,12 @@
 
 use super::connect::Server;
 use super::doubt;
+use super::here::Here;
 use super::lock_mode::LockMode;
 use super::logical::publisher::{Publisher, send_assertions};
 use super::schemas::shared_writes;
-use super::transaction::{Here, Run, Work};
-use super::{analyze, backfill, commits, one_by_one, preflight, substeps};
+use super::transaction::{Run, Work};
+use super::{analyze, backfill, commits, ledger, one_by_one, preflight, substeps};
 use crate::control::Control;
 use crate::decision::{self, Decision};
 use crate::error::Error;
@@ -74,6 +75,8 @@ struct OneTransaction<'a> {
 impl Work for OneTransaction<'_> {
     type Output = u64;
 
+    const BEGINS_ITSELF: bool = true;
+
     fn is_of_the_ledger_only(&self) -> bool {
         self.statements.is_empty()
     }
@@ -95,7 +98,7 @@ impl Work for OneTransaction<'_> {
         let published = self.publisher.map(|publisher| publisher.around(self.statements, in_doubt));
         let statements = published.as_deref().unwrap_or(self.statements);
         if decision == Decision::Run && only_define(self.statements) && !self.may_write_shared(here) {
-            return here.finish_with(statements).await;
+            return ledger::finish_with(here, statements).await;
         }
         let rows = run_all(here, statements, in_doubt).await?;
         here.finish(rows).await?;
@@ -121,7 +124,7 @@ pub(super) async fn run_all(here: &Here<'_>, statements: &[String], in_doubt: bo
         rows += if in_doubt {
             doubt::run_in_transaction(here, statement).await?
         } else {
-            here.transaction.execute(statement, &[]).await.map_err(|error| here.meaning(statement, &error))?
+            here.client.execute(statement, &[]).await.map_err(|error| here.meaning(statement, &error))?
         };
     }
     Ok(rows)

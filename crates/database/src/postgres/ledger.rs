@@ -1,20 +1,18 @@
 //! The ledger's tables, and every statement that touches them.
 
 use super::connect::{Server, meaning};
+use super::here::Here;
 use super::pipeline;
-use super::transaction::Here;
 use crate::decision::Found;
 use crate::error::Error;
 use crate::job::{Job, Kind};
 use crate::ledger::{FORMAT, Ledger, Owner, Reached, Row, State, require_readable};
 use crate::ledger_update::OpenLedger;
 use crate::statement::{literal, quote};
-use futures_util::TryFutureExt as _;
-use lockstep_core::step::Action;
 use lockstep_core::{Fence, NodeId, Version};
-use tokio::sync::OnceCell;
+use tokio_postgres::GenericClient;
+use tokio_postgres::error::SqlState;
 use tokio_postgres::types::{ToSql, Type};
-use tokio_postgres::{GenericClient, Statement};
 
 /// What an operator runs to remove a ledger.
 pub(super) const REMEDY: &str = "DROP SCHEMA lockstep CASCADE";
@@ -265,38 +263,48 @@ impl OpenLedger for &Here<'_> {
     }
 }
 
-/// What [`crate::decision::decide`] needs to know. Locks the job's version until the transaction ends.
+/// What [`crate::decision::decide`] needs to know. Opens the transaction if necessary, and locks the job's version until the transaction ends.
 pub(super) async fn found(here: &Here<'_>) -> Result<Found, Error> {
-    let (sql, Here { server, transaction, job, .. }) = (format!("SELECT {}", lock(here.server)), here);
-    let version: [(&(dyn ToSql + Sync), Type); 1] = [(&signed(job.version.0), Type::INT8)];
-    let locked = transaction.execute_typed(&sql, &version).map_err(|error| here.meaning(&sql, &error));
-    let (_, rows) = pipeline::both(locked, rows_of(server, *transaction, &[job.base, job.version])).await?;
+    let Here { server, client, job, .. } = here;
+    let sql = format!("SELECT {}", lock(server, &job.version.0.to_string()));
+    let ((), rows) = pipeline::both(here.begin(&sql), rows_of(server, *client, &[job.base, job.version])).await?;
     let of = |version| rows.iter().find(|row| row.version == version).cloned();
     Ok(Found { base: of(job.base), row: of(job.version) })
 }
 
-/// Locks version `$1`, which may have no row yet. The first key is `lock` in ASCII, or the id of a tenant's schema.
-fn lock(server: &Server) -> String {
+/// Locks a version, given as SQL, which may have no row yet. The first key is `lock` in ASCII, or the id of a tenant's schema.
+fn lock(server: &Server, version: &str) -> String {
     let id = |schema: &String| format!("{}::pg_catalog.regnamespace::integer", literal(&quote(schema)));
     let key = server.tenant.as_ref().map_or_else(|| "1819239275".to_owned(), id);
-    format!("pg_catalog.pg_advisory_xact_lock({key}, $1::bigint::integer)")
+    format!("pg_catalog.pg_advisory_xact_lock({key}, {version}::bigint::integer)")
 }
 
-/// The statement of every batch, prepared once a connection.
-#[derive(Default)]
-pub(super) struct Prepared(OnceCell<Statement>);
-
-/// Writes nothing under a lower fence than the row has.
+/// Under a lower fence than the row has, it writes NULL and so fails. That also stops the statements that were sent behind it.
 fn write_statement(server: &Server) -> String {
     format!(
         "INSERT INTO {prefix}ledger AS ledger
             SELECT $1::bigint, $2::text, $3::text, $4::text, $5::text, $6::bigint, $7::text, $8::bigint, $9::bigint, $10::bigint, now()
             FROM {lock}
-        ON CONFLICT (version) DO UPDATE SET state = excluded.state, kind = excluded.kind, fence = excluded.fence,
+        ON CONFLICT (version) DO UPDATE SET state = excluded.state, kind = excluded.kind,
+            fence = CASE WHEN ledger.fence <= excluded.fence THEN excluded.fence END,
             cursor = excluded.cursor, rows_done = excluded.rows_done, rows_written = excluded.rows_written,
-            batches = excluded.batches, updated_at = excluded.updated_at
-        WHERE ledger.fence <= excluded.fence", prefix = prefix(server), lock = lock(server)
+            batches = excluded.batches, updated_at = excluded.updated_at", prefix = prefix(server), lock = lock(server, "$1")
     )
+}
+
+const WRITING: &str = "writing the ledger";
+
+/// For a connection that will [`write()`] often.
+pub(super) async fn prepare_write(here: &Here<'_>) -> Result<(), Error> {
+    let prepared = here.queries.prepare(here.client, &write_statement(here.server), &[]).await;
+    prepared.map_err(|error| here.meaning(WRITING, &error))
+}
+
+/// Ends a job that writes no rows. Its ledger row, its statements and the commit take one round trip.
+pub(super) async fn finish_with(here: &Here<'_>, statements: &[String]) -> Result<u64, Error> {
+    let no_rows = Reached::default();
+    let row = write(here, here.job.kind.done(), &no_rows);
+    Ok(here.commit_behind(pipeline::both(row, here.run_together(statements))).await?.1)
 }
 
 /// Writes the job's row; refuses when a newer decision has written it. Locks the job's version until the transaction ends.
@@ -316,19 +324,14 @@ pub(super) async fn write(here: &Here<'_>, state: State, reached: &Reached) -> R
         (&numbers[2], Type::INT8),
         (&numbers[3], Type::INT8),
     ];
-    let failed = |error| here.meaning("writing the ledger", &error);
-    let written = if matches!(job.action, Action::Backfill(_)) {
-        let prepare = async || here.transaction.prepare(&write_statement(here.server)).await;
-        let write = here.prepared.0.get_or_try_init(prepare).await.map_err(failed)?;
-        here.transaction.execute(write, &values.map(|(value, _)| value)).await
-    } else {
-        here.transaction.execute_typed(&write_statement(here.server), &values).await
-    };
-    if written.map_err(failed)? > 0 {
+    let Err(error) = here.queries.query(here.client, &write_statement(here.server), &values).await else {
         return Ok(());
+    };
+    if error.code() != Some(&SqlState::NOT_NULL_VIOLATION) {
+        return Err(here.meaning(WRITING, &error));
     }
-    let stored =
-        one_row(here.server, here.transaction, job.version).await?.map(|row| row.fence).unwrap_or_default();
+    here.client.batch_execute("ROLLBACK").await.map_err(|error| here.meaning(WRITING, &error))?;
+    let stored = one_row(here.server, here.client, job.version).await?.map(|row| row.fence).unwrap_or_default();
     Err(Error::Fenced { database: here.server.place.clone(), stored, offered: job.fence })
 }
 

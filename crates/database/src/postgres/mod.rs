@@ -17,6 +17,7 @@ mod doubt;
 mod execute;
 mod facts;
 mod health;
+mod here;
 mod index_name;
 mod introspect;
 mod ledger;

@@ -3,7 +3,7 @@
 //! A row that is written moves, and may come to lie on a page that was gone through before. So rows must show whether they still need
 //! it, and the table is gone through again until none does.
 
-use super::backfill::{OneBatch, bounds, estimate, number, row, statement, unusable};
+use super::backfill::{OneBatch, bounds, estimate, number, row, statement, unusable, update_within};
 use super::connect::meaning;
 use super::transaction::{Again, Run};
 use crate::batches::{self, Around, Batch, Crew, End, Key, Seat, Shared, Table, Turn};
@@ -76,7 +76,7 @@ impl<'r, 'a> Pages<'r, 'a> {
         };
         let within = "ctid <= $1::text::tid AND ctid > $2::text::tid";
         let count = statement(run, &format!("SELECT count(*) FROM {table} WHERE {within}")).await?;
-        let update = statement(run, &backfill.statement(Some(within))).await?;
+        let update = update_within(run, backfill, within).await?;
         let left_over = statement(run, &format!("SELECT count(*) FROM {table} WHERE {needs}")).await?;
         Ok(Self { run, backfill, rows_a_page, count, update, left_over })
     }

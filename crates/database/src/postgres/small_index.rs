@@ -3,8 +3,9 @@
 //!
 //! It never waits for its lock, and holds it for the lock timeout at most. If it fails, the index is built concurrently.
 
-use super::doubt;
-use super::transaction::{Here, Run, Work};
+use super::here::Here;
+use super::transaction::{Run, Work};
+use super::{doubt, ledger};
 use crate::decision::Decision;
 use crate::error::Error;
 use crate::ledger_update::OpenLedger as _;
@@ -41,12 +42,12 @@ impl Work for Build<'_> {
         if !is_tiny(here, self.table).await? || here.decide().await? != Decision::Run {
             return Ok(false);
         }
-        here.finish_with(&statements(here, self.sql, self.table)).await.map(|_| true)
+        ledger::finish_with(here, &statements(here, self.sql, self.table)).await.map(|_| true)
     }
 }
 
 pub(super) async fn is_tiny(here: &Here<'_>, table: &str) -> Result<bool, Error> {
-    let found = here.transaction.query_typed_opt(IS_TINY, &[(&table, Type::TEXT)]).await;
+    let found = here.client.query_typed_opt(IS_TINY, &[(&table, Type::TEXT)]).await;
     Ok(found.map_err(|error| here.meaning(IS_TINY, &error))?.is_some())
 }
 

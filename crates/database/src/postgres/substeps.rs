@@ -2,11 +2,12 @@
 //! nothing, and a revert skips the substeps that have not begun.
 
 use super::execute::{only_define, run_all};
+use super::here::Here;
 use super::lock_mode::LockMode;
 use super::logical::publisher::Publisher;
 use super::one_by_one::{self, Note};
 use super::schemas::shared_writes;
-use super::transaction::{Here, Run, Work};
+use super::transaction::{Run, Work};
 use super::{analyze, commits, doubt, index_name, ledger, lookout, pipeline, small_index};
 use crate::decision::Decision;
 use crate::error::Error;
@@ -149,21 +150,23 @@ enum Stop {
 impl Work for Chain<'_> {
     type Output = Stop;
 
+    const BEGINS_ITSELF: bool = true;
+
     fn may_write_shared(&self, _here: &Here<'_>) -> bool {
         false
     }
 
-    async fn run(&self, mut here: &Here<'_>) -> Result<Stop, Error> {
+    async fn run(&self, here: &Here<'_>) -> Result<Stop, Error> {
         let Some(mut position) = Position::read(here).await? else { return Ok(Stop::Done) };
         while position.done < self.substeps.len() {
             if let Some(stop) = self.try_substep(here, position).await? {
                 let discard_note = "ROLLBACK; BEGIN";
-                let discarded = here.transaction.batch_execute(discard_note).await;
+                let discarded = here.client.batch_execute(discard_note).await;
                 return discarded.map(|()| stop).map_err(|error| here.meaning(discard_note, &error));
             }
             position = Position::after(position.done + 1);
         }
-        here.finish(0).await.map(|()| Stop::Done)
+        ledger::finish_with(here, &[]).await.map(|_| Stop::Done)
     }
 }
 
@@ -190,7 +193,7 @@ impl Chain<'_> {
 
         let is_in_use = async {
             Ok(!here.server.free_tables.include(targets)
-                && lookout::is_any_held(&here.server.place, here.transaction.client(), targets).await?)
+                && lookout::is_any_held(&here.server.place, here.client, targets).await?)
         };
         if pipeline::both(is_in_use, note).await?.0 && self.waited_for != Some(at) {
             return Ok(Some(Stop::TableInUse { at }));

@@ -1,7 +1,7 @@
 //! Transactions with short lock timeouts that are tried again, and statements that can be cancelled.
 
-use super::connect::{Reusable, Server, SessionState, commit_meaning, meaning, unanswered};
-use super::ledger;
+use super::connect::{Reusable, Server, SessionState, meaning};
+use super::here::Here;
 use super::lock_mode::LockMode;
 use super::lookout::{self, TableHolders};
 use super::pipeline;
@@ -12,7 +12,7 @@ use crate::control::Control;
 use crate::error::Error;
 use crate::holders;
 use crate::job::Job;
-use crate::ledger_update::{LedgerUpdate, OpenLedger as _};
+use crate::ledger_update::LedgerUpdate;
 use crate::retry::{Attempts, milliseconds};
 use futures_util::TryFutureExt as _;
 use lockstep_core::Engine;
@@ -22,11 +22,10 @@ use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_sql::guard::Form;
 use std::pin::{Pin, pin};
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::watch;
 use tokio_postgres::error::SqlState;
-use tokio_postgres::{CancelToken, Client, Transaction};
+use tokio_postgres::{CancelToken, Client};
 use tokio_util::sync::CancellationToken;
 
 /// A cancellation that comes between two statements has no effect, so it is repeated at this rhythm until the work ends.
@@ -44,7 +43,6 @@ pub(super) struct Run<'a> {
     pub(super) attempts: Attempts<'a>,
     pub(super) progress: &'a watch::Sender<Progress>,
     control: &'a Control,
-    prepared: ledger::Prepared,
     watchdog: Watchdog,
 }
 
@@ -64,52 +62,14 @@ impl<'a> Again<'a> {
     }
 }
 
-/// A transaction in which work is done.
-pub(super) struct Here<'a> {
-    pub(super) server: &'a Server,
-    pub(super) transaction: &'a Transaction<'a>,
-    pub(super) prepared: &'a ledger::Prepared,
-    pub(super) job: &'a Job,
-    /// True when nothing is left to commit.
-    is_finished: AtomicBool,
-}
-
-impl Here<'_> {
-    pub(super) fn meaning(&self, statement: &str, error: &tokio_postgres::Error) -> Error {
-        meaning(&self.server.place, statement, error)
-    }
-
-    /// Sends all statements before the first is answered. Returns the number of written rows.
-    pub(super) async fn run_together(&self, statements: &[String]) -> Result<u64, Error> {
-        // The extended protocol takes one statement: the server refuses a second one, wherever it hides.
-        let answers = Vec::from_iter(
-            statements
-                .iter()
-                .map(|sql| self.transaction.execute_typed(sql, &[]).map_err(|error| self.meaning(sql, &error))),
-        );
-        Ok(pipeline::all(answers).await?.iter().sum())
-    }
-
-    /// As [`Here::run_together`], with the commit: a slow network, or an agent that hangs, holds no lock.
-    pub(super) async fn run_and_commit(&self, statements: &[String]) -> Result<u64, Error> {
-        self.run_together(&[statements, &["COMMIT AND CHAIN".to_owned()]].concat()).await.map_err(unanswered)
-    }
-
-    /// Ends a job that writes no rows: its ledger row, its statements and the commit take one round trip. Only after `decide` in the
-    /// same transaction, which has checked the fence under the version's lock.
-    pub(super) async fn finish_with(mut self: &Self, statements: &[String]) -> Result<u64, Error> {
-        let commit = self.run_and_commit(statements);
-        let ((), rows) = pipeline::both(self.finish(0), commit).await.map_err(unanswered)?;
-        self.is_finished.store(true, Ordering::Relaxed);
-        Ok(rows)
-    }
-}
-
 /// Work that one transaction does. It may be done several times, and counts once.
 #[async_trait::async_trait]
 pub(super) trait Work: Sync {
     /// What it gives.
     type Output: Send;
+
+    /// True when its first round trip calls [`Here::begin`], as `decide` does.
+    const BEGINS_ITSELF: bool = false;
 
     /// True when no application can wait for it.
     fn is_of_the_ledger_only(&self) -> bool {
@@ -174,8 +134,7 @@ impl<'a> Run<'a> {
             set.map_err(|error| meaning(&server.place, "SET", &error))?;
         }
         let attempts = Attempts::new(&job.patience, control, progress);
-        let prepared = ledger::Prepared::default();
-        Ok(Self { server, client, session, job, attempts, progress, control, prepared, watchdog })
+        Ok(Self { server, client, session, job, attempts, progress, control, watchdog })
     }
 
     /// Leaves its connection to the next step.
@@ -205,7 +164,8 @@ impl<'a> Run<'a> {
     pub(super) async fn try_write<W: Work>(&mut self, work: &W) -> Result<W::Output, Error> {
         self.attempts.begin();
         let stop = self.stop();
-        cancellable(stop, attempt(&mut self.client, self.server, self.job, &self.prepared, work)).await
+        cancellable(stop, attempt(Here::new(self.server, &self.client, &self.session.queries, self.job), work))
+            .await
     }
 
     /// Work outside of a transaction; cancelled on request. It may wait long for others, who are shown.
@@ -289,24 +249,17 @@ pub(super) async fn set_lock_timeout(client: &Client, place: &str, timeout: Dura
     client.batch_execute(&set).await.map_err(|error| meaning(place, &set, &error))
 }
 
-async fn attempt<W: Work>(
-    client: &mut Client,
-    server: &Server,
-    job: &Job,
-    prepared: &ledger::Prepared,
-    work: &W,
-) -> Result<W::Output, Error> {
-    let place = &server.place;
-    let transaction = client.transaction().await.map_err(|error| meaning(place, "BEGIN", &error))?;
-    let here = Here { server, transaction: &transaction, prepared, job, is_finished: AtomicBool::new(false) };
+async fn attempt<W: Work>(here: Here<'_>, work: &W) -> Result<W::Output, Error> {
+    if !W::BEGINS_ITSELF {
+        here.begin("").await?;
+    }
     let output = work.run(&here).await?;
-    if here.is_finished.load(Ordering::Relaxed) {
-        return Ok(output);
+    if here.is_open() {
+        if work.may_write_shared(&here) {
+            shared_writes::refuse(&here).await?;
+        }
+        here.commit().await?;
     }
-    if work.may_write_shared(&here) {
-        shared_writes::refuse(&here).await?;
-    }
-    transaction.commit().await.map_err(|error| commit_meaning(place, &job.step_name, &error))?;
     Ok(output)
 }
 

@@ -3,10 +3,13 @@
 use super::stand;
 use crate::conformance::backfill::touch;
 use crate::conformance::{Running, forward, one_integer};
-use lockstep_core::Version;
 use lockstep_core::step::{Action, Backfill, RowWrite};
+use lockstep_core::{Fence, Version};
+use lockstep_database::Error;
 use lockstep_rehearsal::local_postgres::{LocalPostgres, Settings};
 use std::os::unix::fs::PermissionsExt as _;
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
 
 /// Autovacuum would come a minute later, and clients use the values at once.
 #[tokio::test]
@@ -101,4 +104,54 @@ async fn a_crash_of_the_server_takes_a_batch_back_together_with_its_cursor() {
     let (plain, database) = (stand.plain().await, stand.claimed().await);
     assert_eq!(database.ledger().await.unwrap().head, Version(1));
     assert_eq!(one_integer(&plain, "SELECT count(*) FROM users WHERE touched <> 1").await, 0);
+}
+
+const TOUCHED: &str = "SELECT sum(touched) FROM users";
+
+#[tokio::test]
+async fn a_batch_under_an_outdated_fence_is_not_committed() {
+    let stand = stand().await;
+    let (plain, database) = (stand.users(3_000).await, stand.claimed().await);
+    let mut running = Running::start(&database, &forward(1, Action::Backfill(touch(10))));
+    running.hold_once(|progress| progress.batches > 0).await;
+    let before = one_integer(&plain, TOUCHED).await;
+    stand.agent().await.batch("UPDATE lockstep.ledger SET fence = 11").await.unwrap();
+
+    running.hold.send_replace(false);
+    let error = running.result.await.unwrap().unwrap_err();
+    assert!(matches!(error, Error::Fenced { stored: Fence(11), .. }), "{error}");
+    assert_eq!(one_integer(&plain, TOUCHED).await, before);
+}
+
+/// Forwards to a server, and makes the `BEGIN` of each batch fail, as a late cancellation can.
+async fn spoil_begins(listener: TcpListener, port: u16) {
+    const BEGIN: &[u8] = b"BEGIN; SET LOCAL";
+    while let Ok((client, _)) = listener.accept().await {
+        let (mut from_client, mut to_client) = client.into_split();
+        let (mut from_server, mut to_server) = TcpStream::connect(("127.0.0.1", port)).await.unwrap().into_split();
+        tokio::spawn(async move { tokio::io::copy(&mut from_server, &mut to_client).await });
+        tokio::spawn(async move {
+            let mut buffer = [0; 8_192];
+            while let Ok(length @ 1..) = from_client.read(&mut buffer).await {
+                if let Some(at) = buffer[..length].windows(BEGIN.len()).position(|bytes| bytes == BEGIN) {
+                    buffer[at] = b'X';
+                }
+                to_server.write_all(&buffer[..length]).await.unwrap();
+            }
+        });
+    }
+}
+
+#[tokio::test]
+async fn a_batch_whose_transaction_has_not_begun_writes_nothing() {
+    let mut stand = stand().await;
+    let (plain, listener) = (stand.users(100).await, TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let port = stand.database().place().split([':', '/']).nth(1).unwrap().to_owned();
+    stand.dsn = stand.dsn.replace(&port, &listener.local_addr().unwrap().port().to_string());
+    tokio::spawn(spoil_begins(listener, port.parse().unwrap()));
+
+    let running = Running::start(&stand.claimed().await, &forward(1, Action::Backfill(touch(10))));
+    let error = running.result.await.unwrap().unwrap_err();
+    assert!(error.to_string().contains("XEGIN"), "{error}");
+    assert_eq!(one_integer(&plain, TOUCHED).await, 0);
 }

@@ -3,7 +3,7 @@
 
 use crate::error::Error;
 use crate::postgres::commits::is_planned_loop;
-use crate::postgres::transaction::Here;
+use crate::postgres::here::Here;
 use crate::statement::begins;
 use lockstep_core::Engine;
 use lockstep_sql::token::tokens;
@@ -33,7 +33,7 @@ pub(in crate::postgres) fn are_possible(here: &Here<'_>, sql: &str) -> bool {
 /// Fails if the open transaction of a tenant's step has written outside the tenant's schema.
 pub(in crate::postgres) async fn refuse(here: &Here<'_>) -> Result<(), Error> {
     let Some(renaming) = super::renaming(here.server, here.job.part.as_ref()) else { return Ok(()) };
-    let found = here.transaction.query_typed_opt(WRITTEN_ELSEWHERE, &[(&renaming.tenant, Type::NAME)]).await;
+    let found = here.client.query_typed_opt(WRITTEN_ELSEWHERE, &[(&renaming.tenant, Type::NAME)]).await;
     let Some(row) = found.map_err(|error| here.meaning("looking for shared writes", &error))? else {
         return Ok(());
     };
