@@ -11,7 +11,7 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{OwnedSemaphorePermit, watch};
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout_at};
 use tonic::Status;
 
 /// What tonic streams to a client.
@@ -43,6 +43,8 @@ pub(super) struct Watch<View, Take, Show> {
     /// Compared without the revision: what did not move is not sent again.
     last: Option<View>,
     not_before: Instant,
+    /// True when no step was in flight at the last look.
+    was_idle: bool,
     is_over: bool,
     take: Take,
     show: Show,
@@ -75,6 +77,7 @@ where
             after,
             last: None,
             not_before: Instant::now(),
+            was_idle: true,
             is_over: false,
             take,
             show,
@@ -100,6 +103,15 @@ where
         is_newer && self.last.as_ref() != Some(&look.view)
     }
 
+    /// Waits until the next look is due, or the last step in flight has ended: that is what most callers wait for.
+    async fn await_turn(&mut self) {
+        while Instant::now() < self.not_before && (self.was_idle || !is_idle(&self.context)) {
+            if !matches!(timeout_at(self.not_before, self.applied.changed()).await, Ok(Ok(()))) {
+                break;
+            }
+        }
+    }
+
     /// Waits for something that was not sent yet.
     async fn find(&mut self) -> Result<Look<View>, Status> {
         loop {
@@ -111,9 +123,10 @@ where
                 changed = self.applied.changed() => changed.map_err(|_| status::stopping())?,
                 changed = progress => changed.map_err(|_| status::stopping())?,
             }
-            sleep_until(self.not_before).await;
+            self.await_turn().await;
             self.applied.mark_unchanged();
             self.soft.mark_unchanged();
+            self.was_idle = is_idle(&self.context);
             let look = (self.take)(&self.context)?;
             self.not_before = Instant::now() + pause(look.as_ref().map_or(0, |look| look.parts));
             if let Some(look) = look.filter(|look| self.is_news(look)) {
@@ -124,13 +137,13 @@ where
     }
 }
 
+fn is_idle(context: &Context) -> bool {
+    context.consensus.with_state(|state| state.flights().next().is_none())
+}
+
 /// Small views are sent as they move; one that names thousands of blockers, every second or two.
 fn pause(parts: usize) -> Duration {
     const PARTS_SMALL: usize = 50;
     const PAUSE_MAX_MS: u64 = 2_000;
-    if parts <= PARTS_SMALL {
-        Duration::ZERO
-    } else {
-        Duration::from_millis((parts as u64 / 10).min(PAUSE_MAX_MS))
-    }
+    if parts <= PARTS_SMALL { Duration::ZERO } else { Duration::from_millis((parts as u64 / 3).min(PAUSE_MAX_MS)) }
 }
