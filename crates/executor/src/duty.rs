@@ -16,7 +16,7 @@ use crate::ledger_view::LedgerView;
 use lockstep_core::in_flight::Stage;
 use lockstep_core::node::Node;
 use lockstep_core::version::Entry;
-use lockstep_core::{NodeId, Position, State, Step, Version};
+use lockstep_core::{NodeId, Position, State, Version};
 use lockstep_database::job::{Job, Kind};
 
 /// What a node works on. Each lane has one duty at a time, and lanes do not wait for each other.
@@ -47,8 +47,6 @@ pub enum Duty {
     Preflight {
         /// The version in flight.
         version: Version,
-        /// Its step.
-        step: Step,
     },
     /// Execute the step in flight: it is confirmed.
     Execute(Job),

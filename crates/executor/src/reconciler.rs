@@ -101,7 +101,8 @@ impl Reconciler {
 
 /// Starts a lane for each step that comes into flight, until the node's own lane has ended and the others have followed.
 async fn run_lanes(parts: &Arc<Reconciler>, shared: &Arc<Shared>, shutdown: &CancellationToken) {
-    let start = |lane| Running::new(Arc::clone(parts), Arc::clone(shared), lane, shutdown.clone()).run().boxed();
+    let start =
+        |lane| Box::new(Running::new(Arc::clone(parts), Arc::clone(shared), lane, shutdown.clone())).run().boxed();
     let (mut applied, mut started) = (parts.source.applied(), BTreeSet::new());
     let mut lanes = vec![start(Lane::Node)];
     parts.sink.progress(Vec::new());

@@ -12,11 +12,16 @@ use tokio::sync::Semaphore;
 pub struct Slots {
     databases_max: usize,
     queues: Mutex<BTreeMap<Queue, Arc<Semaphore>>>,
+    /// For surveys without a slot.
+    pub(crate) surveys: Semaphore,
     /// For some versions, the expected schema for which a node has found that their plan is not outdated.
     current_plans: Mutex<BTreeMap<Version, Fingerprint>>,
     /// Tenants have the same schema, and share one copy of it.
     pub(crate) tenants_definitions: OnceLock<Arc<Mutex<Definitions>>>,
 }
+
+/// Enough to fill the next batches. Each waiting survey holds a copy of its step, and delays those that come before an execution.
+const SURVEYS_MAX: usize = 128;
 
 /// Entries of [`Slots::current_plans`].
 const PLANS_MAX: usize = 100;
@@ -41,6 +46,7 @@ impl Slots {
         Self {
             databases_max,
             queues: Mutex::default(),
+            surveys: Semaphore::new(SURVEYS_MAX),
             current_plans: Mutex::default(),
             tenants_definitions: OnceLock::new(),
         }

@@ -29,7 +29,7 @@ impl Place<'_> {
         }
         match &flight.stage {
             Stage::Preparing { .. } if self.has_drift(entry) || state.contender(flight).is_some() => Duty::Idle,
-            Stage::Preparing { .. } => Duty::Preflight { version, step: state.step_of(flight).clone() },
+            Stage::Preparing { .. } => Duty::Preflight { version },
             Stage::Executing { confirm, executed, .. } => {
                 let awaiting = state.trial(version).filter(|trial| trial.awaits(self.node, executed));
                 match awaiting.filter(|trial| trial.is_soaking(executed)) {

@@ -29,7 +29,7 @@ impl Monitor {
         loop {
             applied.borrow_and_update();
             let version = self.newest();
-            let is_reachable = self.look_at_health(kept).await;
+            let is_reachable = Box::pin(self.look_at_health(kept)).await;
             let settings = &self.parts.settings;
             let pause = async {
                 if version.is_none() && self.shared.doing.borrow().is_empty() {
@@ -110,7 +110,7 @@ impl Monitor {
                 let _ = self.shared.probing.subscribe().wait_for(|lanes| *lanes > 0).await;
             }
             let begun = Instant::now();
-            self.probe_once(kept, probing).await;
+            Box::pin(self.probe_once(kept, probing)).await;
             tokio::time::sleep_until(begun + probing.interval).await;
         }
     }

@@ -14,13 +14,12 @@ use lockstep_database::Error;
 use std::sync::Arc;
 
 impl Running {
-    pub(super) async fn preflight(&mut self, duty: &Duty, version: Version, step: &Step) -> Next {
+    pub(super) async fn preflight(&mut self, duty: &Duty, version: Version) -> Next {
         if let Some(next) = self.await_standbys(version).await {
             return next;
         }
         self.show(Activity::Preflight, Some(version));
-        let Some(mut obstacles) = self.obstacles(duty, step).await else { return Next::AtOnce };
-        obstacles.extend(self.host_obstacle(step).or_else(|| self.late_tenant_obstacle(version)));
+        let Some(mut obstacles) = self.obstacles_to(duty, version).await else { return Next::AtOnce };
         match self.schema_obstacle(duty, version).await {
             Ok(found) => obstacles.extend(found),
             Err(next) => return next,
@@ -28,14 +27,22 @@ impl Running {
         self.conclude(duty, version, obstacles).await
     }
 
+    /// Those of the database, of its host and of late tenants.
+    async fn obstacles_to(&mut self, duty: &Duty, version: Version) -> Option<Vec<Obstacle>> {
+        let step = self.step(version)?;
+        let mut obstacles = self.obstacles(duty, &step).await?;
+        obstacles.extend(self.host_obstacle(&step).or_else(|| self.late_tenant_obstacle(version)));
+        Some(obstacles)
+    }
+
     /// Answers from an [early preflight](super::early_preflight), if the duty has one.
     pub(super) async fn preflight_without_visit(&mut self, duty: &Duty) -> Option<Next> {
-        let &Duty::Preflight { version, ref step } = duty else { return None };
+        let &Duty::Preflight { version } = duty else { return None };
         if !self.take_early_preflight(version) || self.switches_to_backfill(version) {
             return None;
         }
         self.show(Activity::Preflight, Some(version));
-        let obstacle = self.host_obstacle(step).or_else(|| self.own_index_in_the_way(version));
+        let obstacle = self.host_obstacle(&self.step(version)?).or_else(|| self.own_index_in_the_way(version));
         Some(self.conclude(duty, version, Vec::from_iter(obstacle)).await)
     }
 

@@ -18,7 +18,7 @@ use tokio::time::Instant;
 
 /// What was told already. The local state shows a report only some time after the cluster has taken it.
 pub(super) struct Told {
-    report: Option<(Duty, Command, Instant)>,
+    report: Option<Box<(Duty, Command, Instant)>>,
     preparation: Option<(Version, Preparation, Instant)>,
     failure: Option<(Version, String, Instant)>,
     pauses: ExponentialBackoff,
@@ -31,7 +31,7 @@ impl Told {
 
     /// What was told under another duty says nothing about the present one.
     pub(super) fn forget_unless(&mut self, owed: &Duty) {
-        if self.report.as_ref().is_some_and(|(duty, _, _)| duty != owed) {
+        if self.report.as_deref().is_some_and(|(duty, _, _)| duty != owed) {
             self.forget();
         }
     }
@@ -44,7 +44,7 @@ impl Told {
 
     fn lately(&self, duty: &Duty, report: &Command, interval: Duration) -> bool {
         let is_same = |told: &&(Duty, Command, Instant)| told.0 == *duty && told.1 == *report;
-        self.report.as_ref().filter(is_same).is_some_and(|told| told.2.elapsed() < interval)
+        self.report.as_deref().filter(is_same).is_some_and(|told| told.2.elapsed() < interval)
     }
 
     pub(super) fn prepared(&mut self, version: Version, answer: Preparation) {
@@ -107,13 +107,13 @@ impl Running {
         match answer {
             Ok(()) => {
                 self.told.pauses = attempts::pauses(&self.parts.settings);
-                self.told.report = Some((duty.clone(), report, Instant::now()));
+                self.told.report = Some(Box::new((duty.clone(), report, Instant::now())));
                 Ok(())
             }
             Err(ReportError::Refused(refusal)) => {
                 tracing::debug!(node = %self.parts.owner.node_name, %refusal, "the cluster refused a report");
                 self.show_error(Some(refusal.to_string()));
-                self.told.report = Some((duty.clone(), report, Instant::now()));
+                self.told.report = Some(Box::new((duty.clone(), report, Instant::now())));
                 Err(Next::After(attempts::jittered(interval)))
             }
             Err(ReportError::Unavailable(problem)) => {

@@ -26,6 +26,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 /// The loop of one lane, with what it keeps between two turns. None of it counts: a loop that restarts comes to the same end.
+/// Each of thousands of tenants has several, so large parts are boxed.
 pub(super) struct Running {
     pub(super) parts: Arc<Reconciler>,
     pub(super) shared: Arc<Shared>,
@@ -48,12 +49,12 @@ pub(super) struct Running {
     /// Up to where standbys must replay the database's log before this lane's switch.
     pub(super) replay_target: Option<u64>,
     /// The same duty is not begun again before the moment.
-    held: Option<(Duty, Instant)>,
+    held: Option<(Box<Duty>, Instant)>,
     /// The newest order of an operator to try at once, by log index.
     hurried_at: LogIndex,
     /// Why the database could not be asked, and when to ask again.
     out_of_reach: Option<(Obstacle, Instant)>,
-    pub(super) attempts: Option<Attempts>,
+    pub(super) attempts: Option<Box<Attempts>>,
     /// Why the database was last reported as not being what it must be, and when to log it again.
     pub(super) misfit_logged: (String, Repeated),
     /// What the newest execution cost.
@@ -62,7 +63,7 @@ pub(super) struct Running {
     /// Its turn among the databases of the agent, until the duty is done or only has to be reported.
     pub(super) slot: Option<Slot>,
     /// What was observed during a soak.
-    pub(super) observed: Option<(Duty, Observation)>,
+    pub(super) observed: Option<(Box<Duty>, Observation)>,
     /// When an idle node last compared its schema; `None`: that is due.
     pub(super) drift_checked: Option<Instant>,
     progress: Progress,
@@ -125,8 +126,8 @@ impl Running {
         }
     }
 
-    /// Returns its lane when it has ended.
-    pub(super) async fn run(mut self) -> Lane {
+    /// Returns its lane when it has ended. A future has room for its arguments twice, hence the box.
+    pub(super) async fn run(mut self: Box<Self>) -> Lane {
         while !self.shutdown.is_cancelled() {
             self.applied.borrow_and_update();
             self.applied_promptly.borrow_and_update();
@@ -278,7 +279,7 @@ impl Running {
     /// The duty is not begun again before its pause is over.
     fn hold_back(&mut self, duty: Duty, next: Next) -> Next {
         if let Next::After(pause) = next {
-            self.held = Some((duty, Instant::now() + pause));
+            self.held = Some((duty.into(), Instant::now() + pause));
         }
         next
     }
@@ -288,7 +289,7 @@ impl Running {
         let now = Instant::now();
         self.told.forget_unless(owed);
         match &self.held {
-            Some((held, until)) if held == owed && *until > now => Some(*until - now),
+            Some((held, until)) if **held == *owed && *until > now => Some(*until - now),
             _ => None,
         }
     }
@@ -430,7 +431,7 @@ impl Running {
             return next;
         }
         match duty {
-            Duty::Preflight { version, step } => self.preflight(duty, *version, step).await,
+            Duty::Preflight { version } => self.preflight(duty, *version).await,
             Duty::Observe { version, .. } => self.observe(duty, *version).await,
             Duty::Execute(job) | Duty::Revert(job) | Duty::CatchUp(job) => Box::pin(self.work(duty, job)).await,
             Duty::AwaitReplication { version, .. } => {

@@ -36,7 +36,8 @@ pub(crate) struct Shared {
     pub(super) introspections: Semaphore,
     pub(super) preflights: Semaphore,
     definitions: Arc<Mutex<Definitions>>,
-    progress: Mutex<BTreeMap<Lane, Progress>>,
+    /// Boxed, because even a small map has room for eleven values.
+    progress: Mutex<BTreeMap<Lane, Box<Progress>>>,
 }
 
 impl Shared {
@@ -68,8 +69,8 @@ impl Shared {
         let mut all = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         match progress.activity.is_idle() && progress.last_error.is_none() {
             true => all.remove(&lane),
-            false => all.insert(lane, progress.clone()),
+            false => all.insert(lane, progress.clone().into()),
         };
-        sink.progress(all.values().cloned().collect());
+        sink.progress(all.values().map(|progress| Progress::clone(progress)).collect());
     }
 }

@@ -50,7 +50,7 @@ impl Running {
         self.slot = None;
         let slots = self.parts.slots.of(queue);
         let awaited = match duty {
-            Duty::Preflight { version, .. } => {
+            Duty::Preflight { version } => {
                 Some(*version).filter(|version| self.reported_preparation(*version).is_none())
             }
             _ => job.map(|job| job.version),

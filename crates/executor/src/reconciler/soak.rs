@@ -16,7 +16,7 @@ use tokio::sync::watch;
 impl Running {
     pub(super) async fn observe(&mut self, duty: &Duty, version: Version) -> Next {
         self.show(Activity::Soaking, Some(version));
-        let observation = match self.observed.take().filter(|(observed_for, _)| observed_for == duty) {
+        let observation = match self.observed.take().filter(|(observed_for, _)| **observed_for == *duty) {
             Some((_, observation)) => observation,
             None => {
                 let soak = self.soak_time(version).unwrap_or_default();
@@ -36,7 +36,7 @@ impl Running {
                 observation
             }
         };
-        self.observed = Some((duty.clone(), observation.clone()));
+        self.observed = Some((duty.clone().into(), observation.clone()));
         self.report_and_wait(duty, Command::ReportObservation { node: self.parts.node, version, observation })
             .await
     }

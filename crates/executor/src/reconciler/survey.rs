@@ -5,7 +5,7 @@ use super::running::Running;
 use crate::duty::{Duty, Lane};
 use crate::ledger_view::LedgerView;
 use lockstep_core::footprint::Scope;
-use lockstep_core::{Schema, Step};
+use lockstep_core::{Schema, Version};
 use lockstep_database::Survey;
 use lockstep_database::ledger::State;
 use std::sync::Arc;
@@ -32,7 +32,7 @@ impl Surveyed {
 impl Running {
     /// Reads the ledger, and fills [`Running::surveyed`]. `None`: the ledger has yet to be read.
     pub(super) async fn survey(&mut self, duty: &Duty) -> Option<()> {
-        let (scope, step) = self.subject_of_survey(duty)?;
+        let (version, has_run) = self.subject_of_survey(duty)?;
         let (node, known_floor) = (self.member().filter(|node| node.is_primary())?, self.ledger.as_ref()?.floor);
         if !*self.shared.is_claimed.try_lock().ok()? {
             return None;
@@ -44,8 +44,16 @@ impl Running {
             return None;
         }
 
-        let database = Arc::clone(&self.parts.database);
-        let survey = self.while_owed(duty, database.survey(known_floor, &scope, step.as_ref())).await??;
+        let parts = Arc::clone(&self.parts);
+        let _permit = match self.slot {
+            Some(_) => None,
+            None => self.while_owed(duty, parts.slots.surveys.acquire()).await?.ok(),
+        };
+        let (scope, step) = self.look(|state| {
+            let flight = state.flight(version)?;
+            Some((state.scope_of(flight.change), (!has_run).then(|| state.step_of(flight).clone())))
+        })?;
+        let survey = self.while_owed(duty, parts.database.survey(known_floor, &scope, step.as_ref())).await??;
         let Survey { database_id, mut rows, schema, is_ready } = survey;
         let with =
             |state| rows.iter().filter(move |row| row.state == state).map(|row| (row.version, row.hash.as_str()));
@@ -67,19 +75,15 @@ impl Running {
         Some(())
     }
 
-    /// The scope to read, and the step unless it has run. `None` for a duty that needs neither.
-    fn subject_of_survey(&self, duty: &Duty) -> Option<(Scope, Option<Step>)> {
+    /// The version to survey, and whether it has run. `None` for a duty that needs no survey.
+    fn subject_of_survey(&self, duty: &Duty) -> Option<(Version, bool)> {
         let Lane::Step(version) = self.lane else { return None };
         let has_run = match duty {
             Duty::Preflight { .. } => false,
             Duty::Execute(_) => self.has_just_executed,
             _ => return None,
         };
-        self.look(|state| {
-            let flight = state.flight(version)?;
-            let step = state.step_of(flight);
-            (!has_run || step.changes_schema())
-                .then(|| (state.scope_of(flight.change), (!has_run).then(|| step.clone())))
-        })
+        let changes_schema = self.look(|state| Some(state.step_of(state.flight(version)?).changes_schema()))?;
+        (!has_run || changes_schema).then_some((version, has_run))
     }
 }

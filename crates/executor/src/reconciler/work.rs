@@ -58,7 +58,7 @@ impl Running {
 
     pub(super) fn count_attempt(&mut self, job: &Job) {
         if self.attempts.as_ref().is_none_or(|attempts| attempts.job != *job) {
-            self.attempts = Some(Attempts::new(job.clone(), &self.parts.settings));
+            self.attempts = Some(Attempts::new(job.clone(), &self.parts.settings).into());
         }
         if let Some(attempts) = &mut self.attempts {
             attempts.begin();

@@ -349,7 +349,7 @@ impl Cluster {
 
     fn describe(&self, duty: &Duty) -> String {
         match duty {
-            Duty::Preflight { version, .. } => format!("preflight {version}"),
+            Duty::Preflight { version } => format!("preflight {version}"),
             Duty::Observe { version, .. } => format!("observe {version}"),
             Duty::Execute(work) => format!("execute {}", self.describe_work(work)),
             Duty::Revert(work) => format!("revert {}", self.describe_work(work)),

@@ -192,7 +192,7 @@ impl World {
         let new_drift = || Some(database.drift(state)).filter(|drift| drift.objects != known.objects);
         let message = "broken".to_owned();
         Some(Deed::Report(match duty(state, node, lane, &database.ledger) {
-            Duty::Preflight { version, .. } => match stage(version)? {
+            Duty::Preflight { version } => match stage(version)? {
                 Stage::Preparing { reports } if reports.contains_key(&node) => return None,
                 _ => Command::ReportPreparation { node, version, preparation: Preparation::Ready },
             },
