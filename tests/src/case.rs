@@ -117,8 +117,8 @@ impl Case {
         let ignored = Ignored { patterns: self.expected("ignored").map(str::to_owned).collect() };
         let (schema, facts) = stand.database.schema_with_facts().await?;
         let mut catalog = Catalog::of(ignored.strip(schema), golden.sizes.clone()).with_facts(facts);
-        catalog.silences_triggers = stand.database.sizes().await?.silences_triggers;
-        catalog.acts_for_owner = stand.database.sizes().await?.acts_for_owner;
+        catalog.silences_triggers = stand.database.sizes(None).await?.silences_triggers;
+        catalog.acts_for_owner = stand.database.sizes(None).await?.acts_for_owner;
         let plan = golden.plan(ground.target, &mut catalog);
         if let Some(refused) = self.expected("refused").next() {
             let error = plan.err().context("it is planned")?.to_string();

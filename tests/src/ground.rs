@@ -109,7 +109,7 @@ impl Ground {
     /// When the engine cannot be asked.
     pub async fn newest(&self) -> Result<Target> {
         let stand = self.stand("version").await?;
-        Ok(Target { version: stand.database.sizes().await?.engine_version, ..self.target })
+        Ok(Target { version: stand.database.sizes(None).await?.engine_version, ..self.target })
     }
 
     /// Plans are made for the version of the server that runs here.

@@ -158,3 +158,41 @@ async fn the_names_of_files_are_bounded() {
     }
     cluster.finish().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_large_schema_of_postgres() {
+    additions_are_planned_on_a_kept_catalog(Engine::Postgres).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_large_schema_of_mariadb_or_mysql() {
+    additions_are_planned_on_a_kept_catalog(lockstep_rehearsal::local_mysql::chosen()).await;
+}
+
+async fn additions_are_planned_on_a_kept_catalog(engine: Engine) {
+    let as_owner = if engine == Engine::Postgres { "SET ROLE shop_owner;" } else { "" };
+    let views = String::from_iter((0..1_000).map(|number| format!("CREATE VIEW v{number} AS SELECT 1 AS one;")));
+    let cluster = Cluster::start_on_schema(engine, vec![format!("{as_owner}{views}")]).await;
+    let client = cluster.client().await;
+    cluster.apply("1_notes", NOTES, &[]).await;
+
+    // Only a whole reading shows this table.
+    cluster.sql(&node(1), &format!("{as_owner}CREATE TABLE by_hand (id integer PRIMARY KEY)")).await;
+    let addition = [("2_more", "ALTER TABLE notes ADD size integer; CREATE INDEX by_size ON notes (size)")];
+    let namesake = [("2_namesake", "CREATE TABLE by_hand (id integer PRIMARY KEY)")];
+    let (on_kept, outdated) = (plans(&client, &addition).await, plans(&client, &namesake).await);
+    assert_eq!((on_kept.len(), outdated.len()), (1, 1));
+
+    let file = cluster.shards.directory().join("2_namesake.sql");
+    std::fs::write(&file, namesake[0].1).unwrap();
+    run(&cluster, &format!("change apply {} --detach --yes --no-rehearsal", file.display())).await;
+    cluster.wait_status("the step finds the drift", |status| status.members[0].node.drift.is_some()).await;
+    run(&cluster, "change cancel 2_namesake --reason drift").await;
+    cluster.wait_for("2_namesake", Status::Cancelled).await;
+
+    assert!(plans(&client, &[("3_again", namesake[0].1)]).await.is_empty(), "a drifted node is read whole");
+    let change = |plans: &[String]| serde_json::from_str::<Value>(&plans[0]).unwrap()["change"].clone();
+    assert!(change(&on_kept)["steps"].is_array());
+    assert_eq!(change(&on_kept), change(&plans(&client, &addition).await));
+    cluster.sql(&node(1), "DROP TABLE by_hand").await;
+}

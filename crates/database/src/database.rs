@@ -129,12 +129,13 @@ pub trait Database: Debug + Send + Sync {
     /// As [`Database::schema`]; [`Error::Engine`] when a program that it takes is missing, or fails.
     async fn blueprint(&self) -> Result<Blueprint, Error>;
 
-    /// How large the tables are, as the engine estimates without reading them, and the engine's version.
+    /// How large the tables are, as the engine estimates without reading them, and the engine's version. `tables` are
+    /// named as in the schema; `None` asks for all.
     ///
     /// # Errors
     ///
     /// As [`Database::schema`].
-    async fn sizes(&self) -> Result<Sizes, Error>;
+    async fn sizes(&self, tables: Option<&[String]>) -> Result<Sizes, Error>;
 
     /// How much it writes and takes. Costs a look at its files.
     ///

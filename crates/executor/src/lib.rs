@@ -20,7 +20,7 @@ pub use duty::{Duty, Lane, duty};
 pub use ledger_view::{LedgerView, Record};
 pub use reconciler::{Ended, Reconciler};
 pub use repeated::Repeated;
-pub use settings::{Probing, Settings};
+pub use settings::{Probing, SMALL_SCHEMA_OBJECTS_MAX, Settings};
 pub use slots::Slots;
 pub use surroundings::{
     ClientWatch, Definitions, Neighbours, ProgressSink, Replica, ReportError, Reporter, SchemaMemory, StateSource,

@@ -6,6 +6,9 @@ use lockstep_database::{Limits, Patience, Probe};
 use std::path::PathBuf;
 use std::time::Duration;
 
+/// Reading a larger schema costs more than most steps.
+pub const SMALL_SCHEMA_OBJECTS_MAX: usize = 1_000;
+
 /// How long the reconciler waits for what. The defaults are for production.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {

@@ -22,7 +22,7 @@ pub(crate) async fn predict(
     changes: &[Change],
     options: &Options<'_>,
 ) -> Result<Result<Vec<Predicted>, Finding>, Impossible> {
-    let sizes = original.sizes().await?.tables;
+    let sizes = original.sizes(None).await?.tables;
     let touched: BTreeSet<&String> = changes.iter().flat_map(steps).flat_map(|step| &step.targets).collect();
     let tables: Vec<String> = touched.into_iter().filter(|table| sizes.contains_key(*table)).cloned().collect();
     // What a step takes of tables without rows does not grow with them.

@@ -2,7 +2,7 @@
 
 use crate::obstacles::can_overlap;
 use crate::unfinished::Unfinished;
-use crate::{Basis, ClusterCheck, Conflict, Plan, Problem, Rejection, RevertByHand};
+use crate::{Basis, ClusterCheck, Conflict, Plan, Problem, Rejection, RevertByHand, additions};
 use lockstep_core::Engine;
 use lockstep_core::change::{NAME_BYTES_MAX, Spec, Status};
 use lockstep_core::command::{DEFERRED_INDEXES_FORMAT, MERGED_STEPS_FORMAT, STAYING_STEPS_FORMAT};
@@ -284,6 +284,15 @@ impl PlanContext {
         }
     }
 
+    /// As [`Self::plan`], against a [kept catalog](crate::driver::Host::kept_catalog). `None` if the files need a whole reading.
+    pub(crate) fn plan_additions(&self, changes: &[Change], grouping: Grouping) -> Option<Vec<Plan>> {
+        let planned = self.plan(changes, grouping);
+        if self.code_to_record(changes, &planned).is_some() {
+            return None;
+        }
+        planned.ok().filter(|plans| plans.iter().all(|plan| additions::is_certain(plan, &self.catalog)))
+    }
+
     /// Plans changes, one after the other.
     fn plan_by_file(&self, changes: &[Change]) -> Planned {
         let mut context = self.clone();
@@ -363,12 +372,12 @@ impl PlanContext {
     }
 
     fn plan_one(&mut self, change: &Change) -> Result<Plan, Rejection> {
-        let (target, before) = (self.target_of(change)?, self.catalog.clone());
+        let target = self.target_of(change)?;
         let plan = |catalog: &mut Catalog| lockstep_planner::plan_change(target, change, catalog);
         let planned = plan(&mut self.catalog).map_err(|error| {
             let changes = std::slice::from_ref(change);
             Unfinished::of(self.changes())
-                .explain(&error, changes, before, plan)
+                .explain(&error, changes, self.catalog.clone(), plan)
                 .unwrap_or_else(|| self.refused(&error))
         })?;
         if let Some(expected) = self.target.filter(|target| target.engine != planned.change.engine) {

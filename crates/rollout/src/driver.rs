@@ -7,7 +7,9 @@
 use crate::known::Sorted;
 use crate::obstacles::refuse_unsubmittable;
 use crate::plan::add_rehearsal;
-use crate::{Basis, Cluster, Plan, PlanContext, Planned, Rehearsal, Rejection, Upgrade, needs_schema, risks};
+use crate::{
+    Basis, Cluster, Plan, PlanContext, Planned, Rehearsal, Rejection, Upgrade, additions, needs_schema, risks,
+};
 use lockstep_core::change::Spec;
 use lockstep_core::rehearsal::{self, Outcome, Recording, Script};
 use lockstep_core::usage::{Finding, Question};
@@ -15,6 +17,7 @@ use lockstep_core::{ChangeId, Engine, Footprint, LogIndex};
 use lockstep_planner::source::Change;
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{self, ChangeSummary, PlanOptions, RehearsalMode, SeenChanges};
+use std::collections::BTreeSet;
 
 /// A cluster, as the driver reaches it.
 #[allow(async_fn_in_trait, reason = "every caller knows its host's type, and so whether the futures are `Send`")]
@@ -33,6 +36,12 @@ pub trait Host {
 
     /// The schema of one node.
     async fn catalog(&self) -> Result<view::Catalog, Self::Error>;
+
+    /// The agreed schema, if the host has kept it. The objects that these words name are read now, and only tables that are read have
+    /// sizes. It does not show recent drift of other objects.
+    async fn kept_catalog(&self, _words: &BTreeSet<String>) -> Option<view::Catalog> {
+        None
+    }
 
     /// Why some node cannot copy a table by its binary log, although the settings ask for that.
     async fn log_copy_obstacle(&self) -> Option<String>;
@@ -121,6 +130,16 @@ async fn plan_statements<H: Host>(
     let log_copy_obstacle = if may_copy { host.log_copy_obstacle().await } else { None };
     // The schema is read last: a change that ends in between must still count as unfinished.
     if needs_schema(&files) {
+        if let Some(kept) = host.kept_catalog(&additions::words(&files)).await {
+            let cluster = Cluster { catalog: Some(kept), ..cluster.clone() };
+            let (files, obstacle) = (files.clone(), log_copy_obstacle.clone());
+            let attempt = move || {
+                PlanContext::of_cluster(cluster).with_log_copy_obstacle(obstacle).plan_additions(&files, grouping)
+            };
+            if let Some(plans) = host.compute(attempt).await? {
+                return Ok(plans);
+            }
+        }
         cluster.catalog = Some(host.catalog().await?);
     }
     let first_attempt = move || {

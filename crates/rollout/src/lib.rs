@@ -3,6 +3,7 @@
 //!
 //! Deliberately absent: I/O. The [`driver`] gets that from its host.
 
+mod additions;
 pub mod answer;
 mod context;
 mod declaration;

@@ -183,8 +183,8 @@ async fn read(
     }
     stand.owner().await?.batch(&script).await.context("the witness")?;
     let mut catalog = Catalog::of(stand.database.schema().await?, golden.sizes.clone());
-    catalog.silences_triggers = stand.database.sizes().await?.silences_triggers;
-    catalog.acts_for_owner = stand.database.sizes().await?.acts_for_owner;
+    catalog.silences_triggers = stand.database.sizes(None).await?.silences_triggers;
+    catalog.acts_for_owner = stand.database.sizes(None).await?.acts_for_owner;
     let before = witness::without_log(catalog.schema.clone());
     let plan = golden.plan(target, &mut catalog).context("refused with the witness")?;
     let mut around = Around {

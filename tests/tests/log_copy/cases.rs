@@ -237,7 +237,7 @@ async fn a_table_of_myisam_is_refused_by_its_engine_on_mariadb_or_mysql() {
     let scene = Scene::start().await;
     scene.sql("CREATE TABLE t (id int NOT NULL, a int) ENGINE = MyISAM").await;
     let catalog = Catalog::of(scene.database.schema().await.unwrap(), Default::default());
-    let target = Target { engine: chosen(), version: scene.database.sizes().await.unwrap().engine_version };
+    let target = Target { engine: chosen(), version: scene.database.sizes(None).await.unwrap().engine_version };
     for change in [
         "ALTER TABLE t ADD PRIMARY KEY (id)",
         "ALTER TABLE t ADD n int",

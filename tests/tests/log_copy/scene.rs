@@ -44,7 +44,7 @@ impl Scene {
     }
 
     pub(crate) async fn plan_with(&self, sql: &str, edit: impl Fn(&mut Catalog)) -> Vec<Step> {
-        let sizes = self.database.sizes().await.unwrap();
+        let sizes = self.database.sizes(None).await.unwrap();
         let mut catalog = Catalog::of(self.database.schema().await.unwrap(), sizes.tables);
         catalog.mysql = sizes.mysql;
         edit(&mut catalog);

@@ -1,12 +1,20 @@
 //! The schema of this agent's own database, for whoever plans a change.
 
+mod kept;
+
 use super::{Context, rails};
 use futures_util::{StreamExt as _, stream};
-use lockstep_database::{Error, Sizes};
+pub(super) use kept::Kept;
+use lockstep_core::drift::Ignored;
+use lockstep_core::facts::Facts;
+use lockstep_core::{Engine, Schema, Version};
+use lockstep_database::{Database, Error, Sizes};
+use lockstep_executor::SMALL_SCHEMA_OBJECTS_MAX;
 use lockstep_proto::limits::{self, RESPONSE_BYTES_MAX};
 use lockstep_proto::view::Catalog;
 use lockstep_proto::{status, v1};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 use tonic::Status;
 
@@ -18,35 +26,91 @@ const SAMPLING_TIME_MAX: Duration = Duration::from_secs(5);
 /// The largest response that clients from before format 16 accept.
 const OLDER_CLIENTS_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// Reads it now. One caller after the other: it is work for the database.
+/// Reads it now, and keeps a large one. One caller after the other: it is work for the database.
 pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
-    let _turn = context.catalog.lock().await;
-    let (node_name, database) = context.planning_node()?;
-    let version = database.ledger().await.map_err(|error| status_of(&error))?.head;
-    let (schema, sizes, others) =
-        tokio::join!(database.schema_with_facts(), database.sizes(), sizes_of_others(context, &node_name));
-    let (schema, facts) = schema.map_err(|error| status_of(&error))?;
-    let mut sizes = sizes.map_err(|error| status_of(&error))?;
-    others.iter().for_each(|other| sizes.raise_to(other));
-    let rails_selects_all = rails::tables_selected_whole(context, &schema).await;
-    Ok(Catalog {
-        node_name,
-        engine: database.engine(),
-        engine_version: sizes.engine_version,
-        version,
-        schema,
-        sizes: sizes.tables,
-        silences_triggers: sizes.silences_triggers,
-        acts_for_owner: sizes.acts_for_owner,
-        mysql: sizes.mysql,
-        ignored: context.own.ignored.clone(),
-        facts,
-        rails_selects_all,
-    })
+    let mut kept = Arc::clone(&context.catalog).lock_owned().await;
+    let reading = Reading::begin(context).await?;
+    let (schema, sizes) = tokio::join!(reading.database.schema_with_facts(), reading.sizes(None));
+    let failed = |error| status_of(&error);
+    let catalog = reading.finish(schema.map_err(failed)?, sizes.map_err(failed)?).await;
+
+    if is_worth_keeping(context, &catalog) {
+        let Catalog { node_name, schema, facts, ignored, .. } = catalog.clone();
+        let ignored = Ignored { patterns: ignored };
+        tokio::task::spawn_blocking(move || *kept = Some(Kept::new(node_name, schema, facts, ignored)));
+    }
+    Ok(catalog)
+}
+
+/// Tenants' schemas make their database's catalog large. SQLite cannot read a part of its schema.
+fn is_worth_keeping(context: &Context, catalog: &Catalog) -> bool {
+    let objects = context.consensus.with_state(|state| {
+        let schemas = state.nodes().values().filter_map(|node| node.tenant_schema.as_ref());
+        state.objects().0.len() * (1 + schemas.filter(|schema| schema.host == catalog.node_name).count())
+    });
+    catalog.engine != Engine::Sqlite && objects > SMALL_SCHEMA_OBJECTS_MAX
+}
+
+/// See [`lockstep_rollout::driver::Host::kept_catalog`]. Errors are left to [`read`].
+pub(super) async fn kept(context: &Context, words: &BTreeSet<String>) -> Option<Catalog> {
+    let kept = context.catalog.lock().await;
+    let kept = kept.as_ref()?;
+    let reading = Reading::begin(context).await.ok().filter(|reading| reading.node_name == kept.node)?;
+    let agreed = context.consensus.with_state(|state| {
+        let node = state.node_named(&kept.node)?;
+        (node.drift.is_none() && node.own_indexes.is_empty()).then(|| state.objects().clone())
+    })?;
+
+    let scope = kept.to_reread(&agreed, words)?;
+    let part = reading.database.schema_within(&scope).await.ok()?;
+    let tables = Vec::from_iter(part.tables.keys().filter(|table| scope.uses(table)).cloned());
+    let (schema, sizes) = (kept.updated(&agreed, &scope, part)?, reading.sizes(Some(&tables)).await.ok()?);
+    Some(reading.finish(schema, sizes).await)
+}
+
+/// A catalog in the making.
+struct Reading<'a> {
+    context: &'a Context,
+    node_name: String,
+    database: Arc<dyn Database>,
+    version: Version,
+}
+
+impl<'a> Reading<'a> {
+    async fn begin(context: &'a Context) -> Result<Self, Status> {
+        let (node_name, database) = context.planning_node()?;
+        let version = database.ledger().await.map_err(|error| status_of(&error))?.head;
+        Ok(Self { context, node_name, database, version })
+    }
+
+    async fn sizes(&self, tables: Option<&[String]>) -> Result<Sizes, Error> {
+        let (own, others) =
+            tokio::join!(self.database.sizes(tables), sizes_of_others(self.context, &self.node_name, tables));
+        let mut sizes = own?;
+        others.iter().for_each(|other| sizes.raise_to(other));
+        Ok(sizes)
+    }
+
+    async fn finish(self, (schema, facts): (Schema, Facts), sizes: Sizes) -> Catalog {
+        Catalog {
+            rails_selects_all: rails::tables_selected_whole(self.context, &schema).await,
+            node_name: self.node_name,
+            engine: self.database.engine(),
+            engine_version: sizes.engine_version,
+            version: self.version,
+            schema,
+            sizes: sizes.tables,
+            silences_triggers: sizes.silences_triggers,
+            acts_for_owner: sizes.acts_for_owner,
+            mysql: sizes.mysql,
+            ignored: self.context.own.ignored.clone(),
+            facts,
+        }
+    }
 }
 
 /// A database that does not answer is left out. Tenants' schemas are covered by the sizes of their database.
-async fn sizes_of_others(context: &Context, planning_node: &str) -> Vec<Sizes> {
+async fn sizes_of_others(context: &Context, planning_node: &str, tables: Option<&[String]>) -> Vec<Sizes> {
     let mut others = context.databases();
     context.consensus.with_state(|state| {
         let nodes = state.nodes().values().filter(|node| node.counts() && node.tenant_schema.is_none());
@@ -54,7 +118,7 @@ async fn sizes_of_others(context: &Context, planning_node: &str) -> Vec<Sizes> {
         others.retain(|name, _| name != planning_node && names.contains(name));
     });
     let stride = others.len().div_ceil(SAMPLES_MAX).max(1);
-    let reads = Vec::from_iter(others.values().step_by(stride).map(|database| database.sizes()));
+    let reads = Vec::from_iter(others.values().step_by(stride).map(|database| database.sizes(tables)));
     let answers =
         stream::iter(reads).buffer_unordered(SAMPLES_AT_ONCE).take_until(tokio::time::sleep(SAMPLING_TIME_MAX));
     answers.collect::<Vec<_>>().await.into_iter().flatten().collect()

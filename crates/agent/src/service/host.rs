@@ -13,6 +13,7 @@ use lockstep_proto::status;
 use lockstep_proto::view::{Catalog, ChangeSummary};
 use lockstep_rollout::driver::{Host, Submission};
 use lockstep_rollout::{Cluster, Plan, Rejection};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::sync::{SemaphorePermit, oneshot};
 use tonic::{Request, Status};
@@ -87,6 +88,10 @@ impl Host for Local {
 
     async fn catalog(&self) -> Result<Catalog, Failure> {
         Ok(catalog::read(&self.context).await?)
+    }
+
+    async fn kept_catalog(&self, words: &BTreeSet<String>) -> Option<Catalog> {
+        catalog::kept(&self.context, words).await
     }
 
     async fn log_copy_obstacle(&self) -> Option<String> {

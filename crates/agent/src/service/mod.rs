@@ -97,7 +97,7 @@ pub(crate) struct Context {
     pub(crate) own: Own,
     fleet: Arc<Fleet>,
     /// Held while the schema is read for somebody: one at a time.
-    catalog: tokio::sync::Mutex<()>,
+    catalog: Arc<tokio::sync::Mutex<Option<catalog::Kept>>>,
     /// Held while a thread plans.
     planner: Arc<tokio::sync::Mutex<()>>,
     pub(crate) consensus: Consensus,
@@ -139,7 +139,7 @@ impl Context {
         Self {
             own,
             fleet,
-            catalog: tokio::sync::Mutex::default(),
+            catalog: Arc::default(),
             planner: Arc::default(),
             consensus,
             leases,

@@ -27,7 +27,7 @@ async fn dump_of(database: &dyn Database) -> Result<v1::GetSchemaDumpResponse, E
             scripts.extend(dump::rows(database, name, table).await?);
         }
     }
-    let engine_version = database.sizes().await?.engine_version;
+    let engine_version = database.sizes(Some(&[])).await?.engine_version;
     Ok(v1::GetSchemaDumpResponse {
         engine: v1::Engine::from(database.engine()).into(),
         engine_version,

@@ -226,7 +226,7 @@ impl Database for Fake {
         unreachable!("no reconciler calls it")
     }
 
-    async fn sizes(&self) -> Result<Sizes, Error> {
+    async fn sizes(&self, _: Option<&[String]>) -> Result<Sizes, Error> {
         unreachable!("no reconciler calls it")
     }
 

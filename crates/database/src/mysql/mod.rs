@@ -189,8 +189,8 @@ impl Database for Mysql {
         blueprint::read(&self.server, blueprint::Extent::Portable).await
     }
 
-    async fn sizes(&self) -> Result<Sizes, Error> {
-        sizes::read(&self.server).await
+    async fn sizes(&self, tables: Option<&[String]>) -> Result<Sizes, Error> {
+        sizes::read(&self.server, tables).await
     }
 
     async fn volume(&self) -> Result<Volume, Error> {

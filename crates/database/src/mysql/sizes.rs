@@ -3,7 +3,7 @@
 use super::connect::{Server, meaning};
 use super::ledger::OBJECTS;
 use super::preflight::cluster::cluster;
-use super::sql::quote;
+use super::sql::{literal, quote};
 use super::{log_copy, sessions};
 use crate::error::Error;
 use crate::sizes::Sizes;
@@ -22,7 +22,7 @@ const FRESH: &str = "SET SESSION information_schema_stats_expiry = 0";
 
 const ROW_LOG: &str = "SELECT 1 FROM DUAL WHERE @@log_bin AND @@global.binlog_format = 'ROW'";
 
-pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
+pub(super) async fn read(server: &Server, tables: Option<&[String]>) -> Result<Sizes, Error> {
     let (mut connection, release) = server.connect().await?;
     let failed = |error: mysql_async::Error| meaning(&server.place, "sizes", &error);
     connection.query_drop(LOCK_WAIT_TIMEOUT).await.map_err(failed)?;
@@ -31,7 +31,12 @@ pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
     }
     let sql = "SELECT TABLE_NAME, TABLE_ROWS, DATA_LENGTH FROM information_schema.TABLES
                WHERE TABLE_SCHEMA = DATABASE() AND TABLE_TYPE IN ('BASE TABLE', 'SYSTEM VERSIONED')";
-    let rows: Vec<(String, Option<u64>, Option<u64>)> = connection.query(sql).await.map_err(failed)?;
+    // MariaDB opens every table unless the condition is an equality.
+    let of_table = |table: &String| format!("{sql} AND TABLE_NAME = {}", literal(table));
+    let mut rows: Vec<(String, Option<u64>, Option<u64>)> = Vec::new();
+    for sql in tables.map_or_else(|| vec![sql.to_owned()], |tables| tables.iter().map(of_table).collect()) {
+        rows.append(&mut connection.query(sql).await.map_err(failed)?);
+    }
     let sessions = sessions::list(&mut connection).await.map_err(failed)?;
     let mysql = MysqlServer {
         patch: connection.server_version().2.into(),

@@ -209,8 +209,8 @@ impl Database for Postgres {
         blueprint::read(&self.server).await
     }
 
-    async fn sizes(&self) -> Result<Sizes, Error> {
-        sizes::read(&self.server).await
+    async fn sizes(&self, tables: Option<&[String]>) -> Result<Sizes, Error> {
+        sizes::read(&self.server, tables).await
     }
 
     async fn volume(&self) -> Result<Volume, Error> {

@@ -5,6 +5,7 @@ use super::introspect;
 use super::schemas::Visible;
 use crate::error::Error;
 use crate::sizes::Sizes;
+use crate::statement::literal;
 use crate::volume::Volume;
 use lockstep_core::schema::Size;
 use tokio_postgres::{Client, Row};
@@ -12,10 +13,10 @@ use tokio_postgres::{Client, Row};
 /// Rows as the server's own planner estimates them: those a page had when it was last analysed, times the pages of today. Where
 /// it never was, what the statistics collector has seen. A table with pages has at least one row, because 0 means empty. What is
 /// partitioned or inherited from counts with its parts; with a foreign part, nobody knows.
-fn sql(server: &Server) -> String {
+fn sql(server: &Server, is_asked: &str) -> String {
     format!(
         "WITH RECURSIVE tree AS (
-            SELECT c.oid AS root, c.oid AS part FROM {}
+            SELECT c.oid AS root, c.oid AS part FROM {} AND {is_asked}
             UNION SELECT tree.root, i.inhrelid FROM tree JOIN pg_inherits i ON i.inhparent = tree.part
         ), parts AS MATERIALIZED (
             SELECT tree.root, c.relkind, pg_relation_size(c.oid) AS bytes,
@@ -38,22 +39,28 @@ const OF_LARGEST_TENANT: &str = "
     SELECT template.oid::regclass::text, max(greatest(c.reltuples::bigint, pg_stat_get_live_tuples(c.oid), 1)),
         max(greatest(c.relpages, 1)) * current_setting('block_size')::bigint
     FROM pg_class template JOIN pg_class c USING (relname, relkind)
-    WHERE template.relnamespace = $1::text::regnamespace AND relkind IN ('r', 'p', 'm') GROUP BY template.oid";
+    WHERE template.relnamespace = $1::text::regnamespace AND relkind IN ('r', 'p', 'm')";
 
 const ACTS_FOR_OWNER: &str = "
     SELECT EXISTS (SELECT FROM pg_class WHERE relkind IN ('r', 'p') AND oid >= 16384
         AND pg_get_userbyid(relowner) <> current_user AND pg_has_role(relowner, 'USAGE'))";
 
-pub(super) async fn read(server: &Server) -> Result<Sizes, Error> {
+pub(super) async fn read(server: &Server, tables: Option<&[String]>) -> Result<Sizes, Error> {
     let client = server.connect_for_own().await?;
-    let sql = sql(server);
+    let is_asked = |id: &str| {
+        let Some(tables) = tables else { return "true".to_owned() };
+        let ids = Vec::from_iter(tables.iter().map(|table| format!("to_regclass({})", literal(table))));
+        format!("{id} = ANY (ARRAY[{}]::oid[])", ids.join(", "))
+    };
+    let sql = sql(server, &is_asked("c.oid"));
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "sizes", &error);
     let text = "SELECT current_setting('server_version_num')::integer / 10000";
     let version: i32 = client.query_one(text, &[]).await.map_err(failed)?.get(0);
     client.batch_execute(introspect::SESSION_SETTINGS).await.map_err(failed)?;
     let mut rows = client.query(&sql, &[]).await.map_err(failed)?;
     if let Some(host) = &server.options.host_schemas {
-        rows.extend(client.query(OF_LARGEST_TENANT, &[&host.template]).await.map_err(failed)?);
+        let sql = format!("{OF_LARGEST_TENANT} AND {} GROUP BY template.oid", is_asked("template.oid"));
+        rows.extend(client.query(&sql, &[&host.template]).await.map_err(failed)?);
     }
     let engine_version = u32::try_from(version).unwrap_or_default();
     let silences_triggers = may_silence_triggers(&client, engine_version).await.map_err(failed)?;

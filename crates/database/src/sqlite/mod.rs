@@ -126,8 +126,10 @@ impl Database for Sqlite {
         self.read(introspect::blueprint).await
     }
 
-    async fn sizes(&self) -> Result<Sizes, Error> {
-        self.read(sizes::read).await
+    async fn sizes(&self, tables: Option<&[String]>) -> Result<Sizes, Error> {
+        let mut sizes = self.read(sizes::read).await?;
+        sizes.tables.retain(|name, _| tables.is_none_or(|asked| asked.contains(name)));
+        Ok(sizes)
     }
 
     async fn volume(&self) -> Result<Volume, Error> {

@@ -245,8 +245,8 @@ impl Database for Tenant {
         self.giving_way(self.open()?.blueprint()).await
     }
 
-    async fn sizes(&self) -> Result<Sizes, Error> {
-        self.giving_way(self.open()?.sizes()).await
+    async fn sizes(&self, tables: Option<&[String]>) -> Result<Sizes, Error> {
+        self.giving_way(self.open()?.sizes(tables)).await
     }
 
     async fn copy_rows(&self, tables: &[String], rows_max: u64, to: &str) -> Result<BTreeMap<String, u64>, Error> {

@@ -105,7 +105,7 @@ impl Rotation {
 
 /// Opens a connection of its own.
 pub(crate) async fn log_in(database: &Arc<dyn Database>) -> Result<(), Error> {
-    database.sizes().await.map(drop)
+    database.sizes(None).await.map(drop)
 }
 
 async fn skip(time: Duration) {

@@ -284,13 +284,18 @@ pub(crate) async fn sizes_are_told_without_counting(stand: Stand) {
     plain.batch(&format!("CREATE TABLE {quoted} (id integer PRIMARY KEY)")).await.unwrap();
     let database = stand.claimed().await;
     // Nobody has counted yet: a table that is not empty must not look so.
-    let sizes = database.sizes().await.unwrap();
+    let sizes = database.sizes(None).await.unwrap();
     assert!(sizes.tables[users].rows >= 1, "{sizes:?}");
     assert_eq!(sizes.tables[empty].rows, 0, "{sizes:?}");
     plain.batch(if stand.ddl_commits() { "ANALYZE TABLE users" } else { "ANALYZE" }).await.unwrap();
-    let sizes = database.sizes().await.unwrap();
+    let sizes = database.sizes(None).await.unwrap();
     assert_eq!(sizes.tables[users].rows, u64::from(ROWS), "{sizes:?}");
     assert_eq!(sizes.tables.len(), 2, "neither Lockstep's own nor the engine's: {sizes:?}");
+    for table in [users, empty] {
+        let asked = database.sizes(Some(&[table.to_owned(), "missing".to_owned()])).await.unwrap();
+        assert_eq!(asked.tables, [(table.to_owned(), sizes.tables[table])].into());
+    }
+    assert!(database.sizes(Some(&[])).await.unwrap().tables.is_empty());
     assert!(sizes.engine_version >= 3, "{sizes:?}");
     let schema = database.schema().await.unwrap();
     assert!(sizes.tables.keys().all(|table| schema.tables.contains_key(table)), "{sizes:?}");

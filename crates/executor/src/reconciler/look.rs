@@ -3,6 +3,7 @@
 use super::attempts::jittered;
 use super::running::{Next, Running};
 use crate::duty::{Duty, Pace, mismatch};
+use crate::settings::SMALL_SCHEMA_OBJECTS_MAX;
 use lockstep_core::footprint::Scope;
 use lockstep_core::objects::Delta;
 use lockstep_core::progress::Activity;
@@ -16,8 +17,6 @@ use tokio::time::Instant;
 
 /// Drift that blocks no change may stay for days: it is looked at so many times less often.
 const DRIFTED_PACE: u32 = 5;
-
-const SMALL_SCHEMA_OBJECTS_MAX: usize = 1_000;
 
 /// Between two looks at a large schema for which no change waits: reading 100,000 tables takes many seconds.
 const PAUSE_PER_OBJECT: Duration = Duration::from_millis(10);

@@ -206,8 +206,8 @@ impl Database for Watched {
         })
     }
 
-    async fn sizes(&self) -> Result<Sizes, Error> {
-        self.database.sizes().await
+    async fn sizes(&self, tables: Option<&[String]>) -> Result<Sizes, Error> {
+        self.database.sizes(tables).await
     }
 
     async fn volume(&self) -> Result<Volume, Error> {

@@ -170,3 +170,36 @@ fn changes_of_one_name_are_noticed() {
     let context = PlanContext::of_cluster(sample::cluster(vec![sample::summary("a", Status::Running)]));
     assert!(!plan(&context, "a.toml", BY_HAND).unwrap()[0].cluster.as_ref().unwrap().is_name_free);
 }
+
+#[test]
+fn only_additions_to_tables_that_were_read_are_planned_on_a_kept_catalog() {
+    let schema = "CREATE TABLE users (id int PRIMARY KEY, name text); CREATE INDEX by_name ON users (name);
+        CREATE TABLE unread (id int PRIMARY KEY)";
+    let schema = PlanContext::offline(Some(Engine::Postgres), None, Some(("schema.sql", schema))).unwrap();
+    let kept = view::Catalog {
+        engine: Engine::Postgres,
+        engine_version: 15,
+        schema: schema.catalog.schema,
+        sizes: [("public.users".to_owned(), Size { rows: 100_000, bytes: None })].into(),
+        ignored: vec!["*scratch".to_owned()],
+        ..found()
+    };
+    let context = of_cluster(kept, Vec::new());
+    for (sql, is_certain) in [
+        ("ALTER TABLE users ADD mail text", true),
+        ("ALTER TABLE users ADD code text; CREATE UNIQUE INDEX by_code ON users (code)", true),
+        ("CREATE TABLE notes (id serial PRIMARY KEY, author int REFERENCES users)", true),
+        ("ALTER TABLE users ADD other int REFERENCES unread", false),
+        ("ALTER TABLE users ADD score float DEFAULT random()", false),
+        ("ALTER TABLE users DROP name", false),
+        ("CREATE TABLE IF NOT EXISTS scratch (id int)", false),
+        ("DROP INDEX by_name", false),
+        ("DROP INDEX IF EXISTS made_by_hand", false),
+        ("INSERT INTO users (id) VALUES (1)", false),
+        (OPAQUE, false),
+    ] {
+        let files = [file("1_next.sql", sql)];
+        context.plan(&files, Grouping::Upgrade).unwrap();
+        assert_eq!(context.plan_additions(&files, Grouping::Upgrade).is_some(), is_certain, "{sql}");
+    }
+}

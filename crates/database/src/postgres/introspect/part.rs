@@ -73,9 +73,10 @@ impl Part {
                     WHEN 'pg_statistic_ext'::regclass THEN 'statistics' END
                     FROM {members} AND classid <> 'pg_class'::regclass), NULL),
                 set_config('lockstep.tables', coalesce(array_agg(c.oid) FILTER (WHERE relkind IN ('r', 'p', 'm', 'f')), '{{}}')::text, true)
-             FROM pg_class c WHERE c.oid = ANY (ARRAY(SELECT objid FROM {members})) AND CASE WHEN {table_name} THEN NOT EXISTS (
+             FROM pg_class c WHERE {relations} AND CASE WHEN {table_name} THEN NOT EXISTS (
                 SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e' OFFSET 0){without_ledger} END",
             members = visible.members(),
+            relations = visible.relations_without_indexes(),
             without_ledger = visible.without_ledger(),
             type_name = is_named("typname"),
             function_name = is_named("proname"),

@@ -68,11 +68,20 @@ impl Visible {
 
     /// What follows FROM in a query for the objects in its schemas. No catalog but `pg_depend` has an index by schema.
     pub(super) fn members(&self) -> String {
-        let all = || format!("ARRAY(SELECT oid FROM pg_namespace n WHERE {OF_APPLICATION})");
-        format!(
-            "pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = ANY ({})",
-            self.0.clone().unwrap_or_else(all)
-        )
+        format!("pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = ANY ({})", self.ids())
+    }
+
+    fn ids(&self) -> String {
+        self.0.clone().unwrap_or_else(|| format!("ARRAY(SELECT oid FROM pg_namespace n WHERE {OF_APPLICATION})"))
+    }
+
+    /// A condition for the relation `c` that needs no join.
+    pub(super) fn relations_without_indexes(&self) -> String {
+        match self.0 {
+            Some(_) => format!("c.oid = ANY (ARRAY(SELECT objid FROM {}))", self.members()),
+            // `CASE` rules out an index scan, which is slower for most of the catalog.
+            None => format!("CASE WHEN relkind NOT IN ('i', 'I') THEN relnamespace = ANY ({}) END", self.ids()),
+        }
     }
 
     /// A condition for an object in the schema `n`.
