@@ -81,7 +81,7 @@ impl Reconciler {
     /// next run goes on from there. Errors of the database or the cluster are shown and retried, never returned.
     ///
     /// The returned future may be dropped at any time, as if the process had crashed.
-    pub async fn run(self, shutdown: CancellationToken) -> Ended {
+    pub fn run(self, shutdown: CancellationToken) -> impl Future<Output = Ended> {
         let recall = || Arc::new(self.memory.recall().into());
         let definitions = match self.settings.is_tenant {
             true => Arc::clone(self.slots.tenants_definitions.get_or_init(recall)),
@@ -90,12 +90,15 @@ impl Reconciler {
         let shared = Arc::new(Shared::new(before_any_reading(&self.settings), definitions));
         let parts = Arc::new(self);
         let monitor = Monitor { parts: Arc::clone(&parts), shared: Arc::clone(&shared) };
-        tokio::select! {
-            biased;
-            () = run_lanes(&parts, &shared, &shutdown) => {}
-            never = monitor.run() => match never {},
+        // An `async fn` would keep room for `self` twice, for each tenant.
+        async move {
+            tokio::select! {
+                biased;
+                () = run_lanes(&parts, &shared, &shutdown) => {}
+                never = monitor.run() => match never {},
+            }
+            if shutdown.is_cancelled() { Ended::Shutdown } else { Ended::Removed }
         }
-        if shutdown.is_cancelled() { Ended::Shutdown } else { Ended::Removed }
     }
 }
 

@@ -30,7 +30,7 @@ pub struct OpenOptions {
 impl Default for OpenOptions {
     fn default() -> Self {
         let mib = 1024 * 1024;
-        Self { cache_bytes: 64 * mib, log_cache_bytes: 16 << 20, rewrite_factor: 4, rewrite_floor_bytes: 64 * mib }
+        Self { cache_bytes: 16 * mib, log_cache_bytes: 16 << 20, rewrite_factor: 4, rewrite_floor_bytes: 64 * mib }
     }
 }
 

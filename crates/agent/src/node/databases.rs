@@ -47,7 +47,7 @@ pub(super) struct Databases {
 /// A database that the agent looks after. One that an administrator has removed stays listed, so that a reload does not bring it back.
 #[derive(Clone)]
 struct Listed {
-    wanted: Wanted,
+    wanted: Arc<Wanted>,
     stop: CancellationToken,
     has_ended: bool,
 }
@@ -97,7 +97,7 @@ impl Databases {
     /// reconciler has ended.
     fn update(&self, listed: &mut BTreeMap<String, Listed>, listing: &Listing) -> Vec<Listed> {
         listed.retain(|name, database| {
-            if listing.wanted.get(name) != Some(&database.wanted) {
+            if listing.wanted.get(name) != Some(&*database.wanted) {
                 database.stop.cancel();
             }
             !(database.stop.is_cancelled() && database.has_ended)
@@ -107,7 +107,11 @@ impl Databases {
             if let Entry::Vacant(entry) = listed.entry(name.clone()) {
                 new.push(
                     entry
-                        .insert(Listed { wanted: wanted.clone(), stop: self.stop.child_token(), has_ended: false })
+                        .insert(Listed {
+                            wanted: wanted.clone().into(),
+                            stop: self.stop.child_token(),
+                            has_ended: false,
+                        })
                         .clone(),
                 );
             }
@@ -122,7 +126,7 @@ impl Databases {
     /// Returns the node's name once it is stopped or removed. `first` is set for the agent's first database.
     async fn look_after(
         self: Arc<Self>,
-        wanted: Wanted,
+        wanted: Arc<Wanted>,
         stop: CancellationToken,
         first: Option<Arc<dyn Database>>,
     ) -> Result<String, Error> {

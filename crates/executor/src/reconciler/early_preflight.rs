@@ -27,7 +27,7 @@ pub(super) struct EarlyPreflight {
 impl Running {
     /// Call it after `version` is executed, and its objects are read for the report.
     pub(super) async fn preflight_next_step(&mut self, duty: &Duty, version: Version) {
-        let is_done = self.shared.early_preflight.borrow().is_some_and(|early| early.after == version);
+        let is_done = self.shared.early_preflight().is_some_and(|early| early.after == version);
         if !self.parts.settings.is_tenant || self.slot.is_none() || is_done {
             return;
         }
@@ -35,13 +35,14 @@ impl Running {
         let reconnections = *self.shared.reconnections.borrow();
         let early = EarlyPreflight { change, step: index, after: version, at: Instant::now(), reconnections };
         if self.obstacles(duty, &step).await.is_some_and(|obstacles| obstacles.is_empty()) {
-            self.shared.early_preflight.send_replace(Some(early));
+            *self.shared.early_preflight() = Some(early);
         }
     }
 
     /// True when this version has passed an early preflight.
     pub(super) fn take_early_preflight(&self, version: Version) -> bool {
-        self.shared.early_preflight.send_replace(None).is_some_and(|early| {
+        let early = self.shared.early_preflight().take();
+        early.is_some_and(|early| {
             early.at.elapsed() < AGE_MAX
                 && early.reconnections == *self.shared.reconnections.borrow()
                 && self.look(|state| follows_at_once(state, &early, version))

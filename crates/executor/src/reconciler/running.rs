@@ -223,7 +223,7 @@ impl Running {
         self.notice_reconnection();
         let is_tenant = self.parts.settings.is_tenant;
         if is_tenant && (self.lane == Lane::Node || self.ledger.is_none()) {
-            self.ledger.clone_from(&self.shared.ledger.borrow());
+            self.ledger.clone_from(&self.shared.ledger());
         }
         let before = self.owed();
         if before == Duty::End {
@@ -326,7 +326,7 @@ impl Running {
     pub(super) fn note_ledger(&mut self, ledger: LedgerView) {
         self.has_just_executed = false;
         self.ledger = Some(ledger);
-        self.shared.ledger.send_replace(self.ledger.clone());
+        self.shared.ledger().clone_from(&self.ledger);
     }
 
     async fn read_floor(&self) -> Result<Version, Error> {

@@ -28,8 +28,8 @@ pub(crate) struct Shared {
     /// How many lanes need the readings of a tenant's probe.
     pub(crate) probing: watch::Sender<usize>,
     /// A tenant's ledger as any lane last read it. It only tells whether a lane must connect.
-    pub(super) ledger: watch::Sender<Option<LedgerView>>,
-    pub(super) early_preflight: watch::Sender<Option<EarlyPreflight>>,
+    ledger: Mutex<Option<LedgerView>>,
+    early_preflight: Mutex<Option<EarlyPreflight>>,
     pub(super) is_claimed: tokio::sync::Mutex<bool>,
     /// Jobs of steps share it. Catching up has it alone: a job that is still being cancelled may be about the same version.
     pub(super) jobs: RwLock<()>,
@@ -49,8 +49,8 @@ impl Shared {
             observed: watch::Sender::default(),
             reconnections: watch::Sender::default(),
             probing: watch::Sender::default(),
-            ledger: watch::Sender::default(),
-            early_preflight: watch::Sender::default(),
+            ledger: Mutex::default(),
+            early_preflight: Mutex::default(),
             is_claimed: false.into(),
             jobs: RwLock::default(),
             introspections: Semaphore::new(INTROSPECTIONS_MAX),
@@ -58,6 +58,14 @@ impl Shared {
             definitions,
             progress: Mutex::default(),
         }
+    }
+
+    pub(super) fn ledger(&self) -> MutexGuard<'_, Option<LedgerView>> {
+        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn early_preflight(&self) -> MutexGuard<'_, Option<EarlyPreflight>> {
+        self.early_preflight.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(super) fn definitions(&self) -> MutexGuard<'_, Definitions> {
@@ -71,6 +79,8 @@ impl Shared {
             true => all.remove(&lane),
             false => all.insert(lane, progress.clone().into()),
         };
-        sink.progress(all.values().map(|progress| Progress::clone(progress)).collect());
+        let mut shown = Vec::with_capacity(all.len());
+        shown.extend(all.values().map(|progress| Progress::clone(progress)));
+        sink.progress(shown);
     }
 }
