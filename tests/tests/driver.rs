@@ -159,40 +159,57 @@ async fn the_names_of_files_are_bounded() {
     cluster.finish().await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_large_schema_of_postgres() {
-    additions_are_planned_on_a_kept_catalog(Engine::Postgres).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_large_schema_of_mariadb_or_mysql() {
-    additions_are_planned_on_a_kept_catalog(lockstep_rehearsal::local_mysql::chosen()).await;
-}
-
-async fn additions_are_planned_on_a_kept_catalog(engine: Engine) {
-    let as_owner = if engine == Engine::Postgres { "SET ROLE shop_owner;" } else { "" };
+/// A cluster whose agent has kept its catalog, and has added `notes` since.
+async fn start_large(engine: Engine) -> (Cluster, Client) {
+    let cluster = Cluster::start_configured(engine, 1, 3, toml::toml! { drift.ignore = "*ignored*" }).await;
     let views = String::from_iter((0..1_000).map(|number| format!("CREATE VIEW v{number} AS SELECT 1 AS one;")));
-    let cluster = Cluster::start_on_schema(engine, vec![format!("{as_owner}{views}")]).await;
-    let client = cluster.client().await;
+    cluster.sql(&node(1), &views).await;
+    cluster.accept_schema().await;
     cluster.apply("1_notes", NOTES, &[]).await;
+    let client = cluster.client().await;
+    (cluster, client)
+}
 
-    // Only a whole reading shows this table.
-    cluster.sql(&node(1), &format!("{as_owner}CREATE TABLE by_hand (id integer PRIMARY KEY)")).await;
-    let addition = [("2_more", "ALTER TABLE notes ADD size integer; CREATE INDEX by_size ON notes (size)")];
-    let namesake = [("2_namesake", "CREATE TABLE by_hand (id integer PRIMARY KEY)")];
-    let (on_kept, outdated) = (plans(&client, &addition).await, plans(&client, &namesake).await);
-    assert_eq!((on_kept.len(), outdated.len()), (1, 1));
+/// Without the parts that depend on the moment. `None` for a refusal.
+async fn plan_of(client: &Client, sql: &str) -> Option<[Value; 2]> {
+    let plan: Value = serde_json::from_str(&plans(client, &[("9_next", sql)]).await.pop()?).unwrap();
+    Some(["change", "notes"].map(|key| plan.get(key).unwrap().clone()))
+}
 
-    let file = cluster.shards.directory().join("2_namesake.sql");
-    std::fs::write(&file, namesake[0].1).unwrap();
-    run(&cluster, &format!("change apply {} --detach --yes --no-rehearsal", file.display())).await;
+#[tokio::test(flavor = "multi_thread")]
+async fn a_kept_catalog_of_postgres_gives_the_plans_of_a_whole_reading() {
+    let (cluster, client) = start_large(Engine::Postgres).await;
+    let holder = cluster.shards.connect(&node(1)).await;
+    holder.batch("BEGIN; LOCK users").await.unwrap();
+    assert!(plan_of(&client, "ALTER TABLE notes ADD size int").await.is_some(), "no other table is read");
+    holder.batch("COMMIT").await.unwrap();
+
+    for (by_hand, sql) in [
+        ("CREATE DOMAIN ignored_size AS int", "ALTER TABLE notes ADD size ignored_size"),
+        ("ALTER DOMAIN ignored_size ADD CHECK (VALUE > 0)", "ALTER TABLE notes ADD size ignored_size"),
+        (
+            "CREATE TABLE ignored (LIKE notes); CREATE INDEX notes_id_idx ON ignored (id)",
+            "CREATE INDEX ON notes (id)",
+        ),
+        ("CREATE INDEX ignored_index ON users (id)", "CREATE INDEX IF NOT EXISTS ignored_index ON notes (id)"),
+        ("ALTER TABLE ignored INHERIT notes", "ALTER TABLE notes ADD size int"),
+        ("CREATE DOMAIN positive AS int CHECK (VALUE > 0)", "ALTER TABLE users ADD size positive"),
+    ] {
+        cluster.sql(&node(1), by_hand).await;
+        let on_kept = plan_of(&client, sql).await;
+        client.catalog().await.unwrap();
+        assert_eq!(on_kept, plan_of(&client, sql).await, "{by_hand}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_step_finds_the_table_that_a_kept_catalog_of_mariadb_or_mysql_lacks() {
+    const CREATE: &str = "CREATE TABLE by_hand (id integer PRIMARY KEY)";
+    let (cluster, client) = start_large(lockstep_rehearsal::local_mysql::chosen()).await;
+    cluster.sql(&node(1), CREATE).await;
+    cluster.apply("2_namesake", CREATE, &["--detach"]).await;
     cluster.wait_status("the step finds the drift", |status| status.members[0].node.drift.is_some()).await;
     run(&cluster, "change cancel 2_namesake --reason drift").await;
-    cluster.wait_for("2_namesake", Status::Cancelled).await;
-
-    assert!(plans(&client, &[("3_again", namesake[0].1)]).await.is_empty(), "a drifted node is read whole");
-    let change = |plans: &[String]| serde_json::from_str::<Value>(&plans[0]).unwrap()["change"].clone();
-    assert!(change(&on_kept)["steps"].is_array());
-    assert_eq!(change(&on_kept), change(&plans(&client, &addition).await));
-    cluster.sql(&node(1), "DROP TABLE by_hand").await;
+    cluster.wait_for("2_namesake", Status::Reverted).await;
+    assert_eq!(plan_of(&client, CREATE).await, None, "a drifted node is read whole, and still has the table");
 }

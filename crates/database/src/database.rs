@@ -30,6 +30,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
 
+/// A moment in the history of one database's catalog.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct CatalogMark(pub(crate) i64);
+
 /// One database, as its agent sees it. Connections are opened when they are needed and opened again when they were lost.
 ///
 /// All futures may be dropped at any time: what was begun either takes effect whole or leaves a claimed ledger row from which
@@ -110,6 +114,25 @@ pub trait Database: Debug + Send + Sync {
     /// As [`Database::schema`].
     async fn schema_within(&self, _scope: &Scope) -> Result<Schema, Error> {
         self.schema().await
+    }
+
+    /// The present moment, for [`Database::written_since`].
+    ///
+    /// # Errors
+    ///
+    /// As [`Database::schema`].
+    async fn catalog_mark(&self) -> Result<CatalogMark, Error> {
+        Ok(CatalogMark(0))
+    }
+
+    /// The relations, types and functions that may have been created or redefined since a mark. Only PostgreSQL can name any.
+    /// `None` when the mark is too old.
+    ///
+    /// # Errors
+    ///
+    /// As [`Database::schema`].
+    async fn written_since(&self, _mark: CatalogMark) -> Result<Option<Vec<String>>, Error> {
+        Ok(Some(Vec::new()))
     }
 
     /// The schema with its facts, from one snapshot. For planning: comparing schemas needs no facts.

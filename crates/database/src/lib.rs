@@ -54,7 +54,7 @@ mod volume;
 pub use blueprint::Blueprint;
 pub use control::{Control, Parallelism};
 pub use copy_support::{CopyObstacle, CopyObstacles};
-pub use database::{Database, ReplayPosition, connect, connect_with};
+pub use database::{CatalogMark, Database, ReplayPosition, connect, connect_with};
 pub use dsn::{DataSource, DsnCommand, database_name, redirected};
 pub use error::{Error, Outcome};
 pub use grant::{Grant, Need};

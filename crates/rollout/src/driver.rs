@@ -38,7 +38,7 @@ pub trait Host {
     async fn catalog(&self) -> Result<view::Catalog, Self::Error>;
 
     /// The agreed schema, if the host has kept it. The objects that these words name are read now, and only tables that are read have
-    /// sizes. It does not show recent drift of other objects.
+    /// sizes. It may not show recent drift of other objects.
     async fn kept_catalog(&self, _words: &BTreeSet<String>) -> Option<view::Catalog> {
         None
     }

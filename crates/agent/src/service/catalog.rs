@@ -30,25 +30,20 @@ const OLDER_CLIENTS_BYTES_MAX: usize = 16 * 1024 * 1024;
 pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
     let mut kept = Arc::clone(&context.catalog).lock_owned().await;
     let reading = Reading::begin(context).await?;
-    let (schema, sizes) = tokio::join!(reading.database.schema_with_facts(), reading.sizes(None));
     let failed = |error| status_of(&error);
+    let mark = match reading.is_worth_keeping() {
+        true => Some(reading.database.catalog_mark().await.map_err(failed)?),
+        false => None,
+    };
+    let (schema, sizes) = tokio::join!(reading.database.schema_with_facts(), reading.sizes(None));
     let catalog = reading.finish(schema.map_err(failed)?, sizes.map_err(failed)?).await;
 
-    if is_worth_keeping(context, &catalog) {
+    if let Some(mark) = mark {
         let Catalog { node_name, schema, facts, ignored, .. } = catalog.clone();
         let ignored = Ignored { patterns: ignored };
-        tokio::task::spawn_blocking(move || *kept = Some(Kept::new(node_name, schema, facts, ignored)));
+        tokio::task::spawn_blocking(move || *kept = Some(Kept::new(node_name, mark, schema, facts, ignored)));
     }
     Ok(catalog)
-}
-
-/// Tenants' schemas make their database's catalog large. SQLite cannot read a part of its schema.
-fn is_worth_keeping(context: &Context, catalog: &Catalog) -> bool {
-    let objects = context.consensus.with_state(|state| {
-        let schemas = state.nodes().values().filter_map(|node| node.tenant_schema.as_ref());
-        state.objects().0.len() * (1 + schemas.filter(|schema| schema.host == catalog.node_name).count())
-    });
-    catalog.engine != Engine::Sqlite && objects > SMALL_SCHEMA_OBJECTS_MAX
 }
 
 /// See [`lockstep_rollout::driver::Host::kept_catalog`]. Errors are left to [`read`].
@@ -61,7 +56,8 @@ pub(super) async fn kept(context: &Context, words: &BTreeSet<String>) -> Option<
         (node.drift.is_none() && node.own_indexes.is_empty()).then(|| state.objects().clone())
     })?;
 
-    let scope = kept.to_reread(&agreed, words)?;
+    let written = reading.database.written_since(kept.mark).await.ok()??;
+    let scope = kept.to_reread(&agreed, &written, words)?;
     let part = reading.database.schema_within(&scope).await.ok()?;
     let tables = Vec::from_iter(part.tables.keys().filter(|table| scope.uses(table)).cloned());
     let (schema, sizes) = (kept.updated(&agreed, &scope, part)?, reading.sizes(Some(&tables)).await.ok()?);
@@ -81,6 +77,15 @@ impl<'a> Reading<'a> {
         let (node_name, database) = context.planning_node()?;
         let version = database.ledger().await.map_err(|error| status_of(&error))?.head;
         Ok(Self { context, node_name, database, version })
+    }
+
+    /// Tenants' schemas make their database's catalog large. SQLite cannot read a part of its schema.
+    fn is_worth_keeping(&self) -> bool {
+        let objects = self.context.consensus.with_state(|state| {
+            let schemas = state.nodes().values().filter_map(|node| node.tenant_schema.as_ref());
+            state.objects().0.len() * (1 + schemas.filter(|schema| schema.host == self.node_name).count())
+        });
+        self.database.engine() != Engine::Sqlite && objects > SMALL_SCHEMA_OBJECTS_MAX
     }
 
     async fn sizes(&self, tables: Option<&[String]>) -> Result<Sizes, Error> {

@@ -49,11 +49,12 @@ mod tenants;
 mod tls;
 mod transaction;
 mod watchdog;
+mod written;
 
 use crate::blueprint::Blueprint;
 use crate::census::Census;
 use crate::control::Control;
-use crate::database::{Database, ReplayPosition};
+use crate::database::{CatalogMark, Database, ReplayPosition};
 use crate::error::Error;
 use crate::grant::Grant;
 use crate::health::Health;
@@ -203,6 +204,14 @@ impl Database for Postgres {
 
     async fn schema_with_facts(&self) -> Result<(Schema, Facts), Error> {
         introspect::schema_with_facts(&self.server, &self.introspection).await
+    }
+
+    async fn catalog_mark(&self) -> Result<CatalogMark, Error> {
+        written::mark(self).await
+    }
+
+    async fn written_since(&self, mark: CatalogMark) -> Result<Option<Vec<String>>, Error> {
+        written::since(self, mark).await
     }
 
     async fn blueprint(&self) -> Result<Blueprint, Error> {

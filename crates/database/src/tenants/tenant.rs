@@ -6,8 +6,8 @@ use crate::copy_support::CopyObstacles;
 use crate::ledger::Row;
 use crate::statistics::Statement;
 use crate::{
-    Blueprint, Control, DataSource, Database, Error, Grant, Health, Job, Ledger, Limits, Owner, Probe,
-    ReplayPosition, Sizes, Survey, Volume,
+    Blueprint, CatalogMark, Control, DataSource, Database, Error, Grant, Health, Job, Ledger, Limits, Owner,
+    Probe, ReplayPosition, Sizes, Survey, Volume,
 };
 use lockstep_core::footprint::Scope;
 use lockstep_core::in_flight::{Measurement, Obstacle};
@@ -239,6 +239,14 @@ impl Database for Tenant {
 
     async fn schema_within(&self, scope: &Scope) -> Result<Schema, Error> {
         self.giving_way(self.open()?.schema_within(scope)).await
+    }
+
+    async fn catalog_mark(&self) -> Result<CatalogMark, Error> {
+        self.giving_way(self.open()?.catalog_mark()).await
+    }
+
+    async fn written_since(&self, mark: CatalogMark) -> Result<Option<Vec<String>>, Error> {
+        self.giving_way(self.open()?.written_since(mark)).await
     }
 
     async fn blueprint(&self) -> Result<Blueprint, Error> {

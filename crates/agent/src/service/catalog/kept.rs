@@ -5,6 +5,7 @@ use lockstep_core::drift::Ignored;
 use lockstep_core::facts::{Facts, ObjectRef};
 use lockstep_core::footprint::{Footprint, Object, Scope};
 use lockstep_core::{Objects, Schema};
+use lockstep_database::CatalogMark;
 use std::collections::BTreeSet;
 
 /// If more objects must be read again, the whole schema is.
@@ -13,6 +14,8 @@ const REREAD_OBJECTS_MAX: usize = 200;
 /// See the module.
 pub(in crate::service) struct Kept {
     pub(super) node: String,
+    /// From before the reading.
+    pub(super) mark: CatalogMark,
     schema: Schema,
     facts: Facts,
     ignored: Ignored,
@@ -21,18 +24,24 @@ pub(in crate::service) struct Kept {
 }
 
 impl Kept {
-    pub(super) fn new(node: String, schema: Schema, facts: Facts, ignored: Ignored) -> Self {
-        Self { hashes: ignored.strip(schema.clone()).hashed(), node, schema, facts, ignored }
+    pub(super) fn new(node: String, mark: CatalogMark, schema: Schema, facts: Facts, ignored: Ignored) -> Self {
+        Self { hashes: ignored.strip(schema.clone()).hashed(), node, mark, schema, facts, ignored }
     }
 
-    /// The objects that have changed since, and those that one of these lower-case words may name. `None` if they are too many.
-    pub(super) fn to_reread(&self, agreed: &Objects, words: &BTreeSet<String>) -> Option<Scope> {
+    /// The objects that the cluster has changed or the server has `written` since, and those that one of these lower-case words may name.
+    /// `None` if they are too many.
+    pub(super) fn to_reread(
+        &self,
+        agreed: &Objects,
+        written: &[String],
+        words: &BTreeSet<String>,
+    ) -> Option<Scope> {
         let is_named = |name: &&String| {
             let own = name.split('(').next().and_then(|name| name.rsplit('.').next()).unwrap_or(name);
             words.contains(&own.trim_matches('"').to_lowercase())
         };
         let changed = agreed.delta_from(&self.hashes);
-        let names = agreed.0.keys().filter(is_named).chain(changed.keys());
+        let names = agreed.0.keys().filter(is_named).chain(changed.keys()).chain(written);
         let objects = BTreeSet::from_iter(names.map(|name| Object::side_effect(name)));
         (objects.len() <= REREAD_OBJECTS_MAX).then(|| Scope::of(Some(&Footprint::of(objects, BTreeSet::new()))))
     }
@@ -61,7 +70,8 @@ impl Kept {
         fn owner(object: &ObjectRef) -> &String {
             object.relation.as_ref().unwrap_or(&object.name)
         }
-        let is_current = |name: &String| self.hashes.0.get(name) == agreed.0.get(name);
+        let is_current =
+            |name: &String| self.hashes.0.get(name).is_some_and(|hash| agreed.0.get(name) == Some(hash));
         let dependents = self.facts.dependents.iter().filter(|dependent| {
             let mut objects = dependent.uses.iter().chain([&dependent.object]);
             objects.any(|object| wanted.0.contains_key(owner(object))) && is_current(owner(&dependent.object))
@@ -99,9 +109,11 @@ mod tests {
     fn updated(word: &str, changes: &str, drift: &str) -> Option<(Schema, Facts)> {
         let facts =
             Facts { domains: [("public.amount".to_owned(), Domain::default())].into(), ..Facts::default() };
-        let (kept, agreed) =
-            (Kept::new(String::new(), schema(""), facts, Ignored::default()), schema(changes).hashed());
-        let scope = kept.to_reread(&agreed, &[word.to_owned()].into())?;
+        let (kept, agreed) = (
+            Kept::new(String::new(), Default::default(), schema(""), facts, Ignored::default()),
+            schema(changes).hashed(),
+        );
+        let scope = kept.to_reread(&agreed, &[], &[word.to_owned()].into())?;
         kept.updated(&agreed, &scope, schema(&format!("{changes}{drift}")))
     }
 

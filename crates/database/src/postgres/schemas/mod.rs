@@ -71,7 +71,8 @@ impl Visible {
         format!("pg_depend WHERE refclassid = 'pg_namespace'::regclass AND refobjid = ANY ({})", self.ids())
     }
 
-    fn ids(&self) -> String {
+    /// The ids of its schemas, as an SQL array.
+    pub(super) fn ids(&self) -> String {
         self.0.clone().unwrap_or_else(|| format!("ARRAY(SELECT oid FROM pg_namespace n WHERE {OF_APPLICATION})"))
     }
 
