@@ -26,6 +26,9 @@ use tokio_util::sync::CancellationToken;
 /// How often a read is done again that was interrupted.
 const INTERRUPTED_MAX: u32 = 10;
 
+/// A batch that locks no rows in use may take so many times the target. The limit keeps its transaction small for replicas.
+const UNLOCKED_TARGETS: u32 = 5;
+
 /// A key, each column as the server prints it: text goes through every type and back without loss.
 pub(crate) type Key = Vec<String>;
 
@@ -242,6 +245,7 @@ impl Drop for Counted<'_> {
 /// Batch after batch, until there is none left to begin or no room.
 pub(crate) async fn work<'a>(table: &mut impl Table<'a>, shared: &Shared, seat: &Seat) -> Result<(), Error> {
     let (locks_rows, target) = (table.locks_rows_in_use(), table.around().job.patience.batch_target);
+    let target = if locks_rows { target } else { target.saturating_mul(UNLOCKED_TARGETS) };
     let mut size = BatchSize::new(shared.batch_rows_max, target);
     while seat.has_room() {
         let Around { job, place, attempts, .. } = table.around();

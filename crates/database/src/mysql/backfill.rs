@@ -8,6 +8,7 @@ use super::key::{KeyColumn, beyond, up_to};
 use super::ledger;
 use super::sql::{literal, tokens};
 use super::transaction::{Again, Here, Run, Work};
+use super::watchdog::Locks;
 use super::{analyze, counter, gap};
 use crate::batches::{self, Around, Batch, Crew, End, Key, Seat, Shared, Table, Turn};
 use crate::error::Error;
@@ -27,6 +28,9 @@ const WAITING_ROWS_MAX: u64 = 4;
 
 /// How the planner's name for a copy with triggers begins. They keep its counter up, once that is the table's.
 const PLANNED_COPY: &str = "`lockstep_copy_";
+
+/// The same for a copy by the log, on MySQL and on MariaDB. Only the agent writes it, and reads the rows for it without locks.
+const LOG_COPIES: [&str; 2] = ["`lockstep_new_", "`~lockstep_new_"];
 
 struct Rows<'r, 'a> {
     run: &'r mut Run<'a>,
@@ -124,9 +128,8 @@ impl<'a> Table<'a> for Rows<'_, 'a> {
         self.columns.iter().all(KeyColumn::is_integer)
     }
 
-    /// A copy by the log has no locking clause.
     fn locks_rows_in_use(&self) -> bool {
-        !matches!(&self.backfill.write, RowWrite::Insert { end, .. } if end.starts_with("ON DUPLICATE "))
+        !copy_of(self.backfill).is_some_and(|copy| LOG_COPIES.iter().any(|prefix| copy.starts_with(prefix)))
     }
 
     async fn estimate(&mut self) -> Result<Option<u64>, Error> {
@@ -163,7 +166,8 @@ impl<'a> Table<'a> for Rows<'_, 'a> {
 
     async fn write<'s>(&mut self, batch: &Batch<'s>) -> Result<Turn<'s>, Error> {
         let update = batch.until.as_ref().map(|until| self.statements(batch, until));
-        self.run.try_write(&OneBatch { update, batch }).await
+        let locks = if self.locks_rows_in_use() { Locks::Rows } else { Locks::Nothing };
+        self.run.try_write(&OneBatch { update, batch, locks }).await
     }
 }
 
@@ -213,11 +217,16 @@ impl Rows<'_, '_> {
 struct OneBatch<'a, 's> {
     update: Option<String>,
     batch: &'a Batch<'s>,
+    locks: Locks,
 }
 
 #[async_trait::async_trait]
 impl<'s> Work for OneBatch<'_, 's> {
     type Output = Turn<'s>;
+
+    fn locks(&self) -> Locks {
+        self.locks
+    }
 
     fn begins_with(&self) -> Option<&str> {
         self.update.as_deref()

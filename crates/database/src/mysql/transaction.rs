@@ -4,7 +4,7 @@ use super::claim;
 use super::connect::{Server, commit_meaning, meaning};
 use super::definer;
 use super::statement::is_transactional;
-use super::watchdog::{KillOnDrop, Watchdog};
+use super::watchdog::{KillOnDrop, Locks, Watchdog};
 use super::zero_dates;
 use crate::batches::Around;
 use crate::control::Control;
@@ -123,6 +123,10 @@ pub(super) trait Work: Sync {
         false
     }
 
+    fn locks(&self) -> Locks {
+        Locks::Rows
+    }
+
     /// Its first statement, sent together with the one that begins the transaction: one way to the server and back less.
     fn begins_with(&self) -> Option<&str> {
         None
@@ -208,7 +212,7 @@ impl<'a> Run<'a> {
         self.attempts.begin();
         let attempt = attempt(&mut self.connection, &self.server.place, self.job, &self.control.cancel, work);
         let place = &self.server.place;
-        cancellable(&self.watchdog, false, &self.control.cancel, place, &self.job.step_name, attempt).await
+        cancellable(&self.watchdog, work.locks(), &self.control.cancel, place, &self.job.step_name, attempt).await
     }
 
     /// One transaction, not tried again, and done even when the job was cancelled.
@@ -221,7 +225,7 @@ impl<'a> Run<'a> {
         let (place, connection) = (&self.server.place, &mut self.connection);
         cancellable(
             &self.watchdog,
-            true,
+            Locks::Table,
             &self.control.cancel,
             place,
             &self.job.step_name,
@@ -234,7 +238,7 @@ impl<'a> Run<'a> {
     pub(super) async fn first_row(&mut self, sql: &str) -> Result<Option<mysql_async::Row>, Error> {
         let (place, connection) = (&self.server.place, &mut self.connection);
         let query = async { connection.query_first(sql).await.map_err(|error| meaning(place, sql, &error)) };
-        cancellable(&self.watchdog, false, &self.control.cancel, place, &self.job.step_name, query).await
+        cancellable(&self.watchdog, Locks::Rows, &self.control.cancel, place, &self.job.step_name, query).await
     }
 
     /// Fails when a [guard](lockstep_sql::guard) finds a problem.
@@ -249,9 +253,14 @@ impl<'a> Run<'a> {
 
     /// All rows of a query; cancelled on request.
     pub(super) async fn rows(&mut self, sql: &str) -> Result<Vec<mysql_async::Row>, Error> {
+        self.query(sql, Locks::Rows).await
+    }
+
+    /// The same, watched according to what it locks.
+    pub(super) async fn query(&mut self, sql: &str, locks: Locks) -> Result<Vec<mysql_async::Row>, Error> {
         let (place, connection) = (&self.server.place, &mut self.connection);
         let query = async { connection.query(sql).await.map_err(|error| meaning(place, sql, &error)) };
-        cancellable(&self.watchdog, false, &self.control.cancel, place, &self.job.step_name, query).await
+        cancellable(&self.watchdog, locks, &self.control.cancel, place, &self.job.step_name, query).await
     }
 
     /// True when the last statement was interrupted because it, or an application behind it, had waited too long.
@@ -367,7 +376,7 @@ async fn attempt<W: Work>(
 /// Waits for `work`; when cancelled, makes the server give up the statement and waits for its answer, which may still be success.
 async fn cancellable<T>(
     watchdog: &Watchdog,
-    defines: bool,
+    locks: Locks,
     cancel: &CancellationToken,
     place: &str,
     what: &str,
@@ -376,7 +385,7 @@ async fn cancellable<T>(
     if cancel.is_cancelled() {
         return Err(Error::Cancelled { database: place.to_owned(), what: what.to_owned() });
     }
-    let busy = watchdog.begin(defines);
+    let busy = watchdog.begin(locks);
     let mut work = pin!(work);
     let result = tokio::select! {
         result = &mut work => result,

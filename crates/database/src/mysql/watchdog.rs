@@ -25,6 +25,23 @@ const RECONNECT: Duration = Duration::from_millis(100);
 /// For the answer to an interruption. The watching connection may have gone silent.
 const INTERRUPT_WAIT_MAX: Duration = Duration::from_secs(1);
 
+/// What a statement locks that applications need.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Locks {
+    /// It is only interrupted on request. The server's own limits end its waits.
+    Nothing,
+    Rows,
+    /// It commits by itself, and gives way to those who wait behind it.
+    Table,
+}
+
+/// The statement that is watched.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Running {
+    since: Instant,
+    locks: Locks,
+}
+
 /// Watches until it is dropped.
 pub(super) struct Watchdog {
     shared: Arc<Shared>,
@@ -36,12 +53,9 @@ struct Shared {
     /// The watched connection.
     id: u32,
     patience: Patience,
-    /// Since when something is running.
-    busy_since: Mutex<Option<Instant>>,
+    running: Mutex<Option<Running>>,
     /// Held while an interruption is on its way.
     interrupting: tokio::sync::Mutex<()>,
-    /// It commits by itself: who waits for a table meanwhile waits for it.
-    defines: AtomicBool,
     /// It is no longer wanted.
     unwanted: AtomicBool,
     /// It was interrupted because it waited too long, or others did.
@@ -53,24 +67,24 @@ struct Shared {
 pub(super) struct Busy(Arc<Shared>);
 
 impl Shared {
-    fn busy_since(&self) -> Option<Instant> {
-        *self.busy_since.lock().unwrap_or_else(PoisonError::into_inner)
+    fn running(&self) -> Option<Running> {
+        *self.running.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Keeps the next statement from beginning. `None` if the one that began at `since` has ended.
-    async fn hold(&self, since: Instant) -> Option<tokio::sync::MutexGuard<'_, ()>> {
+    /// Keeps the next statement from beginning. `None` if this one has ended.
+    async fn hold(&self, running: Running) -> Option<tokio::sync::MutexGuard<'_, ()>> {
         let held = self.interrupting.lock().await;
-        (self.busy_since() == Some(since)).then_some(held)
+        (self.running() == Some(running)).then_some(held)
     }
 
-    fn set_busy_since(&self, since: Option<Instant>) {
-        *self.busy_since.lock().unwrap_or_else(PoisonError::into_inner) = since;
+    fn set_running(&self, running: Option<Running>) {
+        *self.running.lock().unwrap_or_else(PoisonError::into_inner) = running;
     }
 }
 
 impl Drop for Busy {
     fn drop(&mut self) {
-        self.0.set_busy_since(None);
+        self.0.set_running(None);
         self.0.unwanted.store(false, Ordering::SeqCst);
     }
 }
@@ -83,7 +97,7 @@ impl Busy {
 
     /// Waits for an interruption that is on its way: it would hit the next statement.
     pub(super) async fn end(self) {
-        self.0.set_busy_since(None);
+        self.0.set_running(None);
         drop(tokio::time::timeout(INTERRUPT_WAIT_MAX, self.0.interrupting.lock()).await);
     }
 }
@@ -94,9 +108,8 @@ impl Watchdog {
             server: server.clone(),
             id,
             patience: patience.clone(),
-            busy_since: Mutex::default(),
+            running: Mutex::default(),
             interrupting: tokio::sync::Mutex::default(),
-            defines: AtomicBool::new(false),
             unwanted: AtomicBool::new(false),
             fired: AtomicBool::new(false),
             blocked_sessions_max: AtomicU32::new(0),
@@ -105,11 +118,9 @@ impl Watchdog {
         Self { shared, watching }
     }
 
-    /// `defines`: the statement commits by itself, and gives way to those who wait behind it.
-    pub(super) fn begin(&self, defines: bool) -> Busy {
-        self.shared.defines.store(defines, Ordering::SeqCst);
+    pub(super) fn begin(&self, locks: Locks) -> Busy {
         self.shared.fired.store(false, Ordering::SeqCst);
-        self.shared.set_busy_since(Some(Instant::now()));
+        self.shared.set_running(Some(Running { since: Instant::now(), locks }));
         Busy(Arc::clone(&self.shared))
     }
 
@@ -148,18 +159,18 @@ async fn watch_on(shared: &Shared, mut connection: Conn) -> Result<(), mysql_asy
     let mut rows = RowWaits::default();
     loop {
         rhythm.tick().await;
-        let Some(since) = shared.busy_since() else {
+        let Some(running) = shared.running() else {
             (waiting_since, rows.since) = (None, None);
             continue;
         };
         if shared.unwanted.load(Ordering::SeqCst) {
-            let Some(_held) = shared.hold(since).await else { continue };
+            let Some(_held) = shared.hold(running).await else { continue };
             interrupt(shared, &mut connection).await;
             continue;
         }
         // Looking costs the server more than a short batch is worth, and nobody has waited long for what has just begun. Behind a
         // definition many may wait at once.
-        if !shared.defines.load(Ordering::SeqCst) && since.elapsed() < pause {
+        if running.locks == Locks::Nothing || (running.locks == Locks::Rows && running.since.elapsed() < pause) {
             (waiting_since, rows.since) = (None, None);
             continue;
         }
@@ -168,12 +179,12 @@ async fn watch_on(shared: &Shared, mut connection: Conn) -> Result<(), mysql_asy
         shared.blocked_sessions_max.fetch_max(blocked, Ordering::Relaxed);
         waiting_since = if watched { waiting_since.or_else(|| Some(Instant::now())) } else { None };
         let is_late = waiting_since.is_some_and(|since| since.elapsed() >= lock_timeout);
-        let behind = if shared.defines.load(Ordering::SeqCst) { others.as_slice() } else { &[] };
+        let behind = if running.locks == Locks::Table { others.as_slice() } else { &[] };
         if is_late
             || queue.is_too_long(behind, Instant::now())
             || rows.are_too_long(shared, &mut connection).await?
         {
-            let Some(_held) = shared.hold(since).await else { continue };
+            let Some(_held) = shared.hold(running).await else { continue };
             shared.fired.store(true, Ordering::SeqCst);
             interrupt(shared, &mut connection).await;
             waiting_since = None;

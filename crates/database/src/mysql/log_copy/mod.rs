@@ -18,6 +18,7 @@ use super::backfill::key_columns;
 use super::key::KeyColumn;
 use super::sql::quote;
 use super::transaction::Run;
+use super::watchdog::Locks;
 use crate::batches::Key;
 use crate::error::Error;
 use checkpoint::Checkpoint;
@@ -147,7 +148,7 @@ impl<'r, 'a> Follower<'r, 'a> {
 async fn query_texts(run: &mut Run<'_>, sql: &str) -> Result<Vec<Vec<String>>, Error> {
     loop {
         run.attempts.begin();
-        match run.rows(sql).await {
+        match run.query(sql, Locks::Nothing).await {
             Err(Error::Busy { .. }) => run.pause().await?,
             rows => return Ok(rows.map_err(without_keys)?.iter().map(texts_of).collect()),
         }

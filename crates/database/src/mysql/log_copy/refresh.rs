@@ -8,6 +8,7 @@ use crate::mysql::connect::{code, meaning};
 use crate::mysql::key::one_of;
 use crate::mysql::sql::quote;
 use crate::mysql::transaction::{Here, Work};
+use crate::mysql::watchdog::Locks;
 use lockstep_sql::log_copy::LogCopy;
 use mysql_async::prelude::Queryable as _;
 
@@ -36,6 +37,10 @@ pub(super) struct Replace<'a> {
 impl Work for Replace<'_> {
     /// The checkpoint's checksum afterwards.
     type Output = i128;
+
+    fn locks(&self) -> Locks {
+        Locks::Nothing
+    }
 
     async fn run(&self, here: &mut Here<'_>) -> Result<i128, Error> {
         let mut checksum = self.checksum - self.share_of_checksum(here).await?;
