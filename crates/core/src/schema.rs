@@ -149,6 +149,12 @@ impl Schema {
         self.hashed().fingerprint()
     }
 
+    /// Keeps the tables and other objects whose names are wanted.
+    pub fn retain(&mut self, is_wanted: impl Fn(&str) -> bool) {
+        self.tables.retain(|name, _| is_wanted(name));
+        self.objects.values_mut().for_each(|objects| objects.retain(|name, _| is_wanted(name)));
+    }
+
     /// The hash of each table and each other object.
     #[must_use]
     pub fn hashed(&self) -> Objects {

@@ -10,6 +10,7 @@ mod locks;
 mod once;
 mod proxy;
 mod replica;
+mod row_versions;
 mod scopes;
 mod tls;
 

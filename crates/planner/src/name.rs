@@ -5,6 +5,7 @@ pub(crate) use lockstep_sql::name::{is_same, joined};
 use lockstep_core::Engine;
 use lockstep_sql::postgres;
 use sha2::{Digest, Sha256};
+use std::collections::BTreeSet;
 
 /// The longest name that every engine takes as it is, in bytes (PostgreSQL: NAMEDATALEN - 1).
 pub(crate) const BYTES_MAX: usize = postgres::NAME_BYTES_MAX;
@@ -73,6 +74,23 @@ pub(crate) fn is_of_word(character: char) -> bool {
 /// Every run of letters, digits and underscores in a text, even within quotes and comments.
 pub(crate) fn words_in(text: &str) -> Vec<&str> {
     text.split(|c| !is_of_word(c)).filter(|word| !word.is_empty()).collect()
+}
+
+/// The words of some files, which show the objects that they may be about.
+#[derive(Debug, Default)]
+pub struct Words(BTreeSet<String>);
+
+impl Words {
+    /// Also those within quotes and comments.
+    pub fn of<'a>(texts: impl IntoIterator<Item = &'a str>) -> Self {
+        Self(texts.into_iter().flat_map(words_in).map(str::to_lowercase).collect())
+    }
+
+    /// True when they include each word of the object's own name, in any case.
+    #[must_use]
+    pub fn may_name(&self, object: &str) -> bool {
+        words_in(bare(object)).iter().all(|word| self.0.contains(&word.to_lowercase()))
+    }
 }
 
 /// True when a text has the word, in any case, and not only as a part of a longer one.

@@ -5,17 +5,9 @@ use crate::Plan;
 use lockstep_core::footprint::{Claim, Seen};
 use lockstep_core::step::Action;
 use lockstep_planner::Catalog;
-use lockstep_planner::source::Change;
-use std::collections::BTreeSet;
 
 /// The kinds of objects that such a plan may create. `name` is the name that an index takes in its schema.
 const ADDED_KINDS: [&str; 6] = ["table", "column", "index", "constraint", "sequence", "name"];
-
-/// All words of the files, in lower case.
-pub(crate) fn words(files: &[Change]) -> BTreeSet<String> {
-    let ends_word = |character: char| !character.is_alphanumeric() && character != '_';
-    files.iter().flat_map(|change| change.file.text.split(ends_word)).map(str::to_lowercase).collect()
-}
 
 /// True when a plan on a kept catalog needs nothing that was not read for it.
 pub(crate) fn is_certain(plan: &Plan, kept: &Catalog) -> bool {

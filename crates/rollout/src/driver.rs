@@ -7,17 +7,15 @@
 use crate::known::Sorted;
 use crate::obstacles::refuse_unsubmittable;
 use crate::plan::add_rehearsal;
-use crate::{
-    Basis, Cluster, Plan, PlanContext, Planned, Rehearsal, Rejection, Upgrade, additions, needs_schema, risks,
-};
+use crate::{Basis, Cluster, Plan, PlanContext, Planned, Rehearsal, Rejection, Upgrade, needs_schema, risks};
 use lockstep_core::change::Spec;
 use lockstep_core::rehearsal::{self, Outcome, Recording, Script};
 use lockstep_core::usage::{Finding, Question};
 use lockstep_core::{ChangeId, Engine, Footprint, LogIndex};
+use lockstep_planner::name::Words;
 use lockstep_planner::source::Change;
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{self, ChangeSummary, PlanOptions, RehearsalMode, SeenChanges};
-use std::collections::BTreeSet;
 
 /// A cluster, as the driver reaches it.
 #[allow(async_fn_in_trait, reason = "every caller knows its host's type, and so whether the futures are `Send`")]
@@ -34,12 +32,12 @@ pub trait Host {
     /// All that plans depend on, apart from the catalog.
     async fn cluster(&self) -> Result<Cluster, Self::Error>;
 
-    /// The schema of one node.
-    async fn catalog(&self) -> Result<view::Catalog, Self::Error>;
+    /// The schema of one node. In a large schema, only tables that these words name are sure to be recognized as empty.
+    async fn catalog(&self, words: &Words) -> Result<view::Catalog, Self::Error>;
 
     /// The agreed schema, if the host has kept it. The objects that these words name are read now, and only tables that are read have
     /// sizes. It may not show recent drift of other objects.
-    async fn kept_catalog(&self, _words: &BTreeSet<String>) -> Option<view::Catalog> {
+    async fn kept_catalog(&self, _words: &Words) -> Option<view::Catalog> {
         None
     }
 
@@ -130,7 +128,8 @@ async fn plan_statements<H: Host>(
     let log_copy_obstacle = if may_copy { host.log_copy_obstacle().await } else { None };
     // The schema is read last: a change that ends in between must still count as unfinished.
     if needs_schema(&files) {
-        if let Some(kept) = host.kept_catalog(&additions::words(&files)).await {
+        let words = Words::of(files.iter().map(|change| change.file.text.as_str()));
+        if let Some(kept) = host.kept_catalog(&words).await {
             let cluster = Cluster { catalog: Some(kept), ..cluster.clone() };
             let (files, obstacle) = (files.clone(), log_copy_obstacle.clone());
             let attempt = move || {
@@ -140,7 +139,7 @@ async fn plan_statements<H: Host>(
                 return Ok(plans);
             }
         }
-        cluster.catalog = Some(host.catalog().await?);
+        cluster.catalog = Some(host.catalog(&words).await?);
     }
     let first_attempt = move || {
         let context = PlanContext::of_cluster(cluster).with_log_copy_obstacle(log_copy_obstacle);
@@ -223,7 +222,7 @@ async fn rebase<H: Host>(host: &H, spec: &mut Spec, seen: &SeenChanges) -> Resul
     let Some(footprint) = &mut spec.footprint else { return Ok(None) };
     let mut overlapping = newer_overlapping(host, footprint, seen).await?;
     if !overlapping.is_empty() || footprint.claims.iter().any(|claim| claim.seen.is_none()) {
-        let schema = host.catalog().await?.common_schema();
+        let schema = host.catalog(&Words::default()).await?.common_schema();
         footprint.note_seen(&schema, &schema);
         // The schema may show a change that was submitted while it was read.
         overlapping = newer_overlapping(host, footprint, seen).await?;

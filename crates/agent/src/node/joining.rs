@@ -204,8 +204,7 @@ impl Databases {
             ),
             None => "it has neither today's schema nor the cluster's first".to_owned(),
         };
-        expected.tables.retain(|name, _| offer.covers(name));
-        expected.objects.values_mut().for_each(|objects| objects.retain(|name, _| offer.covers(name)));
+        expected.retain(|name| offer.covers(name));
         let Drift { differences, left_out, .. } = Drift::of(&to_blame(&offer.schema, &expected), &expected);
         let mut repair = lockstep_planner::repair_statements(first.engine, &offer.schema, &expected);
         repair.truncate(if is_half_done { 0 } else { REPAIR_STATEMENTS_MAX });

@@ -8,12 +8,12 @@ use lockstep_core::Command;
 use lockstep_core::command::Role;
 use lockstep_core::rehearsal::{Change, Outcome, Recording, Script};
 use lockstep_core::usage::{Finding, Question};
+use lockstep_planner::name::Words;
 use lockstep_planner::script::STACK_BYTES;
 use lockstep_proto::status;
 use lockstep_proto::view::{Catalog, ChangeSummary};
 use lockstep_rollout::driver::{Host, Submission};
 use lockstep_rollout::{Cluster, Plan, Rejection};
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use tokio::sync::{SemaphorePermit, oneshot};
 use tonic::{Request, Status};
@@ -86,11 +86,11 @@ impl Host for Local {
         Ok(self.context.look(view::cluster::for_planning).ok_or_else(super::cluster::no_cluster)?)
     }
 
-    async fn catalog(&self) -> Result<Catalog, Failure> {
-        Ok(catalog::read(&self.context).await?)
+    async fn catalog(&self, words: &Words) -> Result<Catalog, Failure> {
+        Ok(catalog::read(&self.context, words).await?)
     }
 
-    async fn kept_catalog(&self, words: &BTreeSet<String>) -> Option<Catalog> {
+    async fn kept_catalog(&self, words: &Words) -> Option<Catalog> {
         catalog::kept(&self.context, words).await
     }
 

@@ -3,8 +3,11 @@
 
 use super::connect::meaning;
 use super::sql::{quote, tokens};
+use super::statement::is_transactional;
 use crate::error::{Error, beginning};
+use lockstep_core::Engine;
 use lockstep_sql::Piece;
+use lockstep_sql::guard::Form;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 use std::collections::BTreeSet;
@@ -30,7 +33,8 @@ pub(super) async fn check(
     step: &str,
     statements: &[String],
 ) -> Result<(), Error> {
-    if !statements.iter().any(|sql| super::statement::is_transactional(sql)) {
+    let may_write = |sql: &String| is_transactional(sql) && Form::of(Engine::Mysql, sql) != Some(Form::Query);
+    if !statements.iter().any(may_write) {
         return Ok(());
     }
     let failed = |error: mysql_async::Error| meaning(place, "looking for tables that cannot roll back", &error);
@@ -39,7 +43,7 @@ pub(super) async fn check(
         return Ok(());
     }
     let bodies: Vec<(String, String)> = connection.query(BODIES).await.map_err(failed)?;
-    for sql in statements.iter().filter(|sql| super::statement::is_transactional(sql)) {
+    for sql in statements.iter().filter(|sql| may_write(sql)) {
         let reached = reached(sql, &bodies);
         if let Some((_, table)) = tables.iter().find(|(name, _)| reached.contains(name)) {
             let table = quote(table);

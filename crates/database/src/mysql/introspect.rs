@@ -114,15 +114,27 @@ impl Catalogue<'_> {
 
     /// The values of [`Self::table`] that cover a scope.
     async fn lookups(&mut self, scope: &Scope) -> Result<Vec<Option<String>>, Error> {
-        if scope.names().is_none() {
-            return Ok(vec![None]);
-        }
-        let sql = "SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()";
-        let all: Vec<String> =
-            self.connection.query(sql).await.map_err(|error| meaning(&self.server.place, sql, &error))?;
+        let Some(names) = scope.names() else { return Ok(vec![None]) };
         let is_used = |name: &&String| scope.uses(text::escape(name, false).as_ref().unwrap_or(name));
-        let used = Vec::from_iter(all.iter().filter(is_used).cloned().map(Some));
-        Ok(if used.len() * TABLES_PER_LOOKUP < all.len() { used } else { vec![None] })
+        let used = |tables: &[String]| Vec::from_iter(tables.iter().filter(is_used).cloned().map(Some));
+
+        let many = (names.len() + 1) * TABLES_PER_LOOKUP;
+        let first = self.table_names(&format!("LIMIT {many}")).await?;
+        if first.len() < many {
+            let used = used(&first);
+            return Ok(if used.len() * TABLES_PER_LOOKUP < first.len() { used } else { vec![None] });
+        }
+        // The server checks the rights on each table that it lists. It folds only plain names as a scope does.
+        let plain = Vec::from_iter(names.into_iter().filter(|name| name.is_ascii()).chain([""]).map(literal));
+        let candidates =
+            format!("AND (LOWER(TABLE_NAME) IN ({}) OR TABLE_NAME REGEXP '[^0-9A-Za-z_]')", plain.join(", "));
+        Ok(used(&self.table_names(&candidates).await?))
+    }
+
+    async fn table_names(&mut self, clause: &str) -> Result<Vec<String>, Error> {
+        let sql =
+            format!("SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() {clause}");
+        self.connection.query(&sql).await.map_err(|error| meaning(&self.server.place, &sql, &error))
     }
 
     /// More of a condition, which limits a query to [`Self::table`]. MariaDB opens every table unless it is an equality.

@@ -3,6 +3,7 @@
 //! Not looked at: free space on disk (SQL does not tell it), syntax (the server offers no check without running).
 
 pub(super) mod cluster;
+mod row_versions;
 
 use super::claim::READ_ONLY;
 use super::connect::{Server, meaning};
@@ -52,6 +53,9 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
     for assertion in &step.preconditions {
         let query = &assertion.violations_query;
         check_query(&server.place, query)?;
+        if row_versions::is_sure_to_pass(&mut connection, query).await {
+            continue;
+        }
         run_read_only(server, &mut connection, assertion).await?;
         // A query of the server's catalog may read its list of transactions.
         let rows: Result<Vec<mysql_async::Row>, _> = match assertion.names_remedies {

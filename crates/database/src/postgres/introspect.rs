@@ -191,8 +191,7 @@ async fn read(
     .await?;
 
     // What was dropped meanwhile has only its number left.
-    schema.tables.retain(|name, _| name.parse::<u32>().is_err());
-    schema.objects.values_mut().for_each(|objects| objects.retain(|name, _| name.parse::<u32>().is_err()));
+    schema.retain(|name| name.parse::<u32>().is_err());
     Ok((schema, facts.into_facts()))
 }
 

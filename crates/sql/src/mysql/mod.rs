@@ -15,6 +15,7 @@ pub mod dml;
 pub mod dynamic;
 pub mod key;
 pub mod object;
+pub mod row_versions;
 pub mod table;
 pub mod table_option;
 pub mod text;

@@ -6,6 +6,7 @@ use lockstep_core::facts::{Facts, ObjectRef};
 use lockstep_core::footprint::{Footprint, Object, Scope};
 use lockstep_core::{Objects, Schema};
 use lockstep_database::CatalogMark;
+use lockstep_planner::name::Words;
 use std::collections::BTreeSet;
 
 /// If more objects must be read again, the whole schema is.
@@ -28,27 +29,18 @@ impl Kept {
         Self { hashes: ignored.strip(schema.clone()).hashed(), node, mark, schema, facts, ignored }
     }
 
-    /// The objects that the cluster has changed or the server has `written` since, and those that one of these lower-case words may name.
+    /// The objects that the cluster has changed or the server has `written` since, and those that these words may name.
     /// `None` if they are too many.
-    pub(super) fn to_reread(
-        &self,
-        agreed: &Objects,
-        written: &[String],
-        words: &BTreeSet<String>,
-    ) -> Option<Scope> {
-        let is_named = |name: &&String| {
-            let own = name.split('(').next().and_then(|name| name.rsplit('.').next()).unwrap_or(name);
-            words.contains(&own.trim_matches('"').to_lowercase())
-        };
+    pub(super) fn to_reread(&self, agreed: &Objects, written: &[String], words: &Words) -> Option<Scope> {
         let changed = agreed.delta_from(&self.hashes);
-        let names = agreed.0.keys().filter(is_named).chain(changed.keys()).chain(written);
+        let names = agreed.0.keys().filter(|name| words.may_name(name)).chain(changed.keys()).chain(written);
         let objects = BTreeSet::from_iter(names.map(|name| Object::side_effect(name)));
         (objects.len() <= REREAD_OBJECTS_MAX).then(|| Scope::of(Some(&Footprint::of(objects, BTreeSet::new()))))
     }
 
     /// The schema with the objects of `scope` as in `part`. `None` unless those are as agreed.
     pub(super) fn updated(&self, agreed: &Objects, scope: &Scope, mut part: Schema) -> Option<(Schema, Facts)> {
-        retain(&mut part, |name| scope.uses(name));
+        part.retain(|name| scope.uses(name));
         let found = self.ignored.strip(part.clone()).hashed();
         // Partitions come and go without a change.
         let has_partitions = part.tables.values().any(|table| table.options.contains_key("partition by"));
@@ -57,7 +49,7 @@ impl Kept {
         }
 
         let mut schema = self.schema.clone();
-        retain(&mut schema, |name| !scope.uses(name));
+        schema.retain(|name| !scope.uses(name));
         schema.tables.extend(part.tables);
         for (kind, objects) in part.objects {
             schema.objects.entry(kind).or_default().extend(objects);
@@ -82,14 +74,9 @@ impl Kept {
     }
 }
 
-fn retain(schema: &mut Schema, is_wanted: impl Fn(&str) -> bool) {
-    schema.tables.retain(|name, _| is_wanted(name));
-    schema.objects.values_mut().for_each(|objects| objects.retain(|name, _| is_wanted(name)));
-}
-
 #[cfg(test)]
 mod tests {
-    use super::{Facts, Ignored, Kept, Schema};
+    use super::{Facts, Ignored, Kept, Schema, Words};
     use lockstep_core::Engine;
     use lockstep_core::facts::Domain;
     use lockstep_planner::{Catalog, Target, replay};
@@ -113,7 +100,7 @@ mod tests {
             Kept::new(String::new(), Default::default(), schema(""), facts, Ignored::default()),
             schema(changes).hashed(),
         );
-        let scope = kept.to_reread(&agreed, &[], &[word.to_owned()].into())?;
+        let scope = kept.to_reread(&agreed, &[], &Words::of([word]))?;
         kept.updated(&agreed, &scope, schema(&format!("{changes}{drift}")))
     }
 

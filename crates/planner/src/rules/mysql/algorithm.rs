@@ -12,6 +12,7 @@ use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::key::{Key, KeyKind};
+use lockstep_sql::mysql::row_versions::RowVersionCheck;
 use lockstep_sql::mysql::text::quote;
 use std::fmt::Display;
 
@@ -144,11 +145,7 @@ impl RuleContext<'_> {
             return draft;
         }
         let most = if self.target.version < 901 { ROW_VERSIONS_MAX } else { ROW_VERSIONS_MAX_SINCE_9_1 };
-        let (quoted, used_max) = (quote(table), most - ROW_VERSIONS_FREE);
-        let query = format!(
-            "SELECT CONCAT(TOTAL_ROW_VERSIONS, ' row versions in use') AS problem, 'ALTER TABLE {quoted} FORCE' AS remedy FROM \
-             information_schema.INNODB_TABLES WHERE NAME = CONCAT(DATABASE(), '/', '{table}') AND TOTAL_ROW_VERSIONS > {used_max}"
-        );
+        let query = RowVersionCheck { table, used_max: most - ROW_VERSIONS_FREE }.to_string();
         let name = format!("{table} has room for {ROW_VERSIONS_FREE} more row versions");
         draft.with_precondition(catalog_assertion(name, query))
     }
