@@ -203,17 +203,17 @@ async fn a_kept_catalog_of_postgres_gives_the_plans_of_a_whole_reading() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn of_many_empty_tables_only_named_ones_are_queried_on_mariadb_or_mysql() {
+async fn a_large_catalog_shows_its_empty_tables_on_mariadb_or_mysql() {
     let bystander = |number| format!("CREATE TABLE t{number} (id int) ENGINE=MEMORY;");
     let scripts = vec![
-        (0..lockstep_database::Sizes::EMPTY_TABLES_MAX).map(bystander).collect(),
+        (0..1_000).map(bystander).collect(),
         "CREATE TABLE `Old notes` (id int PRIMARY KEY, body text)".to_owned(),
     ];
     let cluster = Cluster::start_on_schema(lockstep_rehearsal::local_mysql::chosen(), scripts).await;
     let client = cluster.client().await;
     let [change, _] = plan_of(&client, "ALTER TABLE `Old notes` ADD FULLTEXT (body)").await.unwrap();
     assert!(change.to_string().contains("Old notes is empty"), "{change}");
-    assert_eq!(client.catalog().await.unwrap().sizes["t0"].rows, 1);
+    assert_eq!(client.catalog().await.unwrap().sizes["t0"].rows, 0, "released clients plan from it");
 }
 
 #[tokio::test(flavor = "multi_thread")]

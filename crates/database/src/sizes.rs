@@ -20,10 +20,6 @@ pub struct Sizes {
 }
 
 impl Sizes {
-    /// On MariaDB and MySQL, only a query shows that a table is empty. Each query opens its table, and takes a place in the server's
-    /// statement statistics for good. If more tables than this seem empty, they count as having one row, unless they are asked for by name.
-    pub const EMPTY_TABLES_MAX: usize = 1_000;
-
     /// Takes each table to be at least as large as in another database, and notes the readers of that one's binary log.
     pub fn raise_to(&mut self, other: &Self) {
         for (table, size) in &mut self.tables {

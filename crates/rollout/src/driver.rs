@@ -32,8 +32,8 @@ pub trait Host {
     /// All that plans depend on, apart from the catalog.
     async fn cluster(&self) -> Result<Cluster, Self::Error>;
 
-    /// The schema of one node. In a large schema, only tables that these words name are sure to be recognized as empty.
-    async fn catalog(&self, words: &Words) -> Result<view::Catalog, Self::Error>;
+    /// The schema of one node.
+    async fn catalog(&self) -> Result<view::Catalog, Self::Error>;
 
     /// The agreed schema, if the host has kept it. The objects that these words name are read now, and only tables that are read have
     /// sizes. It may not show recent drift of other objects.
@@ -139,7 +139,7 @@ async fn plan_statements<H: Host>(
                 return Ok(plans);
             }
         }
-        cluster.catalog = Some(host.catalog(&words).await?);
+        cluster.catalog = Some(host.catalog().await?);
     }
     let first_attempt = move || {
         let context = PlanContext::of_cluster(cluster).with_log_copy_obstacle(log_copy_obstacle);
@@ -222,7 +222,7 @@ async fn rebase<H: Host>(host: &H, spec: &mut Spec, seen: &SeenChanges) -> Resul
     let Some(footprint) = &mut spec.footprint else { return Ok(None) };
     let mut overlapping = newer_overlapping(host, footprint, seen).await?;
     if !overlapping.is_empty() || footprint.claims.iter().any(|claim| claim.seen.is_none()) {
-        let schema = host.catalog(&Words::default()).await?.common_schema();
+        let schema = host.catalog().await?.common_schema();
         footprint.note_seen(&schema, &schema);
         // The schema may show a change that was submitted while it was read.
         overlapping = newer_overlapping(host, footprint, seen).await?;

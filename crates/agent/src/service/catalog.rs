@@ -28,7 +28,7 @@ const SAMPLING_TIME_MAX: Duration = Duration::from_secs(5);
 const OLDER_CLIENTS_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Reads it now, and keeps a large one. One caller after the other: it is work for the database.
-pub(super) async fn read(context: &Context, words: &Words) -> Result<Catalog, Status> {
+pub(super) async fn read(context: &Context) -> Result<Catalog, Status> {
     let mut kept = Arc::clone(&context.catalog).lock_owned().await;
     let reading = Reading::begin(context).await?;
     let failed = |error| status_of(&error);
@@ -36,7 +36,7 @@ pub(super) async fn read(context: &Context, words: &Words) -> Result<Catalog, St
         true => Some(reading.database.catalog_mark().await.map_err(failed)?),
         false => None,
     };
-    let (schema, sizes) = tokio::join!(reading.database.schema_with_facts(), reading.all_sizes(words));
+    let (schema, sizes) = tokio::join!(reading.database.schema_with_facts(), reading.sizes(None));
     let catalog = reading.finish(schema.map_err(failed)?, sizes.map_err(failed)?).await;
 
     if let Some(mark) = mark {
@@ -87,16 +87,6 @@ impl<'a> Reading<'a> {
             state.objects().0.len() * (1 + schemas.filter(|schema| schema.host == self.node_name).count())
         });
         self.database.engine() != Engine::Sqlite && objects > SMALL_SCHEMA_OBJECTS_MAX
-    }
-
-    async fn all_sizes(&self, words: &Words) -> Result<Sizes, Error> {
-        let mut sizes = self.sizes(None).await?;
-        let is_mysql = matches!(self.database.engine(), Engine::Mariadb | Engine::Mysql);
-        if is_mysql && sizes.tables.len() > Sizes::EMPTY_TABLES_MAX {
-            let named = Vec::from_iter(sizes.tables.keys().filter(|table| words.may_name(table)).cloned());
-            sizes.tables.extend(self.sizes(Some(&named)).await?.tables);
-        }
-        Ok(sizes)
     }
 
     async fn sizes(&self, tables: Option<&[String]>) -> Result<Sizes, Error> {

@@ -7,7 +7,6 @@ use crate::view;
 use lockstep_consensus::JoinToken;
 use lockstep_core::command::Reply;
 use lockstep_core::{Command, LogIndex, Refusal, State, Timestamp};
-use lockstep_planner::name::Words;
 use lockstep_proto::limits::USAGE_QUESTIONS_MAX;
 use lockstep_proto::v1::cluster_service_server::ClusterService;
 use lockstep_proto::view::{ClusterStatus, Member, Warning};
@@ -205,7 +204,7 @@ impl ClusterService for Clusters {
         _request: Request<v1::GetCatalogRequest>,
     ) -> Result<Response<v1::GetCatalogResponse>, Status> {
         let _permit = self.context.admit_catalog()?;
-        let catalog = self.context.until_stopping(catalog::read(&self.context, &Words::default())).await?;
+        let catalog = self.context.until_stopping(catalog::read(&self.context)).await?;
         Ok(Response::new(catalog::response(catalog)?))
     }
 

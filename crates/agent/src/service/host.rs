@@ -86,8 +86,8 @@ impl Host for Local {
         Ok(self.context.look(view::cluster::for_planning).ok_or_else(super::cluster::no_cluster)?)
     }
 
-    async fn catalog(&self, words: &Words) -> Result<Catalog, Failure> {
-        Ok(catalog::read(&self.context, words).await?)
+    async fn catalog(&self) -> Result<Catalog, Failure> {
+        Ok(catalog::read(&self.context).await?)
     }
 
     async fn kept_catalog(&self, words: &Words) -> Option<Catalog> {

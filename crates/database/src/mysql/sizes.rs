@@ -50,11 +50,9 @@ pub(super) async fn read(server: &Server, tables: Option<&[String]>) -> Result<S
         always_copies: server.options.always_copies,
     };
     let mut sizes = Sizes { mysql, engine_version: release.version, ..Sizes::default() };
-    let seem_empty = rows.iter().filter(|(_, rows, _)| *rows == Some(0)).count();
-    let may_query = tables.is_some() || seem_empty <= Sizes::EMPTY_TABLES_MAX;
     for (table, rows, bytes) in rows.into_iter().filter(|(table, ..)| !OBJECTS.contains(&table.as_str())) {
         let Some(mut rows) = rows else { continue };
-        if rows == 0 && !(may_query && is_empty(&mut connection, &table).await) {
+        if rows == 0 && !is_empty(&mut connection, &table).await {
             rows = 1;
         }
         sizes.tables.insert(table, Size { rows, bytes });

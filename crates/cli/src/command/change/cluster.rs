@@ -10,7 +10,6 @@ use lockstep_core::command::{FLEETS_FORMAT, OLDEST_FORMAT};
 use lockstep_core::job::JOBS_FORMAT;
 use lockstep_core::rehearsal::{Change, Outcome, Recording, Script};
 use lockstep_core::usage::{Finding, Question};
-use lockstep_planner::name::Words;
 use lockstep_presentation::wording;
 use lockstep_proto::reason::Reason;
 use lockstep_rollout::driver::{Host, Submission};
@@ -71,7 +70,7 @@ impl Host for Remote<'_> {
         None
     }
 
-    async fn catalog(&self, _words: &Words) -> Result<view::Catalog, Failure> {
+    async fn catalog(&self) -> Result<view::Catalog, Failure> {
         self.0.catalog().await.map_err(|error| {
             let is_of_older_release = error.kind() == Kind::Unsupported;
             let failure = Failure::from(error);
