@@ -1,6 +1,7 @@
 //! What an empty copy of the database is made from: the server says how each object is created.
 
 use super::connect::{Server, meaning};
+use super::digests::first_row_without_digest;
 use super::introspect::is_ours;
 use super::printed;
 use super::sql::{literal, quote};
@@ -70,7 +71,11 @@ pub(super) async fn read(server: &Server, extent: Extent) -> Result<Blueprint, E
                 continue;
             }
             let sql = format!("SHOW CREATE {kind} {}", quote(&name));
-            let Some(row) = rows(server, &mut connection, &sql).await?.into_iter().next() else { continue };
+            let row = match kind {
+                "TABLE" => first_row_without_digest(&mut connection, &sql).await,
+                _ => connection.query_first(&sql).await,
+            };
+            let Some(row) = row.map_err(|error| meaning(&server.place, &sql, &error))? else { continue };
             let mode = mode.map(|mode| format!("SET SESSION sql_mode = {}", literal(&text_of(&row, mode))));
             let printed = text_of(&row, text);
             let definition = match kind {

@@ -22,6 +22,7 @@ mod clients;
 mod connect;
 mod counter;
 mod definer;
+mod digests;
 mod doubt;
 mod engines;
 mod execute;

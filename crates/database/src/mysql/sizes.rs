@@ -1,6 +1,7 @@
 //! How large tables are, from what the server keeps already.
 
 use super::connect::{Server, meaning};
+use super::digests::first_row_without_digest;
 use super::ledger::OBJECTS;
 use super::preflight::cluster::cluster;
 use super::sql::{literal, quote};
@@ -62,9 +63,8 @@ pub(super) async fn read(server: &Server, tables: Option<&[String]>) -> Result<S
 
 /// The estimate lags behind. What cannot be read now counts as not empty.
 async fn is_empty(connection: &mut Conn, table: &str) -> bool {
-    let found: Result<Option<u8>, _> =
-        connection.query_first(format!("SELECT 1 FROM {} LIMIT 1", quote(table))).await;
-    matches!(found, Ok(None))
+    let sql = format!("SELECT 1 FROM {} LIMIT 1", quote(table));
+    matches!(first_row_without_digest(connection, &sql).await, Ok(None))
 }
 
 /// What InnoDB keeps.

@@ -58,16 +58,22 @@ async fn check(stand: Stand, is_seen_idle: bool) {
     assert!(users(&database).await.contains(&"shop_owner".to_owned()));
 }
 
+/// A new server with these settings, whose performance schema the agent may read.
+async fn stand_with(settings: &[&str]) -> (LocalMysql, Stand) {
+    let directory = tempfile::Builder::new().prefix("lockstep-mysql-").tempdir().unwrap().keep();
+    let more = settings.iter().map(ToString::to_string).collect();
+    let settings = Settings { fsync: false, temporary: true, more, ..Settings::default() };
+    let server = LocalMysql::start(chosen(), &directory, &settings).unwrap();
+    let stand = super::stand_on(&server, "shop").await;
+    let grant = "GRANT SELECT ON performance_schema.* TO lockstep@'127.0.0.1'";
+    stand.administrator().await.batch(grant).await.unwrap();
+    (server, stand)
+}
+
 #[tokio::test]
 async fn a_definer_is_no_client() {
     for (has_threads, setting) in [(true, "performance-schema=ON"), (false, "performance-schema=OFF")] {
-        let directory = tempfile::Builder::new().prefix("lockstep-mysql-").tempdir().unwrap().keep();
-        let settings =
-            Settings { fsync: false, temporary: true, more: vec![setting.to_owned()], ..Settings::default() };
-        let server = LocalMysql::start(chosen(), &directory, &settings).unwrap();
-        let stand = super::stand_on(&server, "shop").await;
-        let grant = "GRANT SELECT ON performance_schema.* TO lockstep@'127.0.0.1'";
-        stand.administrator().await.batch(grant).await.unwrap();
+        let (_server, stand) = stand_with(&[setting]).await;
         check(stand, !has_threads).await;
     }
 }
@@ -75,19 +81,13 @@ async fn a_definer_is_no_client() {
 /// With MariaDB 10.11 and MySQL 8.4, also when the table of digests is full.
 #[tokio::test]
 async fn executions_of_a_prepared_statement_are_counted() {
-    let directory = tempfile::Builder::new().prefix("lockstep-mysql-").tempdir().unwrap().keep();
-    let more = [
+    let (_server, stand) = stand_with(&[
         "performance-schema=ON",
         "performance-schema-digests-size=2",
         "performance-schema-consumer-events-statements-current=ON",
-    ]
-    .map(str::to_owned)
-    .to_vec();
-    let settings = Settings { fsync: false, temporary: true, more, ..Settings::default() };
-    let server = LocalMysql::start(chosen(), &directory, &settings).unwrap();
-    let stand = super::stand_on(&server, "shop").await;
-    let setup = "GRANT SELECT ON performance_schema.* TO lockstep@'127.0.0.1'; CREATE TABLE t (id int, fax text)";
-    stand.administrator().await.batch(setup).await.unwrap();
+    ])
+    .await;
+    stand.administrator().await.batch("CREATE TABLE t (id int, fax text)").await.unwrap();
 
     let application = plain::connect(chosen(), &as_user(&stand.administrator_dsn, APPLICATION)).await.unwrap();
     for calls in 1..=2 {
@@ -97,4 +97,24 @@ async fn executions_of_a_prepared_statement_are_counted() {
         let found = stand.database().statements(&["fax".to_owned()]).await.unwrap();
         assert_eq!(Vec::from_iter(found.iter().map(|statement| statement.calls)), [calls]);
     }
+}
+
+#[tokio::test]
+async fn reading_the_catalog_takes_no_digest_per_table() {
+    let (_server, stand) = stand_with(&["performance-schema=ON"]).await;
+    let (administrator, database) = (stand.administrator().await, stand.database());
+    administrator.batch("CREATE TABLE `faxes :sent?` (id int PRIMARY KEY COMMENT 'größe')").await.unwrap();
+    let read = async || {
+        database.schema_with_facts().await.unwrap();
+        assert_eq!(database.sizes(None).await.unwrap().tables["faxes :sent?"].rows, 0);
+        database.blueprint().await.unwrap().objects.remove(0).statements
+    };
+
+    let definition = read().await;
+    let digests = "SELECT COUNT(*) FROM performance_schema.events_statements_summary_by_digest
+        WHERE DIGEST_TEXT LIKE '%faxes%'";
+    assert_eq!(one_integer(&administrator, digests).await, 1, "only that of CREATE TABLE");
+
+    administrator.batch("SET GLOBAL max_prepared_stmt_count = 0").await.unwrap();
+    assert_eq!(read().await, definition);
 }
