@@ -71,6 +71,8 @@ impl Mode {
 pub(crate) enum Role {
     /// Takes columns from a view.
     Narrowing,
+    /// It makes writes of some values fail, so that the next step can prove that none is left. It is never merged.
+    Restricting,
     /// It inserts, updates or deletes rows.
     RowWrite,
     /// Its revert checks that no other table refers to the rows that the step before has inserted.

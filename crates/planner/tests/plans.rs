@@ -203,3 +203,19 @@ fn mysql_statements_keep_their_meaning() {
         assert!(shown.contains(expected), "{statement}\n{shown}");
     }
 }
+
+/// Without declared releases, only the approval says that the old release has stopped writing.
+#[test]
+fn late_writes_are_compared_after_an_approval() {
+    let file = "CREATE TABLE t (id int PRIMARY KEY, name text);\n-- change
+        ALTER TABLE t ADD scratch int;
+        CREATE TABLE u (id int PRIMARY KEY, scratch int, name text);
+        INSERT INTO u SELECT id, scratch, name FROM t;
+        ALTER TABLE t DROP scratch;
+        ALTER TABLE t DROP name;";
+    for (engine, version) in [(Engine::Postgres, 15), (Engine::Mariadb, 1011)] {
+        let steps = planned(Target { engine, version }, "change", file).unwrap().change.steps;
+        let comparison = steps.iter().find(|step| step.name.ends_with("with its copy")).unwrap();
+        assert!(comparison.needs_approval, "{engine}");
+    }
+}

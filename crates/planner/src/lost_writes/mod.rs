@@ -1,4 +1,4 @@
-//! A file that copies rows elsewhere and then drops where they came from would lose what clients write in between. The drop
+//! A file that copies rows elsewhere and then drops or converts their source would lose what clients write in between. The drop
 //! [waits](CopiedRows) while there are such rows. So does [a DELETE](deletes).
 
 mod deletes;
@@ -108,7 +108,7 @@ fn column_rename(statement: &Statement) -> Option<(&str, &str, &str)> {
     Some((table, from, to))
 }
 
-/// What later statements drop of a [`Source`].
+/// What later statements drop or convert of a [`Source`].
 struct Loss {
     /// The position of the first one.
     drop: usize,
@@ -118,6 +118,14 @@ struct Loss {
     renamed: BTreeMap<String, String>,
     columns: BTreeSet<String>,
     is_whole_table: bool,
+    /// True when any of these statements needs an approval.
+    needs_approval: bool,
+}
+
+/// The new names of the columns in use that these statements convert with `-- lockstep: as`. Different values can become the same.
+fn converted_columns<'a>(statements: &'a [Statement], drafts: &Drafts) -> Vec<&'a str> {
+    let is_in_use = drafts.steps.iter().any(|draft| draft.step.requires != ClientRequirement::Nothing);
+    statements.iter().filter(|_| is_in_use).filter_map(Statement::conversion).map(|(column, ..)| column).collect()
 }
 
 /// How a statement may copy values.
@@ -276,7 +284,7 @@ impl Copies {
         }
     }
 
-    /// Adds a hazard if the statement drops what an earlier one has copied. `before` and `now` have the names of the tables that it touches.
+    /// Adds a hazard if the statement drops or converts what an earlier one has copied. `before` and `now` have the names of the tables that it touches.
     pub(crate) fn follow(
         &mut self,
         (at, statements): (usize, &[Statement]),
@@ -285,7 +293,8 @@ impl Copies {
     ) {
         let words = plain_words(self.engine, &statements[0].sql);
         let says = |word: &str| words.iter().any(|said| said == word);
-        let (touched, drops) = (drafts.touches.clone(), says("drop") || drafts.is_rebuild());
+        let (touched, converted) = (drafts.touches.clone(), converted_columns(statements, drafts));
+        let drops = says("drop") || drafts.is_rebuild() || !converted.is_empty();
         for source in self.sources.iter_mut().filter(|source| touched.contains(&source.names[1])) {
             let table = source.names[1].clone();
             let present = |column: &String| source.renamed.get(column).unwrap_or(column).clone();
@@ -316,7 +325,9 @@ impl Copies {
                 source.renamed.extend(old.cloned().zip(new.map(|(_, column)| column.clone())));
                 continue;
             }
-            let gone = BTreeSet::from_iter(source.columns.extract_if(.., is_gone));
+            let is_lost =
+                |column: &String| is_gone(column) || converted.iter().any(|new| name::same(new, &present(column)));
+            let gone = BTreeSet::from_iter(source.columns.extract_if(.., is_lost));
             if is_whole_table && source.destination.as_ref() == Some(&source.names[0]) {
                 continue;
             }
@@ -330,7 +341,9 @@ impl Copies {
                 renamed: source.renamed.clone(),
                 columns: BTreeSet::new(),
                 is_whole_table,
+                needs_approval: false,
             });
+            loss.needs_approval |= drafts.steps.iter().any(|draft| draft.step.needs_approval && !draft.is_of_own);
             loss.columns.extend(gone);
         }
     }
@@ -368,6 +381,7 @@ impl Copies {
             let steps = &mut drafted[loss.drop].1.steps;
             let takes_away = |draft: &Draft| {
                 draft.role == Some(Role::Hiding)
+                    || draft.swap.is_some()
                     || (draft.step.phase == Phase::Contract && !draft.step.restores_at_once)
             };
             // SQLite first rebuilds the table to give a required column a default, which takes nothing away.
@@ -376,9 +390,12 @@ impl Copies {
                 continue;
             };
             let (mut check, removal) = (rows.check(), &mut steps[first].step);
-            check.iter_mut().for_each(|draft| draft.step.restores_at_once = removal.restores_at_once);
+            for Draft { step, .. } in &mut check {
+                step.restores_at_once = removal.restores_at_once;
+                step.can_follow_release |= removal.can_follow_release;
+            }
             // Without declared releases, only the approval says that the old one has left.
-            check[0].step.needs_approval = std::mem::take(&mut removal.needs_approval);
+            check[0].step.needs_approval = std::mem::take(&mut removal.needs_approval) || loss.needs_approval;
             check[0].step.approval_reason = std::mem::take(&mut removal.approval_reason);
             steps.splice(first..first, check);
 

@@ -124,10 +124,11 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
     };
     // Preconditions are checked first, while the old view still depends on what the next step hides.
     let needs_new_view = before.role == Some(Role::Narrowing);
+    let restricts = [before.role, after.role].contains(&Some(Role::Restricting));
     // The hazards of a unique index depend on the place of its drop.
     let drops_key =
         after.index.as_ref().is_some_and(|work| work.is_drop && work.is_unique && is_helper(&work.name));
-    is_alike && fit && !needs_new_view && !drops_key && one.job.is_none() && other.job.is_none()
+    is_alike && fit && !needs_new_view && !restricts && !drops_key && one.job.is_none() && other.job.is_none()
 }
 
 /// The name of a step must fit into the command that approves it, with the number that [`settle_names`] may add.

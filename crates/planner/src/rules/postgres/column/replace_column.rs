@@ -1,7 +1,7 @@
 //! A column gets another type by way of a second column, which a trigger keeps in sync. The second one takes the name over, or has
 //! a name of its own; then both work until every client uses the new one.
 
-use crate::draft::{Draft, Drafts, Swap, add_missing, assertion, step};
+use crate::draft::{Draft, Drafts, Role, Swap, add_missing, assertion, step};
 use crate::name::quote;
 use crate::rules::postgres::column::conversion::Kind::{Number, Time};
 use crate::rules::postgres::column::conversion::{self, family, is_citext, kind};
@@ -231,7 +231,11 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         let seal = misfits::seal(found, &before_swap);
         let strict =
             step(format!("restrict {shown} to {to}"), Phase::Contract, seal, first.replace()).holds(found, SHARE);
-        steps.push(strict.why("Writes of other values fail from here on, so that the swap loses none."));
+        steps.push(
+            strict
+                .role(Role::Restricting)
+                .why("Writes of other values fail from here on, so that the swap loses none."),
+        );
         swap.require([search.check]);
         swap.append(search.drop, search.create);
         swap.step.needs_approval = false;
