@@ -1,6 +1,7 @@
 //! Table copies that follow the binary log, on MariaDB or MySQL. The agent has the documented grants, and may not create triggers.
 
 mod audit;
+mod backlog;
 mod by_triggers;
 mod cases;
 mod debezium;

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 /// The default knows nothing, and is safe at any time before the swap.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(super) struct Checkpoint {
     pub(super) position: Position,
     /// Rows that have changed before the position, and are not copied yet.

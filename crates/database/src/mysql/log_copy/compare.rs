@@ -3,7 +3,7 @@
 use super::Follower;
 use super::reader::Outcome;
 use super::refresh::{ROWS_MAX, unequal_row};
-use super::scan;
+use super::scan::{self, Scan};
 use crate::error::Error;
 use crate::mysql::key::{KeyColumn, one_of};
 use crate::mysql::sql::quote;
@@ -41,13 +41,17 @@ impl Follower<'_, '_> {
             // The copy may be the longer table.
             let (range, after) =
                 self.next_range(self.checkpoint.compared.clone(), &[&self.spec.table, &self.spec.copy]).await?;
-            match self.compare_range(&range).await? {
+            match self.compare_range(&range, &after).await? {
                 Comparison::TooManyDirty => {}
                 Comparison::Equal { checksum } => {
                     repairs = 0;
                     self.run.progress.send_modify(|progress| progress.batches += 1);
                     self.checkpoint.compared = after;
                     self.checkpoint.checksum += checksum;
+                    if self.checkpoint.compared.has_ended() {
+                        // The last rows of the backlog need two rounds, too, before a rejection counts.
+                        self.catch_up().await?;
+                    }
                 }
                 Comparison::Different if repairs < REPAIRS_MAX => {
                     repairs += 1;
@@ -62,9 +66,11 @@ impl Follower<'_, '_> {
     }
 
     /// The log has every change that the snapshot sees, so all rows but the dirty ones must be equal.
-    async fn compare_range(&mut self, range: &str) -> Result<Comparison, Error> {
+    async fn compare_range(&mut self, range: &str, end: &Scan) -> Result<Comparison, Error> {
         self.texts(SNAPSHOT).await?;
-        let comparison = match self.read_log().await? {
+        let outcome = self.read_log().await?;
+        self.checkpoint.dirty.extend(self.backlog.take_until(end.last_key()));
+        let comparison = match outcome {
             Outcome::AtEnd if self.checkpoint.dirty.len() <= 10 * ROWS_MAX => {
                 self.compare_clean_rows(range).await?
             }

@@ -4,6 +4,7 @@
 //! Nothing runs between two steps: the next one goes on from the [`checkpoint`]. Whenever the log cannot be trusted, the tables are compared.
 
 mod audit;
+mod backlog;
 mod checkpoint;
 mod compare;
 mod indexes;
@@ -21,6 +22,7 @@ use super::transaction::Run;
 use super::watchdog::Locks;
 use crate::batches::Key;
 use crate::error::Error;
+use backlog::Backlog;
 use checkpoint::Checkpoint;
 use lockstep_sql::log_copy::{Call, LogCopy, Task};
 use logged_key::LoggedKey;
@@ -62,6 +64,8 @@ struct Follower<'r, 'a> {
     /// `None` in a rehearsal, where nobody else writes.
     reader: Option<Reader>,
     checkpoint: Checkpoint,
+    /// Changed rows that are not compared yet.
+    backlog: Backlog,
     /// How often a dirty row could not be copied since it last changed.
     failures: BTreeMap<Key, u32>,
     gaps: u32,
@@ -79,12 +83,13 @@ impl<'r, 'a> Follower<'r, 'a> {
             }
         };
         let checkpoint = Checkpoint::load(run, spec).await?;
-        Ok(Self { run, second_session: None, spec, key, reader, checkpoint, failures: BTreeMap::new(), gaps: 0 })
+        let (backlog, failures) = (Backlog::new(&key), BTreeMap::new());
+        Ok(Self { run, second_session: None, spec, key, reader, checkpoint, backlog, failures, gaps: 0 })
     }
 
     /// Follows the log from now on, and knows nothing about the rows.
     async fn start_over(&mut self) -> Result<(), Error> {
-        self.checkpoint = Checkpoint::default();
+        (self.checkpoint, self.backlog) = (Checkpoint::default(), Backlog::new(&self.key));
         if let Some(reader) = &mut self.reader {
             reader.close();
             self.checkpoint.position = reader.end(&mut self.run.connection).await?;
@@ -93,22 +98,27 @@ impl<'r, 'a> Follower<'r, 'a> {
     }
 
     async fn save(&mut self) -> Result<(), Error> {
-        self.checkpoint.save(self.run, self.spec, &self.spec.copy).await
+        let position = self.backlog.since().unwrap_or(&self.checkpoint.position).clone();
+        Checkpoint { position, ..self.checkpoint.clone() }.save(self.run, self.spec, &self.spec.copy).await
     }
 
-    /// Marks the rows that have changed up to now as dirty. It uses no table, and so works under a lock and within a snapshot.
+    /// Marks the rows that have changed up to now as dirty, or adds them to the backlog. It uses no table, and so works under a lock and
+    /// within a snapshot.
     async fn read_log(&mut self) -> Result<Outcome, Error> {
         let Some(reader) = &mut self.reader else { return Ok(Outcome::AtEnd) };
         let (end, mut changed) = (reader.end(&mut self.run.connection).await?, Vec::new());
+        let before = self.checkpoint.position.clone();
         let outcome = reader.read(&mut self.checkpoint.position, &end, &mut changed).await?;
         for key in changed {
             self.failures.remove(&key);
-            self.checkpoint.dirty.insert(key);
+            if !self.backlog.defer(&key, &before, &self.checkpoint.compared) {
+                self.checkpoint.dirty.insert(key);
+            }
         }
         Ok(outcome)
     }
 
-    /// Copies the rows that have changed up to now. Returns their number.
+    /// Copies the rows that have changed up to now, except the backlog. Returns their number.
     async fn catch_up(&mut self) -> Result<usize, Error> {
         let mut rows = 0;
         loop {

@@ -122,7 +122,11 @@ impl<'r> Follower<'r, '_> {
         while let Some(keys) = batches.pop() {
             self.run.attempts.next_transaction();
             let replace = self.replacement(keys);
-            match (self.run.write(&replace).await, keys) {
+            let replaced = self.run.write(&replace).await;
+            if matches!(replaced, Err(Error::Statement { .. } | Error::Blocked { .. })) {
+                self.end_backlog().await?;
+            }
+            match (replaced, keys) {
                 (Ok(checksum), _) => {
                     self.checkpoint.checksum = checksum;
                     keys.iter().for_each(|key| self.mark_clean(key));
@@ -140,6 +144,15 @@ impl<'r> Follower<'r, '_> {
                 (Err(error), _) => return Err(without_keys(error)),
             }
         }
+        self.save().await
+    }
+
+    /// An outdated row of the backlog may be in the way of a rejected one. And a blocked step must not read the whole log at each attempt.
+    async fn end_backlog(&mut self) -> Result<(), Error> {
+        if self.backlog.since().is_none() {
+            return Ok(());
+        }
+        self.checkpoint.dirty.extend(self.backlog.take_until(None));
         self.save().await
     }
 

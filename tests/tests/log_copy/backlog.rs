@@ -1,0 +1,77 @@
+//! Rows that change during the fill are copied again range by range, behind the comparison.
+
+use super::scene::{PRIMARY, Scene};
+use lockstep_core::Step;
+use lockstep_database::{Control, Error};
+use lockstep_tests::wait;
+use tokio::sync::watch;
+
+/// A filled copy of three ranges. Returns its name, and the steps from the comparison on.
+async fn filled(scene: &mut Scene, change: &str) -> (String, Vec<Step>) {
+    scene
+        .sql("DROP TABLE IF EXISTS t; CREATE TABLE t (id int PRIMARY KEY, x int); INSERT INTO t VALUES (1, 1)")
+        .await;
+    for power in 0..16 {
+        scene.sql(&format!("INSERT INTO t SELECT id + (1 << {power}), x + (1 << {power}) FROM t")).await;
+    }
+    let mut steps = scene.plan(&format!("-- lockstep: copy\nALTER TABLE t {change}")).await;
+    let rest = steps.split_off(steps.iter().position(|step| step.name.starts_with("compare")).unwrap());
+    scene.forward(&steps).await;
+    let tables = scene.database.schema().await.unwrap().tables;
+    (format!("`{}`", tables.keys().find(|name| name.contains("lockstep_new")).unwrap()), rest)
+}
+
+async fn number(scene: &Scene, query: &str) -> i64 {
+    let value = scene.administrator.query(query, &[]).await.unwrap()[0].pop().unwrap();
+    value.as_integer().unwrap_or_else(|| value.as_text().unwrap().parse().unwrap())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_interrupted_comparison_still_knows_the_rows_that_waited_on_mariadb_or_mysql() {
+    const BATCHES: &str = "SHOW GLOBAL STATUS LIKE 'Com_insert_select'";
+    let mut scene = Scene::start().await;
+    let (copy, steps) = filled(&mut scene, "FORCE").await;
+    scene.sql("UPDATE t SET x = 0 WHERE id IN (1, 30000, 60000); DELETE FROM t WHERE id = 61000").await;
+    let expected = scene.rows("SELECT COUNT(*), SUM(x) FROM t").await;
+
+    // The lock stops the comparison behind its second range.
+    let holder = scene.shards.connect(PRIMARY).await;
+    holder.batch(&format!("BEGIN; SELECT id FROM {copy} WHERE id = 30000 FOR UPDATE")).await.unwrap();
+    let (job, progress, control) =
+        (scene.job(&steps[0], &steps[0].forward), watch::Sender::default(), Control::default());
+    let (outcome, ()) = tokio::join!(scene.database.execute(&job, &progress, &control), async {
+        let ranges = async || Some(progress.borrow().batches).filter(|ranges| *ranges == 2).ok_or("fewer");
+        wait::until("two ranges are compared", ranges).await;
+        control.cancel.cancel();
+    });
+    assert!(matches!(outcome, Err(Error::Cancelled { .. })), "{outcome:?}");
+    holder.batch("ROLLBACK").await.unwrap();
+    assert_eq!(number(&scene, &format!("SELECT MAX(id) FROM {copy} WHERE x = 0")).await, 1);
+
+    let before = number(&scene, BATCHES).await;
+    scene.execute(&job).await.unwrap();
+    let batches = number(&scene, BATCHES).await - before;
+    assert!(batches < 5, "{batches} batches: a whole range was copied again");
+    scene.forward(&steps[1..]).await;
+    assert_eq!(scene.rows("SELECT COUNT(*), SUM(x) FROM t").await, expected);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_a_real_duplicate_stops_the_comparison_on_mariadb_or_mysql() {
+    let mut scene = Scene::start().await;
+    let (copy, steps) = filled(&mut scene, "ADD UNIQUE (x)").await;
+    // The first row takes a value that an outdated row of the last range still has in the copy.
+    scene.sql("UPDATE t SET x = 0 WHERE id = 60000; UPDATE t SET x = 60000 WHERE id = 1").await;
+    scene.forward(&steps[..1]).await;
+    assert_eq!(number(&scene, &format!("SELECT id FROM {copy} WHERE x = 60000")).await, 1);
+    scene.forward(&steps[1..]).await;
+
+    let (_, steps) = filled(&mut scene, "ADD UNIQUE (x)").await;
+    scene.sql("UPDATE t SET x = 1 WHERE id = 60000").await;
+    let job = scene.job(&steps[0], &steps[0].forward);
+    let outcome = scene.execute(&job).await;
+    assert!(
+        matches!(&outcome, Err(Error::Blocked { problem, .. }) if problem.contains("id = 60000")),
+        "{outcome:?}"
+    );
+}
