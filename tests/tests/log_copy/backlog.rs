@@ -2,9 +2,11 @@
 
 use super::scene::{PRIMARY, Scene};
 use lockstep_core::Step;
-use lockstep_database::{Control, Error};
+use lockstep_database::{Control, Error, Job};
 use lockstep_tests::wait;
 use tokio::sync::watch;
+
+const TOTALS: &str = "SELECT COUNT(*), SUM(x) FROM t";
 
 /// A filled copy of three ranges. Returns its name, and the steps from the comparison on.
 async fn filled(scene: &mut Scene, change: &str) -> (String, Vec<Step>) {
@@ -26,13 +28,10 @@ async fn number(scene: &Scene, query: &str) -> i64 {
     value.as_integer().unwrap_or_else(|| value.as_text().unwrap().parse().unwrap())
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn an_interrupted_comparison_still_knows_the_rows_that_waited_on_mariadb_or_mysql() {
-    const BATCHES: &str = "SHOW GLOBAL STATUS LIKE 'Com_insert_select'";
-    let mut scene = Scene::start().await;
-    let (copy, steps) = filled(&mut scene, "FORCE").await;
+/// Changes rows of every range, and cancels the comparison while some of them still wait. Returns its job, and the steps after it.
+async fn interrupted(scene: &mut Scene) -> (Job, Vec<Step>) {
+    let (copy, mut steps) = filled(scene, "FORCE").await;
     scene.sql("UPDATE t SET x = 0 WHERE id IN (1, 30000, 60000); DELETE FROM t WHERE id = 61000").await;
-    let expected = scene.rows("SELECT COUNT(*), SUM(x) FROM t").await;
 
     // The lock stops the comparison behind its second range.
     let holder = scene.shards.connect(PRIMARY).await;
@@ -46,14 +45,41 @@ async fn an_interrupted_comparison_still_knows_the_rows_that_waited_on_mariadb_o
     });
     assert!(matches!(outcome, Err(Error::Cancelled { .. })), "{outcome:?}");
     holder.batch("ROLLBACK").await.unwrap();
-    assert_eq!(number(&scene, &format!("SELECT MAX(id) FROM {copy} WHERE x = 0")).await, 1);
+    assert_eq!(number(scene, &format!("SELECT MAX(id) FROM {copy} WHERE x = 0")).await, 1);
+    (job, steps.split_off(1))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_interrupted_comparison_still_knows_the_rows_that_waited_on_mariadb_or_mysql() {
+    const BATCHES: &str = "SHOW GLOBAL STATUS LIKE 'Com_insert_select'";
+    let mut scene = Scene::start().await;
+    let (job, steps) = interrupted(&mut scene).await;
+    let expected = scene.rows(TOTALS).await;
 
     let before = number(&scene, BATCHES).await;
     scene.execute(&job).await.unwrap();
     let batches = number(&scene, BATCHES).await - before;
     assert!(batches < 5, "{batches} batches: a whole range was copied again");
-    scene.forward(&steps[1..]).await;
-    assert_eq!(scene.rows("SELECT COUNT(*), SUM(x) FROM t").await, expected);
+    scene.forward(&steps).await;
+    assert_eq!(scene.rows(TOTALS).await, expected);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_purged_log_loses_none_of_the_rows_that_waited_on_mariadb_or_mysql() {
+    let mut scene = Scene::start().await;
+    let (job, steps) = interrupted(&mut scene).await;
+    let expected = scene.rows(TOTALS).await;
+
+    let logs = async || scene.administrator.query("SHOW BINARY LOGS", &[]).await.unwrap().len();
+    scene.sql("FLUSH BINARY LOGS").await;
+    wait::until("only the new log is left", async || {
+        scene.sql("PURGE BINARY LOGS BEFORE '2037-01-01'").await;
+        (logs().await == 1).then_some(()).ok_or("more")
+    })
+    .await;
+    scene.execute(&job).await.unwrap();
+    scene.forward(&steps).await;
+    assert_eq!(scene.rows(TOTALS).await, expected);
 }
 
 #[tokio::test(flavor = "multi_thread")]
