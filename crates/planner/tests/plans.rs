@@ -219,3 +219,15 @@ fn late_writes_are_compared_after_an_approval() {
         assert!(comparison.needs_approval, "{engine}");
     }
 }
+
+#[test]
+fn a_check_for_late_writes_names_the_filled_column() {
+    let file = "CREATE TABLE t (id int PRIMARY KEY, weight numeric(12, 2));\n-- change
+        ALTER TABLE t ADD grams int NOT NULL DEFAULT 0;
+        UPDATE t SET grams = weight * 1000 WHERE weight > 0;
+        -- lockstep: as weight using round(weight)::int back weight::numeric(12, 2)
+        ALTER TABLE t ALTER weight TYPE int USING round(weight)::int;";
+    let steps = planned(Target { engine: Engine::Postgres, version: 15 }, "change", file).unwrap().change.steps;
+    let mut checks = steps.iter().flat_map(|step| &step.preconditions);
+    assert!(checks.any(|check| check.name.contains("after it was copied to public.t.grams")), "{steps:#?}");
+}

@@ -71,7 +71,7 @@ impl CopiedRows<'_> {
             noted(String::new()),
             noted(format!(" WHERE lockstep_key = {key} AND lockstep_value = {value}"))
         );
-        let to = self.destination.map(|table| format!(" to {table}")).unwrap_or_default();
+        let to = self.destination_name().map(|destination| format!(" to {destination}")).unwrap_or_default();
         let claim = format!(
             "no row of {name} was written after it was copied{to} (carry such rows over, then: DELETE FROM {helper})"
         );
@@ -87,6 +87,14 @@ impl CopiedRows<'_> {
             .why("What older releases wrote after the copy would be lost.");
         compare.require((self.is_whole_table && !self.has_own_deletes).then(|| self.none_deleted(&to)));
         [compare, self.discard(Phase::Contract)].map(|draft| draft.role(Role::Hiding))
+    }
+
+    /// What the copy has written, for a message: columns of the same table, or another table.
+    fn destination_name(&self) -> Option<String> {
+        if self.filled.is_empty() {
+            return self.destination.filter(|table| *table != self.names[0]).map(str::to_owned);
+        }
+        Some(joined(&self.filled, ", ", |column| format!("{}.{}", self.names[1], column.name)))
     }
 
     /// The step that drops the helper table.

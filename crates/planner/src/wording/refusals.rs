@@ -232,7 +232,8 @@ messages! {
         "add a column with the new expression, and drop this one in a change of its own";
     ShadowOfDomain { column, data_type, what }:
         "{column} is of domain {data_type}, whose {what} a second column would have, too",
-        "take it from the domain before (`ALTER DOMAIN {data_type} DROP ...`), and give it to the column";
+        "add a column of a plain type, fill it with an `UPDATE`, and drop this one (docs/recipes.md#move-data); or first move \
+         the {what} from the domain to its columns (`ALTER DOMAIN {data_type} DROP ...`)";
     ReadsUnconverted { column, from, to, name, new }:
         "{column} would be {from} for one release and {to} for the other, and each would read the other's writes unconverted",
         "if the texts are JSON already, write `-- lockstep: as {name} using {name}::{to} back {name}::{from}` above the statement; \

@@ -154,6 +154,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Result<(
         return Ok((while_empty(rule, change), false));
     }
     if !found.is_empty_here() {
+        // Before any refusal that asks for a conversion, since none would help.
+        dependents::refuse_domain(rule, found, existing, to)?;
         refuse_unconverted(rule, change)?;
     }
     let before = rule.catalog.clone();
