@@ -289,7 +289,8 @@ impl Agent {
     pub(super) fn kill(&mut self) {
         let Life { runtime, consensus } = self.life.take().expect("a live agent");
         drop(consensus);
-        runtime.shutdown_background();
+        // Until its threads have ended, it could still answer a request. Tokio refuses to wait for them within another runtime.
+        std::thread::spawn(|| runtime.shutdown_timeout(Duration::from_secs(5))).join().expect("no panic");
     }
 
     pub(super) async fn stop(&mut self) {
