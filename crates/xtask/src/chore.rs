@@ -102,10 +102,11 @@ fn fresh_seed() -> u64 {
 
 pub(crate) fn soak(minutes: u64, seed: Option<u64>, engine: &str) -> Result<()> {
     servers::set_up()?;
-    cargo(&["build", "--package", "lockstep-cli"], &TEST_FEATURES)?;
+    // `cargo run` takes one package, and would build the libraries again with other features than the tests'.
+    cargo(&["build", "--workspace", "--bin", "lockstep", "--example", "soak"], &TEST_FEATURES)?;
     let (minutes, seed) = (minutes.to_string(), seed.unwrap_or_else(fresh_seed).to_string());
-    let run = ["run", "--package", "lockstep-tests", "--example", "soak", "--", &minutes, &seed, engine];
-    cargo(&run, &[])
+    let soak = std::env::current_exe()?.with_file_name("examples").join("soak");
+    run(&mut command(soak, &[&minutes, &seed, engine], &[]))
 }
 
 pub(crate) fn bench(name: &str, rest: &[String]) -> Result<()> {
