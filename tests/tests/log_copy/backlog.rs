@@ -68,6 +68,8 @@ async fn an_interrupted_comparison_still_knows_the_rows_that_waited_on_mariadb_o
 async fn a_purged_log_loses_none_of_the_rows_that_waited_on_mariadb_or_mysql() {
     let mut scene = Scene::start().await;
     let (job, steps) = interrupted(&mut scene).await;
+    // This row is compared already, so only a comparison that starts over finds it.
+    scene.sql("UPDATE t SET x = 0 WHERE id = 2").await;
     let expected = scene.rows(TOTALS).await;
 
     let logs = async || scene.administrator.query("SHOW BINARY LOGS", &[]).await.unwrap().len();
