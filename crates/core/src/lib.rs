@@ -43,6 +43,7 @@ pub mod request;
 mod role;
 pub mod schema;
 pub mod session;
+mod sorted_maps;
 pub mod source;
 pub mod state;
 pub mod step;

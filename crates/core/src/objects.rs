@@ -5,6 +5,7 @@ use crate::footprint::Scope;
 use crate::ids::{LogIndex, Version};
 use crate::node::Fingerprint;
 use crate::position::Position;
+use crate::sorted_maps::difference;
 use crate::state::{Context, State};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -36,16 +37,19 @@ impl Objects {
     /// The objects that differ from `expected`, as they are here.
     #[must_use]
     pub fn delta_from(&self, expected: &Self) -> Delta {
-        let names = self.0.keys().chain(expected.0.keys());
-        let differing = names.filter(|name| self.0.get(*name) != expected.0.get(*name));
-        differing.map(|name| (name.clone(), self.0.get(name).cloned())).collect()
+        let differing = difference(&self.0, &expected.0).chain(difference(&expected.0, &self.0));
+        differing.map(|(name, _)| (name.clone(), self.0.get(name).cloned())).collect()
     }
 
     /// Only those that a step with this scope may change.
     #[must_use]
     pub fn within(&self, scope: &Scope) -> Self {
-        let own = self.0.iter().filter(|(name, _)| scope.owns(name));
-        Self(own.map(|(name, hash)| (name.clone(), hash.clone())).collect())
+        self.filtered(|name| scope.owns(name))
+    }
+
+    fn filtered(&self, is_wanted: impl Fn(&str) -> bool) -> Self {
+        let wanted = self.0.iter().filter(|(name, _)| is_wanted(name));
+        Self(wanted.map(|(name, hash)| (name.clone(), hash.clone())).collect())
     }
 
     /// Creates, replaces and removes objects.
@@ -137,9 +141,22 @@ impl State {
     /// the schema was read: their objects can be in any state.
     #[must_use]
     pub fn unexplained(&self, found: &Objects, position: &Position, unsteady: &[Version]) -> Delta {
+        self.without_pending(found.delta_from(&self.objects_at(position)), position, unsteady)
+    }
+
+    /// As [`State::unexplained`], for the objects that a scope uses. Each tenant asks twice for each step, so no others are copied.
+    #[must_use]
+    pub fn unexplained_within(&self, scope: &Scope, found: &Objects, position: &Position) -> Delta {
+        let expected = self.objects.filtered(|name| scope.uses(name)).with(&self.delta_at(position));
+        let mut delta = found.delta_from(&expected);
+        delta.retain(|name, _| scope.uses(name));
+        self.without_pending(delta, position, &[])
+    }
+
+    /// Without the objects of steps whose result is not known yet.
+    fn without_pending(&self, mut delta: Delta, position: &Position, unsteady: &[Version]) -> Delta {
         let held = self.flights.keys().chain(&position.beyond).filter(|version| position.holds(**version));
         let unreported = held.filter(|version| self.patch(**version).is_none());
-        let mut delta = found.delta_from(&self.objects_at(position));
         for entry in unreported.chain(unsteady).filter_map(|version| self.entry(*version)) {
             if self.record_of(entry).step.changes_schema() {
                 let scope = self.scope_of(entry.change);

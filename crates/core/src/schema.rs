@@ -7,6 +7,7 @@ use crate::drift::Difference;
 use crate::footprint::Object;
 use crate::node::Fingerprint;
 use crate::objects::Objects;
+use crate::sorted_maps::difference;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -153,6 +154,11 @@ impl Schema {
     pub fn retain(&mut self, is_wanted: impl Fn(&str) -> bool) {
         self.tables.retain(|name, _| is_wanted(name));
         self.objects.values_mut().for_each(|objects| objects.retain(|name, _| is_wanted(name)));
+    }
+
+    /// The tables that `other` lacks, or has with another definition.
+    pub fn tables_unlike<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = (&'a String, &'a Table)> {
+        difference(&self.tables, &other.tables)
     }
 
     /// The hash of each table and each other object.

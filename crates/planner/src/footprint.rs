@@ -33,8 +33,9 @@ pub(crate) fn of(
     Created(created): Created,
     reads: BTreeSet<Object>,
 ) -> Option<Footprint> {
-    let (definitions, left) = (differing(&before.schema, &after.schema), differing(&after.schema, &before.schema));
-    let tables = before.schema.tables.iter().chain(&after.schema.tables);
+    let (old, new) = (differing(&before.schema, &after.schema), differing(&after.schema, &before.schema));
+    let (definitions, left) = (old.definitions(), new.definitions());
+    let tables = before.schema.tables.iter().chain(&new.tables);
     let mut claims = Claims {
         engine,
         before,
@@ -70,11 +71,10 @@ pub(crate) fn of(
     (footprint.claims.len() <= CLAIMS_MAX).then_some(footprint)
 }
 
-/// The definitions of a schema, without the tables that are the same in `other`.
-fn differing(schema: &Schema, other: &Schema) -> BTreeMap<Object, String> {
-    let tables = schema.tables.iter().filter(|(name, table)| other.tables.get(*name) != Some(table));
-    let tables = tables.map(|(name, table)| (name.clone(), table.clone())).collect();
-    Schema { tables, objects: schema.objects.clone() }.definitions()
+/// A schema without the tables that are the same in `other`.
+fn differing(schema: &Schema, other: &Schema) -> Schema {
+    let tables = schema.tables_unlike(other).map(|(name, table)| (name.clone(), table.clone())).collect();
+    Schema { tables, objects: schema.objects.clone() }
 }
 
 /// The tables that recorded code names, also in strings. On a node where one of them differs, it might have executed other statements.
@@ -455,7 +455,8 @@ impl<'a> Claims<'a> {
     /// What the plan for an altered or dropped column relies on.
     fn read_around_altered_columns(&mut self) {
         let schema = &self.before.schema;
-        for (name, table) in &schema.tables {
+        let written = BTreeSet::from_iter(self.writes.iter().filter_map(|object| object.table.as_ref()));
+        for (name, table) in written.into_iter().filter_map(|name| schema.tables.get_key_value(name)) {
             let mut altered: Vec<&String> = table.columns.iter().map(|column| &column.name).collect();
             altered.retain(|column| self.writes.contains(&Object::part("column", name, column)));
             if altered.is_empty() {

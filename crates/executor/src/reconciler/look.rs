@@ -64,8 +64,7 @@ impl Running {
         }
         let found = self.schema(duty, scope).await?.ok()?;
         let ((schema, objects), ledger) = (self.common_part(found), self.ledger.as_ref()?);
-        let mut delta = self.look(|state| state.unexplained(&objects, &ledger.position(state), &[]));
-        delta.retain(|name, _| scope.uses(name));
+        let delta = self.look(|state| state.unexplained_within(scope, &objects, &ledger.position(state)));
         self.own_part(delta).is_empty().then_some(schema)
     }
 

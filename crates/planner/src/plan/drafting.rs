@@ -12,6 +12,7 @@ use crate::script::{Directive, Line, Statement};
 use crate::tenant_schemas::{self, Boundary};
 use crate::wording::{Refused, hazard};
 use lockstep_core::Engine;
+use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 use lockstep_sql::token::plain_words;
 
@@ -45,7 +46,7 @@ pub(super) fn draft<'a>(
     mut after_each: impl FnMut(&[Statement], &Drafts, &Catalog),
 ) -> Result<Drafted<'a>, Refusals> {
     let mut drafted = Vec::with_capacity(statements.len());
-    let mut names = names(catalog, catalog.schema.tables.keys());
+    let mut names = names(catalog.schema.tables.iter());
     let mut copies = Copies::new(target.engine, catalog);
     let old_views = OldViews::of(target.engine, catalog);
     let names_in_use = NamesInUse::of(target.engine, catalog);
@@ -64,7 +65,8 @@ pub(super) fn draft<'a>(
         })?;
         names_in_use.iter().for_each(|names| names.drop_others_at_once(&mut drafts));
         after_each(&rest[..taken], &drafts, catalog);
-        let now = self::names(catalog, &drafts.touches);
+        let now =
+            self::names(drafts.touches.iter().filter_map(|table| catalog.schema.tables.get_key_value(table)));
         copies.follow((drafted.len(), &rest[..taken]), [&names, &now], &mut drafts);
         if !is_compatible {
             copies.note_deletes((drafted.len(), &rest[..taken]), catalog);
@@ -117,14 +119,13 @@ fn later_refusals(target: Target, mut rest: &[Statement], catalog: &mut Catalog)
     refusals
 }
 
-/// The names of the known ones among these tables, and of their columns.
-fn names<'a>(catalog: &Catalog, tables: impl IntoIterator<Item = &'a String>) -> Names {
-    let mut names = Names::new();
-    for (table, known) in tables.into_iter().filter_map(|table| catalog.schema.tables.get_key_value(table)) {
-        let columns = known.columns.iter().map(|column| column.name.clone());
-        names.extend(columns.chain([String::new()]).map(|column| (table.clone(), column)));
-    }
-    names
+/// The names of these tables, and of their columns.
+fn names<'a>(tables: impl Iterator<Item = (&'a String, &'a Table)>) -> Names {
+    let of_table = |(name, table): (&'a String, &'a Table)| {
+        let columns = table.columns.iter().map(|column| column.name.clone());
+        columns.chain([String::new()]).map(|column| (name.clone(), column))
+    };
+    tables.flat_map(of_table).collect()
 }
 
 /// A step without a revert needs approval. A Contract step has that anyway, and dropping what the change itself created loses nothing.

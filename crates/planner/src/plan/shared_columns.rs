@@ -20,9 +20,7 @@ use lockstep_sql::{Kind, unquoted};
 
 /// Names each such effect of an upgrade, at the last statement that causes it.
 pub(super) fn warn(engine: Engine, drafted: &mut Drafted<'_>, before: &Catalog, after: &Catalog) {
-    for (table, old) in
-        before.schema.tables.iter().filter(|(table, old)| after.schema.tables.get(*table) != Some(old))
-    {
+    for (table, old) in before.schema.tables_unlike(&after.schema) {
         let Some((last_name, new)) =
             after.schema.tables.get_key_value(table).or_else(|| renamed(drafted, table, before, after))
         else {

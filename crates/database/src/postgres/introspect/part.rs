@@ -57,7 +57,7 @@ impl Part {
         self.0.as_ref()?;
         let is_named = |column: &str| {
             format!(
-                "lower(translate(split_part({column}, '(', 1), '\"`', ''))
+                "lower(replace(replace(split_part({column}, '(', 1), '\"', ''), '`', ''))
                     = ANY ((SELECT string_to_array(current_setting('lockstep.names'), ','))::text[])"
             )
         };
