@@ -83,7 +83,9 @@ impl Running {
     }
 
     fn change_doing(&mut self, change: impl FnOnce(&mut Doing)) {
-        self.shared.doing.send_if_modified(|doing| doing.get_mut(&self.lane).map(change).is_some());
+        self.shared
+            .doing
+            .send_if_modified(|doing| doing.get_mut(&self.lane).map(Box::as_mut).map(change).is_some());
     }
 
     /// What was predicted from a sample of this node's rows is closer than the engine's estimate.
@@ -101,7 +103,7 @@ impl Running {
         let version = job.filter(|job| job.kind == Kind::Forward).map(|job| job.version);
         self.shared.doing.send_modify(|doing| {
             let before = doing.remove(&self.lane).filter(|doing| Some(doing.version) == version);
-            doing.extend(before.or(version.map(Doing::begin)).map(|now| (self.lane, now)));
+            doing.extend(before.or(version.map(Doing::begin).map(Box::new)).map(|now| (self.lane, now)));
         });
     }
 }

@@ -16,8 +16,8 @@ const INTROSPECTIONS_MAX: usize = 4;
 const PREFLIGHTS_MAX: usize = 8;
 
 pub(crate) struct Shared {
-    /// What is being executed, for the monitor.
-    pub(crate) doing: watch::Sender<BTreeMap<Lane, Doing>>,
+    /// What is being executed, for the monitor. Boxed for the same reason as `progress`.
+    pub(crate) doing: watch::Sender<BTreeMap<Lane, Box<Doing>>>,
     /// Why forward work waits.
     pub(crate) stops: watch::Sender<Stops>,
     pub(crate) traffic: watch::Sender<Traffic>,

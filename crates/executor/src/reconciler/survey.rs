@@ -33,12 +33,12 @@ impl Running {
     /// Reads the ledger, and fills [`Running::surveyed`]. `None`: the ledger has yet to be read.
     pub(super) async fn survey(&mut self, duty: &Duty) -> Option<()> {
         let (version, has_run) = self.subject_of_survey(duty)?;
-        let (node, known_floor) = (self.member().filter(|node| node.is_primary())?, self.ledger.as_ref()?.floor);
-        if !*self.shared.is_claimed.try_lock().ok()? {
+        let is_schema = self.member().filter(|node| node.is_primary())?.tenant_schema.is_some();
+        if self.ledger.is_none() || !*self.shared.is_claimed.try_lock().ok()? {
             return None;
         }
         // Schemas share one connection. Only the look before an execution waits for a slot, so that it is fresh.
-        if node.tenant_schema.is_some() && (duty.job().is_none() || self.has_just_executed) {
+        if is_schema && (duty.job().is_none() || self.has_just_executed) {
             self.slot = None;
         } else if !self.await_slot(duty).await {
             return None;
@@ -49,17 +49,23 @@ impl Running {
             Some(_) => None,
             None => self.while_owed(duty, parts.slots.surveys.acquire()).await?.ok(),
         };
+        // Boxed, because thousands of tenants wait above.
+        Box::pin(self.read_survey(duty, version, has_run)).await
+    }
+
+    async fn read_survey(&mut self, duty: &Duty, version: Version, has_run: bool) -> Option<()> {
+        let (database, known_floor) = (Arc::clone(&self.parts.database), self.ledger.as_ref()?.floor);
         let (scope, step) = self.look(|state| {
             let flight = state.flight(version)?;
             Some((state.scope_of(flight.change), (!has_run).then(|| state.step_of(flight).clone())))
         })?;
-        let survey = self.while_owed(duty, parts.database.survey(known_floor, &scope, step.as_ref())).await??;
+        let survey = self.while_owed(duty, database.survey(known_floor, &scope, step.as_ref())).await??;
         let Survey { database_id, mut rows, schema, is_ready } = survey;
         let with =
             |state| rows.iter().filter(move |row| row.state == state).map(|row| (row.version, row.hash.as_str()));
         let floor = self.floor_of(with(State::Executed).max().unwrap_or_default(), with(State::Claimed).min());
         // A restore may have brought an older ledger, or that of another tenant.
-        if floor < known_floor || database_id != node.database_id {
+        if floor < known_floor || database_id != self.member()?.database_id {
             return None;
         }
         rows.retain(|row| row.version > floor);
