@@ -7,5 +7,6 @@ mod cases;
 mod debezium;
 mod large_tables;
 mod obstacles;
+mod ranges;
 pub(crate) mod scene;
 mod twin;

@@ -10,7 +10,10 @@ use lockstep_sql::log_copy::LogCopy;
 use serde::{Deserialize, Serialize};
 use std::time::SystemTime;
 
-const RANGE_ROWS: u64 = 25_000;
+const RANGE_ROWS: u32 = 25_000;
+
+/// So many rows show whether a key is dense: at least every second number is in use.
+const SAMPLE_ROWS: u32 = 500;
 
 /// How far the pass is.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -64,19 +67,48 @@ pub(super) async fn checksum(
 impl Follower<'_, '_> {
     /// A condition for the next rows of these tables, and the scan after them.
     pub(super) async fn next_range(&mut self, scan: Scan, tables: &[&str]) -> Result<(String, Scan), Error> {
-        let rest = scan.last_key().map_or_else(|| "TRUE".to_owned(), |last| beyond(&self.key, last));
-        let (texts, order) = (self.key_list(KeyColumn::text), self.key_list(KeyColumn::quoted));
+        let rest = self.rows_after(scan.last_key());
         for table in tables {
-            let sql = format!(
-                "SELECT {texts} FROM {} WHERE {rest} ORDER BY {order} LIMIT 1 OFFSET {RANGE_ROWS}",
-                quote(table)
-            );
-            if let Some(until) = self.texts(&sql).await?.pop() {
+            let until = match self.bound_if_dense(table, scan.last_key()).await? {
+                Some(bound) => self.key_after(table, Some(&bound), 0).await?,
+                None => self.key_after(table, scan.last_key(), RANGE_ROWS).await?,
+            };
+            if let Some(until) = until {
                 self.open_second_session().await?;
                 return Ok((format!("{rest} AND {}", up_to(&self.key, &until)), Scan::Until(until)));
             }
         }
         Ok((rest, Scan::EndedAt(SystemTime::now())))
+    }
+
+    /// Counting a range's rows costs a third of its checksum, so the end of a dense integer key's range is computed. Gaps behind the
+    /// sample only give the range fewer rows.
+    async fn bound_if_dense(&mut self, table: &str, last: Option<&Key>) -> Result<Option<Key>, Error> {
+        let Some(start) = last.and_then(|last| self.number(last)) else { return Ok(None) };
+        let Some(bound) = start.checked_add(RANGE_ROWS.into()) else { return Ok(None) };
+        let sample_end = self.key_after(table, last, SAMPLE_ROWS - 1).await?.and_then(|key| self.number(&key));
+        let is_dense = sample_end.is_some_and(|end| end <= start + i64::from(2 * SAMPLE_ROWS));
+        Ok(is_dense.then(|| vec![bound.to_string()]))
+    }
+
+    /// The value of a key that is one integer.
+    fn number(&self, key: &Key) -> Option<i64> {
+        match (&self.key[..], &key[..]) {
+            ([column], [text]) if column.is_integer() => text.parse().ok(),
+            _ => None,
+        }
+    }
+
+    /// The key that follows `last` and so many further rows.
+    async fn key_after(&mut self, table: &str, last: Option<&Key>, skipped: u32) -> Result<Option<Key>, Error> {
+        let (texts, order) = (self.key_list(KeyColumn::text), self.key_list(KeyColumn::quoted));
+        let (table, rest) = (quote(table), self.rows_after(last));
+        let sql = format!("SELECT {texts} FROM {table} WHERE {rest} ORDER BY {order} LIMIT 1 OFFSET {skipped}");
+        Ok(self.texts(&sql).await?.pop())
+    }
+
+    fn rows_after(&self, last: Option<&Key>) -> String {
+        last.map_or_else(|| "TRUE".to_owned(), |last| beyond(&self.key, last))
     }
 
     /// The checksums of two tables or ranges. Only the first is sure to be read in the open transaction.
