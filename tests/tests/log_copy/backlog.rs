@@ -51,16 +51,33 @@ async fn interrupted(scene: &mut Scene) -> (Job, Vec<Step>) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_interrupted_comparison_still_knows_the_rows_that_waited_on_mariadb_or_mysql() {
-    const BATCHES: &str = "SHOW GLOBAL STATUS LIKE 'Com_insert_select'";
+    const SNAPSHOTS: &str =
+        "SELECT COUNT(*) FROM mysql.general_log WHERE argument LIKE '%CONSISTENT SNAPSHOT, READ ONLY'";
     let mut scene = Scene::start().await;
     let (job, steps) = interrupted(&mut scene).await;
     let expected = scene.rows(TOTALS).await;
 
-    let before = number(&scene, BATCHES).await;
+    scene.sql("SET GLOBAL log_output = 'TABLE'; SET GLOBAL general_log = 1").await;
     scene.execute(&job).await.unwrap();
-    let batches = number(&scene, BATCHES).await - before;
-    assert!(batches < 5, "{batches} batches: a whole range was copied again");
+    assert_eq!(number(&scene, SNAPSHOTS).await, 1, "the last range is equal at its first comparison");
     scene.forward(&steps).await;
+    assert_eq!(scene.rows(TOTALS).await, expected);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_rows_that_differ_are_copied_again_on_mariadb_or_mysql() {
+    const BATCHES: &str = "SHOW GLOBAL STATUS LIKE 'Com_insert_select'";
+    let mut scene = Scene::start().await;
+    let (_, steps) = filled(&mut scene, "MODIFY id bigint").await;
+    let writes =
+        "INSERT INTO t VALUES (0, 7); UPDATE t SET x = NULL WHERE id = 30000; DELETE FROM t WHERE id = 60000";
+    scene.sql(&format!("SET sql_log_bin = 0; {writes}; SET sql_log_bin = 1")).await;
+    let (expected, before) = (scene.rows(TOTALS).await, number(&scene, BATCHES).await);
+
+    scene.forward(&steps[..1]).await;
+    let batches = number(&scene, BATCHES).await - before;
+    assert!(batches < 10, "{batches} batches: a whole range was copied again");
+    scene.forward(&steps[1..]).await;
     assert_eq!(scene.rows(TOTALS).await, expected);
 }
 

@@ -1,4 +1,4 @@
-//! Compares a table with its copy, range by range, while clients write. A range that differs is copied again.
+//! Compares a table with its copy, range by range, while clients write. Rows that differ are copied again.
 
 use super::Follower;
 use super::reader::Outcome;
@@ -8,9 +8,10 @@ use crate::error::Error;
 use crate::mysql::key::{KeyColumn, one_of};
 use crate::mysql::sql::quote;
 use lockstep_sql::log_copy::LogCopy;
+use std::collections::BTreeSet;
 
 /// A range that differs so often is written past the log.
-const REPAIRS_MAX: u32 = 3;
+const REPAIRS_MAX: u32 = 4;
 
 const SNAPSHOT: &str =
     "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY";
@@ -55,7 +56,12 @@ impl Follower<'_, '_> {
                 }
                 Comparison::Different if repairs < REPAIRS_MAX => {
                     repairs += 1;
-                    self.mark_dirty(&range).await?;
+                    // The checksums of single rows miss a value that the copy has rounded.
+                    if repairs == 1 {
+                        self.mark_differing_rows(&range).await?;
+                    } else {
+                        self.mark_all_rows(&range).await?;
+                    }
                 }
                 Comparison::Different => {
                     let problem = format!("the copy of {} differs from it again and again", self.spec.table);
@@ -98,7 +104,24 @@ impl Follower<'_, '_> {
         Ok(Comparison::Equal { checksum: clean + dirty })
     }
 
-    async fn mark_dirty(&mut self, range: &str) -> Result<(), Error> {
+    /// It needs no snapshot: the range is compared again afterwards.
+    async fn mark_differing_rows(&mut self, range: &str) -> Result<(), Error> {
+        let expected = self.row_checksums(&self.spec.table, range).await?;
+        let found = self.row_checksums(&self.spec.copy, range).await?;
+        let keys = expected.symmetric_difference(&found).map(|row| row[..self.key.len()].to_vec());
+        self.checkpoint.dirty.extend(keys);
+        Ok(())
+    }
+
+    /// For each row, the columns of its key and then its checksum.
+    async fn row_checksums(&mut self, table: &str, range: &str) -> Result<BTreeSet<Vec<String>>, Error> {
+        let LogCopy { hint, checksum, .. } = self.spec;
+        let (texts, key) = (self.key_list(KeyColumn::text), self.key_list(KeyColumn::quoted));
+        let sql = format!("SELECT {hint} {texts}, {checksum} FROM {} WHERE {range} GROUP BY {key}", quote(table));
+        Ok(self.texts(&sql).await?.into_iter().collect())
+    }
+
+    async fn mark_all_rows(&mut self, range: &str) -> Result<(), Error> {
         tracing::debug!(database = self.run.server.place, table = self.spec.table, "copies a range again");
         for table in [&self.spec.table, &self.spec.copy] {
             let keys = self
