@@ -6,7 +6,7 @@ use lockstep_core::blocker::{Blocker, CauseKind, Subject};
 use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::{InFlight, Preparation, Stage};
 use lockstep_core::{NodeId, Timestamp};
-use lockstep_presentation::{StepState, sentence};
+use lockstep_presentation::{StepState, is_hindered, sentence};
 use lockstep_proto::view::{Change, NodeProgress};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ const BLOCKERS_SHOWN_MAX: usize = 5;
 /// Nodes that get a line of their own.
 const NODES_SHOWN_MAX: usize = 12;
 
-/// A node that has not answered for so long, and tells of no work, is named as a blocker.
+/// A node that has not answered for so long is named as a blocker, unless it reports work that nothing hinders.
 const AT_WORK_MS: u64 = 10_000;
 
 /// How far a change is.
@@ -186,9 +186,10 @@ fn node(
 fn blockers(view: &Change, now: Timestamp) -> Vec<BlockerLine> {
     let Some(waiting) = &view.gate else { return Vec::new() };
     let recent = view.progress.iter().filter(|report| report.age_ms < AT_WORK_MS);
-    let reporting = BTreeSet::from_iter(recent.map(|report| report.node));
+    let advancing =
+        BTreeSet::from_iter(recent.filter(|report| !is_hindered(&report.work)).map(|report| report.node));
     let named =
-        waiting.gate.blockers.iter().filter(|blocker| waiting.is_blocked || !is_at_work(&reporting, blocker, now));
+        waiting.gate.blockers.iter().filter(|blocker| waiting.is_blocked || !is_at_work(&advancing, blocker, now));
     // In a soak, one node stands for its wave, and one for the nodes that it is compared with.
     let is_soaking = |blocker: &Blocker| blocker.cause == Some(CauseKind::Soaking) && !waiting.is_blocked;
     let mut soaks = BTreeSet::new();
@@ -201,12 +202,12 @@ fn blockers(view: &Change, now: Timestamp) -> Vec<BlockerLine> {
         .collect()
 }
 
-fn is_at_work(reporting: &BTreeSet<NodeId>, blocker: &Blocker, now: Timestamp) -> bool {
+fn is_at_work(advancing: &BTreeSet<NodeId>, blocker: &Blocker, now: Timestamp) -> bool {
     let Subject::Node(node) = blocker.subject else { return false };
     let is_recent = now.since_ms(blocker.since) < AT_WORK_MS;
     match blocker.cause {
         Some(CauseKind::NotReplicated) => is_recent,
-        _ => blocker.is_at_work && (is_recent || reporting.contains(&node)),
+        _ => blocker.is_at_work && (is_recent || advancing.contains(&node)),
     }
 }
 

@@ -6,6 +6,7 @@ use crate::view::sample::{self, change_view, reverted_view};
 use lockstep_core::blocker::{Blocker, CauseKind};
 use lockstep_core::change::{Status, StepStatus};
 use lockstep_core::in_flight::{Measurement, Stage};
+use lockstep_core::progress::{LockHolder, Progress};
 use lockstep_core::{LogIndex, NodeId, Version};
 use lockstep_proto::view::Change;
 use std::collections::BTreeMap;
@@ -82,8 +83,10 @@ fn a_step_that_prepares_shows_each_node_and_its_obstacle() {
 
 #[test]
 fn a_step_that_executes_shows_rows() {
+    let mut view = executing();
+    view.gate.as_mut().unwrap().gate.blockers[0].since = sample::ago(1);
     check(
-        &executing(),
+        &view,
         &[
             "[1/6] step 2 of 6: fill email (backfill): executing, version 8 for 3m 20s",
             "shard-a Some((1, 1)): executed in 1s",
@@ -97,12 +100,27 @@ fn a_step_that_executes_shows_rows() {
 fn a_node_is_named_as_a_blocker_when_it_tells_of_no_work() {
     let shown = |view: &Change| Snapshot::of(view, sample::NOW).blockers.len();
     let mut silent = executing();
+    silent.progress[0].work.stop_reasons.clear();
     silent.progress[0].age_ms = 60_000;
     assert_eq!(shown(&silent), 1, "for minutes");
     silent.gate.as_mut().unwrap().gate.blockers[0].since = sample::ago(1);
     assert_eq!(shown(&silent), 0, "for a second");
     silent.gate.as_mut().unwrap().is_blocked = true;
     assert_eq!(shown(&silent), 1, "blocked");
+}
+
+#[test]
+fn a_node_is_named_as_a_blocker_when_its_work_is_hindered() {
+    let shown = |work: Progress| {
+        let mut view = executing();
+        view.progress[0].work = work;
+        Snapshot::of(&view, sample::NOW).blockers.len()
+    };
+    let throttled = sample::progress().work;
+    let free = Progress { stop_reasons: Vec::new(), ..throttled.clone() };
+    let failing = Progress { last_error: Some("a row does not fit".to_owned()), ..free.clone() };
+    let locked = Progress { blockers: vec![LockHolder::default()], ..free.clone() };
+    assert_eq!([free, throttled, failing, locked].map(shown), [0, 1, 1, 1]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use crate::duty::{Duty, Lane};
 use crate::slots::Queue;
 use lockstep_core::progress::Activity;
 use lockstep_database::Visit;
-use tokio::sync::{OwnedSemaphorePermit, watch};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 use tokio::time::Instant;
 
 /// A database's turn.
@@ -49,20 +49,25 @@ impl Running {
         }
         self.slot = None;
         let slots = self.parts.slots.of(queue);
-        let awaited = match duty {
-            Duty::Preflight { version } => {
-                Some(*version).filter(|version| self.reported_preparation(*version).is_none())
-            }
-            _ => job.map(|job| job.version),
-        };
-        if awaited.is_some() && slots.available_permits() == 0 {
-            self.show(Activity::AwaitingItsTurn, awaited);
-        }
+        self.show_if_queued(duty, &slots);
         let since = Instant::now();
         let permit = self.while_owed(duty, slots.acquire_owned()).await;
         self.count_waiting(since.elapsed());
         self.slot = permit.and_then(Result::ok).map(|permit| self.slot_of(queue, permit));
         self.slot.is_some()
+    }
+
+    /// A node that the cluster waits for, and that shows no work, would be named as a blocker.
+    pub(super) fn show_if_queued(&mut self, duty: &Duty, permits: &Semaphore) {
+        let awaited = match duty {
+            Duty::Preflight { version } => {
+                Some(*version).filter(|version| self.reported_preparation(*version).is_none())
+            }
+            _ => duty.job().filter(|_| !self.has_just_executed).map(|job| job.version),
+        };
+        if awaited.is_some() && permits.available_permits() == 0 {
+            self.show(Activity::AwaitingItsTurn, awaited);
+        }
     }
 
     /// Waits for the slot that a tenant has done without, thanks to its survey. `None` when the duty is another one by then.

@@ -47,7 +47,10 @@ impl Running {
         let parts = Arc::clone(&self.parts);
         let _permit = match self.slot {
             Some(_) => None,
-            None => self.while_owed(duty, parts.slots.surveys.acquire()).await?.ok(),
+            None => {
+                self.show_if_queued(duty, &parts.slots.surveys);
+                self.while_owed(duty, parts.slots.surveys.acquire()).await?.ok()
+            }
         };
         // Boxed, because thousands of tenants wait above.
         Box::pin(self.read_survey(duty, version, has_run)).await
