@@ -39,3 +39,19 @@ async fn ranges_leave_out_no_row_and_stay_large_on_mariadb_or_mysql() {
         assert_eq!(scene.rows(CONTENTS).await, expected, "{data_type}: {key}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_range_is_copied_again_if_no_checksum_names_its_differing_row_on_mariadb_or_mysql() {
+    let mut scene = Scene::start().await;
+    scene.sql("CREATE TABLE t (id int PRIMARY KEY, x decimal(6, 2), word text)").await;
+    scene.sql("INSERT INTO t VALUES (1, 1, 'plumless')").await;
+    // A conversion makes the comparison check the values, too.
+    let steps = scene.plan("-- lockstep: copy\nALTER TABLE t MODIFY x decimal(8, 4)").await;
+    scene.forward(&steps[..2]).await;
+    // The two words have the same CRC-32.
+    scene.sql("SET sql_log_bin = 0; UPDATE t SET word = 'buckeroo'").await;
+    let expected = scene.rows("SELECT word FROM t").await;
+
+    scene.forward(&steps[2..]).await;
+    assert_eq!(scene.rows("SELECT word FROM t").await, expected);
+}

@@ -56,7 +56,7 @@ impl Follower<'_, '_> {
                 }
                 Comparison::Different if repairs < REPAIRS_MAX => {
                     repairs += 1;
-                    // The checksums of single rows miss a value that the copy has rounded.
+                    // Rows can differ although their checksums are equal.
                     if repairs == 1 {
                         self.mark_differing_rows(&range).await?;
                     } else {
