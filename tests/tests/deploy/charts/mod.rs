@@ -37,6 +37,8 @@ impl Namespace {
         let shop = Shop::new(engine, &NODES).await;
         let pool = plain::connect(engine, &shop.shards.application_dsn("eu")).await.unwrap();
         shop.init(&[], 0, "");
+        // The agent may see the connections of `check_columns`, which would then block a finish.
+        shop.run("connection ignore --user postgres --reason checks", 0, "");
         for version in ["1", "2"] {
             let project = "[project]\napp = 'shop'\nfolder = 'migrations'\nusers = ['shop_app']";
             shop.write(&format!("shop:{version}/lockstep.toml"), project);
