@@ -8,6 +8,7 @@ mod clients;
 mod cluster;
 mod locks;
 mod once;
+mod protection;
 mod proxy;
 mod replica;
 mod row_versions;

@@ -294,6 +294,26 @@ async fn a_table_that_was_published_does_not_become_the_subscribers_own() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_objects_of_an_unfinished_change_give_other_roles_no_rights() {
+    let cluster = joined("ALL TABLES", "", &FULL).await;
+    run(&cluster, "release add shop 1", 0).await;
+    run(&cluster, "release deployed shop 1", 0).await;
+    apply(&cluster, "1_comment", "COMMENT ON TABLE items IS 'noted in the undo log'").await;
+    cluster.apply(CHANGES[2].0, CHANGES[2].1, &["--until-usable"]).await;
+    assert_equal(&cluster, "items", "items").await;
+
+    let open = "SELECT count(*) FROM (
+            SELECT relowner, relacl FROM pg_class WHERE relnamespace = 'lockstep'::regnamespace
+            UNION ALL SELECT proowner, coalesce(proacl, acldefault('f', proowner)) FROM pg_proc
+            WHERE pronamespace = 'lockstep'::regnamespace OR prosecdef AND proname ^@ 'lockstep_'
+        ) AS objects (owner, rights), aclexplode(rights) WHERE grantee <> owner AND privilege_type <> 'SELECT'";
+    for node in [PUBLISHER, SUBSCRIBER] {
+        assert_eq!(cluster.count(node, "SELECT count(*) FROM lockstep.changed").await, 1, "{node}");
+        assert_eq!(cluster.count(node, open).await, 0, "{node}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_subscriber_cannot_restart_as_another_kind() {
     let mut cluster = joined("ALL TABLES", "", &PARTIAL).await;
     cluster.kill(SUBSCRIBER);

@@ -71,7 +71,7 @@ pub(crate) struct Server {
     /// Set for a tenant's database. Its watchdogs connect there, where all tenants share them.
     pub(super) host: Option<Arc<Self>>,
     /// The schema that its connections have first in their search path.
-    first_schema: Option<String>,
+    pub(super) first_schema: Option<String>,
     /// Host, port and database name.
     pub(crate) place: String,
 }

@@ -7,7 +7,7 @@ use super::lock_mode::LockMode;
 use super::logical::publisher::{Publisher, send_assertions};
 use super::schemas::shared_writes;
 use super::transaction::{Run, Work};
-use super::{analyze, backfill, commits, ledger, one_by_one, preflight, substeps};
+use super::{analyze, backfill, commits, ledger, one_by_one, preflight, protection, substeps};
 use crate::control::Control;
 use crate::decision::{self, Decision};
 use crate::error::Error;
@@ -95,8 +95,7 @@ impl Work for OneTransaction<'_> {
             return Ok(0);
         }
         let in_doubt = decision.undoes_unfinished_work(here.job);
-        let published = self.publisher.map(|publisher| publisher.around(self.statements, in_doubt));
-        let statements = published.as_deref().unwrap_or(self.statements);
+        let statements = &script(here.server, self.publisher, self.statements, in_doubt);
         if decision == Decision::Run && only_define(self.statements) && !self.may_write_shared(here) {
             return ledger::finish_with(here, statements).await;
         }
@@ -104,6 +103,19 @@ impl Work for OneTransaction<'_> {
         here.finish(rows).await?;
         Ok(rows)
     }
+}
+
+/// The statements of one transaction, with a publisher's calls around them and the [`protection`] of the objects that they create.
+pub(super) fn script(
+    server: &Server,
+    publisher: Option<Publisher<'_>>,
+    statements: &[String],
+    in_doubt: bool,
+) -> Vec<String> {
+    let mut script =
+        publisher.map_or_else(|| statements.to_vec(), |publisher| publisher.around(statements, in_doubt));
+    script.extend(protection::after(server, statements));
+    script
 }
 
 /// True when the number of rows is known beforehand: none.

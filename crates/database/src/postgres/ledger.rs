@@ -2,7 +2,7 @@
 
 use super::connect::{Server, meaning};
 use super::here::Here;
-use super::pipeline;
+use super::{pipeline, protection};
 use crate::decision::Found;
 use crate::error::Error;
 use crate::job::{Job, Kind};
@@ -60,12 +60,6 @@ CREATE INDEX {index}ledger_claimed ON {prefix}ledger (version) WHERE state = 'cl
 const ROW_COLUMNS: &str = "version, hash, step_name, state, kind, fence, cursor, rows_done, rows_written, batches,
     (extract(epoch FROM updated_at) * 1000)::bigint";
 
-/// Default privileges give the application rights on a tenant's ledger. It may go on reading it, as its backups do.
-const REVOKE_WRITES: &str = "
-    SELECT coalesce(string_agg(DISTINCT format('REVOKE INSERT, UPDATE, DELETE, TRUNCATE, TRIGGER ON %s FROM %s;', oid::regclass,
-        coalesce(nullif(grantee, 0)::regrole::text, 'PUBLIC')), ''), '')
-    FROM pg_class, aclexplode(relacl) WHERE oid IN (to_regclass($1 || 'meta'), to_regclass($1 || 'ledger')) AND grantee <> relowner";
-
 /// What stands before `meta` and `ledger`. A tenant's ledger is in its schema, so that the two are dumped, restored and dropped together.
 pub(super) fn prefix(server: &Server) -> String {
     server.tenant.as_ref().map_or_else(|| "lockstep.".to_owned(), |schema| format!("{}.lockstep_", quote(schema)))
@@ -81,6 +75,7 @@ pub(super) async fn take(
     let transaction = client.transaction().await.map_err(|error| meaning(place, "BEGIN", &error))?;
     if exists(server, &transaction).await? {
         read_of(server, &transaction, owner).await?;
+        protection::apply(server, &transaction).await?;
     } else {
         make(server, &transaction, owner).await?;
     }
@@ -103,11 +98,10 @@ pub(super) async fn make(server: &Server, client: &impl GenericClient, owner: &O
     let refused = |error| making_refused(server, &error);
     if server.tenant.is_some() {
         client.batch_execute(&tables("lockstep_")).await.map_err(refused)?;
-        let revoke = client.query_one(REVOKE_WRITES, &[&prefix(server)]).await.map_err(refused)?;
-        client.batch_execute(revoke.get(0)).await.map_err(refused)?;
     } else {
         client.batch_execute(&format!("{schema}{}{MAKE_TRIGGER}", tables(""))).await.map_err(refused)?;
     }
+    protection::apply(server, client).await?;
     let sql = &format!("INSERT INTO {prefix}meta VALUES (true, $1, $2, $3, NULL, $4, 0)", prefix = prefix(server));
     let (format, id) = (FORMAT.cast_signed(), uuid::Uuid::new_v4().to_string());
     let values: [&(dyn ToSql + Sync); 4] = [&format, &id, &owner.cluster_id, &owner.node_name];

@@ -34,6 +34,7 @@ mod preflight;
 mod prepared;
 pub(crate) mod printed;
 mod probe;
+mod protection;
 pub(crate) mod provider;
 mod reader;
 mod rights;

@@ -7,7 +7,7 @@ use super::analyze;
 use super::commits;
 use super::connect::meaning;
 use super::doubt::{self, ConcurrentIndex};
-use super::execute::run_all;
+use super::execute::{run_all, script};
 use super::here::Here;
 use super::index_name;
 use super::ledger;
@@ -72,10 +72,8 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
             let untouched = Reached { cursor: Some(position.to_string()), ..Reached::default() };
             run_and_note(run, statement, in_doubt, untouched, Note { message, reached }).await?;
         } else {
-            let alone = vec![statement.clone()];
             // The message commits with the note, so a restart alone puts no subscriber in doubt.
-            let script =
-                publisher.map(|publisher| publisher.around(&alone, undoes_unfinished_work)).unwrap_or(alone);
+            let script = script(run.server, publisher, std::slice::from_ref(statement), undoes_unfinished_work);
             run.write(&OneStatement { sql: statement, script, reached, in_doubt }).await?;
         }
     }
@@ -106,7 +104,7 @@ impl Work for Note {
 /// A statement together with the note that it is done.
 struct OneStatement<'a> {
     sql: &'a str,
-    /// The statement, with a publisher's calls around it.
+    /// The statement within its [`script`].
     script: Vec<String>,
     reached: Reached,
     in_doubt: bool,

@@ -1,7 +1,7 @@
 //! Executes a [merged step](lockstep_core::substep). Each substep commits together with its note in the ledger, so a restart repeats
 //! nothing, and a revert skips the substeps that have not begun.
 
-use super::execute::{only_define, run_all};
+use super::execute::{only_define, run_all, script};
 use super::here::Here;
 use super::lock_mode::LockMode;
 use super::logical::publisher::Publisher;
@@ -198,8 +198,7 @@ impl Chain<'_> {
         if pipeline::both(is_in_use, note).await?.0 && self.waited_for != Some(at) {
             return Ok(Some(Stop::TableInUse { at }));
         }
-        let published = self.publisher.map(|publisher| publisher.around(statements, false));
-        let script = lazily(published.as_deref().unwrap_or(statements));
+        let script = lazily(&script(here.server, self.publisher, statements, false));
         if only_define(statements) && !statements.iter().any(|sql| shared_writes::are_possible(here, sql)) {
             here.run_and_commit(&script).await?;
         } else {

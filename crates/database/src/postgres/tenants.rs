@@ -2,7 +2,7 @@
 
 use super::clients::{self, rows};
 use super::template::UNFINISHED;
-use super::{APPLICATION_NAME, Postgres, Server, claim, execute, schemas};
+use super::{APPLICATION_NAME, Postgres, Server, claim, execute, protection, schemas};
 use crate::statistics::Statement;
 use crate::tenants::{Adapter, ByDatabase, Reach, ServerCensus};
 use crate::{Control, DataSource, Database as _, Error, Health, Job, Options, Owner};
@@ -81,6 +81,13 @@ impl Adapter for Postgres {
         if let Ok(mut prober) = self.prober.try_lock() {
             *prober = None;
         }
+    }
+
+    async fn protect(&self) -> Result<(), Error> {
+        let reader = self.ledger_reader().await?;
+        let applied = protection::apply(&self.server, reader.client()).await;
+        self.release_ledger_reader(reader);
+        applied
     }
 
     /// A new server process costs more than most steps. A single transaction locks its version, and needs no connection for the claim.

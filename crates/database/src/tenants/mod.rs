@@ -59,6 +59,11 @@ pub(crate) trait Adapter: Database {
     /// Closes the connections that no call is using, if they can block anything.
     fn close_idle(&self) {}
 
+    /// Withdraws other users' rights on Lockstep's objects, as a claim does, where the engine can.
+    async fn protect(&self) -> Result<(), Error> {
+        Ok(())
+    }
+
     /// Executes a job in a database that another adapter has claimed before.
     async fn claim_and_execute(
         &self,

@@ -152,7 +152,7 @@ impl Database for Tenant {
         let adapter = self.open()?;
         let is_own = |known: &Owner| known.cluster_id == owner.cluster_id && known.node_name == owner.node_name;
         let ledger = match adapter.ledger().await {
-            Ok(ledger) if is_own(&ledger.owner) => ledger,
+            Ok(ledger) if is_own(&ledger.owner) => self.giving_way(adapter.protect()).await.map(|()| ledger)?,
             _ => self.giving_way(adapter.claim(owner)).await?,
         };
         self.state().owner = Some(owner.clone());

@@ -7,6 +7,7 @@ use super::{Item, current_settings, jsonb};
 use crate::error::Error;
 use crate::job::{Job, Subscribers};
 use crate::postgres::connect::meaning;
+use crate::postgres::protection;
 use crate::postgres::transaction::Run;
 use crate::statement::{literal, quote};
 use lockstep_core::Engine;
@@ -19,7 +20,7 @@ use lockstep_sql::postgres::{
 use lockstep_sql::token::{Token, tokens, verbatim};
 
 /// Two sessions cannot replace a procedure at once. The key is `publ` in ASCII.
-const INSTALL: &str = concat!(
+const PROCEDURES: &str = concat!(
     "SET LOCAL lock_timeout = 0; SELECT pg_catalog.pg_advisory_xact_lock(1886741100, 0);",
     include_str!("column_lists.sql"),
     include_str!("writes.sql"),
@@ -49,7 +50,7 @@ impl<'a> Publisher<'a> {
         if !has_column_lists && !has_subscribers {
             return Ok(None);
         }
-        run.client.batch_execute(INSTALL).await.map_err(failed)?;
+        run.client.batch_execute(&install()).await.map_err(failed)?;
         Ok(Some(Self { job, has_column_lists }))
     }
 
@@ -96,8 +97,12 @@ pub(in crate::postgres) async fn send_assertions(run: &Run<'_>, assertions: &[As
         script.for_subscribers(format!("queue({})", script.argument(Item { sql, ..Item::default() })));
     }
     script.send();
-    let sent = run.client.batch_execute(&format!("{INSTALL}{}", script.statements.join(";"))).await;
+    let sent = run.client.batch_execute(&format!("{};{}", install(), script.statements.join(";"))).await;
     sent.map_err(|error| meaning(&run.server.place, "sending the checks to subscribers", &error))
+}
+
+fn install() -> String {
+    format!("{PROCEDURES}{}", protection::of_own_schema())
 }
 
 /// May also be true for other statements: it only spares most steps a query.

@@ -7,6 +7,7 @@ pub(in crate::postgres) use preflight::obstacles;
 use crate::error::Error;
 use crate::health::{Health, Writes};
 use crate::postgres::connect::{Server, meaning};
+use crate::postgres::protection;
 use crate::statement::{literal, quote};
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use tokio_postgres::Client;
@@ -94,7 +95,7 @@ impl<'a> Subscription<'a> {
             "CREATE OR REPLACE FUNCTION lockstep.is_partial() RETURNS boolean LANGUAGE sql AS 'SELECT {}';",
             self.server.options.is_partial_subscriber
         );
-        let installed = client.batch_execute(&(is_partial + PROCEDURES)).await;
+        let installed = client.batch_execute(&(is_partial + &protection::procedure() + PROCEDURES)).await;
         installed.map_err(|error| meaning(&self.server.place, "creating the trigger on lockstep.ledger", &error))
     }
 

@@ -87,6 +87,7 @@ BEGIN
         END IF;
     END LOOP;
     CALL lockstep.adjust_triggers();
+    CALL lockstep.protect();
 END $$;
 
 -- Autovacuum gives way to whoever has waited for a second. No reader queues behind this lock.
@@ -105,9 +106,14 @@ END $$;
 -- Waits for locks briefly and often, so that readers do not queue.
 CREATE OR REPLACE FUNCTION lockstep.replay() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
-    message jsonb := NEW.cursor;
+    message jsonb;
     attempts integer := 0;
 BEGIN
+    -- The right to execute a trigger's function is checked only when the trigger is created.
+    IF TG_RELID <> 'lockstep.ledger'::regclass THEN
+        RAISE insufficient_privilege USING MESSAGE = 'lockstep.replay() serves only lockstep.ledger';
+    END IF;
+    message := NEW.cursor;
     LOOP
         BEGIN
             CALL lockstep.displace_autovacuum(message -> 'tables');
@@ -140,7 +146,9 @@ BEGIN
         ALTER TABLE lockstep.ledger ENABLE REPLICA TRIGGER lockstep_replay;
     END IF;
     -- The undo log holds this database's own rights and comments, even under `FOR ALL TABLES`.
-    IF to_regclass('lockstep.changed') IS NOT NULL AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = to_regclass('lockstep.changed')) THEN
+    IF to_regclass('lockstep.changed') IS NOT NULL
+        AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = to_regclass('lockstep.changed') AND tgname = 'lockstep_own_rows')
+    THEN
         CREATE TRIGGER lockstep_own_rows BEFORE INSERT OR UPDATE OR DELETE ON lockstep.changed FOR EACH ROW
             WHEN (pg_trigger_depth() = 0) EXECUTE FUNCTION lockstep.skip_row();
         ALTER TABLE lockstep.changed ENABLE REPLICA TRIGGER lockstep_own_rows;
@@ -219,3 +227,4 @@ BEGIN
 END $$;
 
 CALL lockstep.adjust_triggers();
+CALL lockstep.protect();

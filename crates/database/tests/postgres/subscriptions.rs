@@ -1,0 +1,81 @@
+//! A logical subscriber's adapter. `tests/tests/stories/subscribers.rs` has whole clusters.
+
+use super::{give_rights, stand_on};
+use crate::conformance::{Stand, execute, forward, one_integer, owner, statements};
+use lockstep_core::{Engine, Version};
+use lockstep_database::{DataSource, Database, Job, Options, Subscribers};
+use lockstep_rehearsal::local_postgres::{LocalPostgres, Settings};
+use std::sync::Arc;
+use std::time::Duration;
+
+/// Two databases of one server, each with a table of users.
+pub(super) struct Pair {
+    pub(super) publisher: Stand,
+    pub(super) subscriber: Stand,
+    primary: Arc<dyn Database>,
+    _server: LocalPostgres,
+}
+
+impl Pair {
+    /// The subscription is created `with` these further options, and then altered by an administrator's statements.
+    pub(super) async fn start(with: &str, altered: &str) -> Self {
+        let directory = tempfile::Builder::new().prefix("lockstep-postgres-").tempdir().unwrap().keep();
+        let more = ["wal_level=logical", "wal_retrieve_retry_interval=200ms"].map(str::to_owned).into();
+        let settings = Settings { fsync: false, temporary: true, more, ..Settings::default() };
+        let server = LocalPostgres::start(&directory, &settings).unwrap_or_else(|error| panic!("{error}"));
+        let (publisher, subscriber) = (stand_on(&server, "shard").await, stand_on(&server, "copy").await);
+        for stand in [&publisher, &subscriber] {
+            give_rights(stand).await;
+            stand.users(1).await;
+        }
+        let primary = publisher.claimed().await;
+        drop(subscriber.claimed().await);
+
+        let administrator = publisher.administrator().await;
+        administrator
+            .batch("CREATE PUBLICATION shop FOR TABLE users, lockstep.meta, lockstep.ledger")
+            .await
+            .unwrap();
+        administrator.batch("SELECT pg_create_logical_replication_slot('shop', 'pgoutput')").await.unwrap();
+        let subscribe = format!(
+            "TRUNCATE users, lockstep.meta;
+             CREATE SUBSCRIPTION shop CONNECTION '{}' PUBLICATION shop WITH (create_slot = false, enabled = false {with});
+             {altered}; ALTER SUBSCRIPTION shop ENABLE",
+            publisher.administrator_dsn
+        );
+        subscriber.administrator().await.batch(&subscribe).await.unwrap();
+        Self { publisher, subscriber, primary, _server: server }
+    }
+
+    fn adapter(&self) -> Arc<dyn Database> {
+        let options = Options { subscription: Some("shop".to_owned()), ..Options::default() };
+        lockstep_database::connect_with(Engine::Postgres, &DataSource::fixed(&self.subscriber.dsn), &options)
+            .unwrap()
+    }
+
+    /// Starts the subscriber's agent.
+    pub(super) async fn followed(&self) -> Arc<dyn Database> {
+        let (database, administrator) = (self.adapter(), self.subscriber.administrator().await);
+        let copying = "SELECT count(*) FROM pg_subscription_rel WHERE srsubstate <> 'r'";
+        until("the tables are copied", async || one_integer(&administrator, copying).await == 0).await;
+        database.follow(&owner("copy")).await.unwrap();
+        database
+    }
+
+    /// Runs the first step on the publisher, and waits until the subscriber has it.
+    pub(super) async fn replicate(&self, subscriber: &Arc<dyn Database>, sql: &str) {
+        let job = Job { subscribers: Subscribers::AllActive, ..forward(1, statements(&[sql])) };
+        execute(&self.primary, &job).await.unwrap();
+        until("the subscriber has the step", async || subscriber.ledger().await.unwrap().head == Version(1)).await;
+    }
+}
+
+async fn until(what: &str, holds: impl AsyncFn() -> bool) {
+    let seen = async {
+        let mut pace = tokio::time::interval(Duration::from_millis(50));
+        while !holds().await {
+            pace.tick().await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(60), seen).await.expect(what);
+}
