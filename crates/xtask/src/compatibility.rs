@@ -44,6 +44,9 @@ const ICU: &str = "keys_under_a_collation_that_is_not_by_bytes";
 /// No plan has such a backfill before PostgreSQL 14.
 const KEYLESS: &str = "a_table_without_a_key_is_gone_through";
 
+/// Tests of what PostgreSQL 16 has added to subscriptions.
+const SINCE_16: &str = "subscriptions::since_16";
+
 /// MariaDB 11 has another default collation, prints binary defaults differently, copies tables without blocking writes, and always has TLS.
 const NOT_ON_MARIADB_11: [&str; 5] = [
     "equal_schemas_have_equal_fingerprints",
@@ -55,9 +58,9 @@ const NOT_ON_MARIADB_11: [&str; 5] = [
 
 /// The name to ask for, the server, its release, and the tests that it cannot run.
 const RELEASES: [(&str, Server, &str, &[&str]); 10] = [
-    ("13", POSTGRES, "13", &[ICU, KEYLESS]),
-    ("14", POSTGRES, "14", &[ICU]),
-    ("15", POSTGRES, "15", &[ICU]),
+    ("13", POSTGRES, "13", &[ICU, SINCE_16, KEYLESS]),
+    ("14", POSTGRES, "14", &[ICU, SINCE_16]),
+    ("15", POSTGRES, "15", &[ICU, SINCE_16]),
     ("16", POSTGRES, "16", &[]),
     ("17", POSTGRES, "17", &[]),
     ("18", POSTGRES, "18", &[]),

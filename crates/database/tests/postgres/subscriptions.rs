@@ -79,3 +79,28 @@ async fn until(what: &str, holds: impl AsyncFn() -> bool) {
     };
     tokio::time::timeout(Duration::from_secs(60), seen).await.expect(what);
 }
+
+/// The owner is an ordinary role, so the publisher must ask for its password, unless the subscription says otherwise.
+#[tokio::test]
+#[ignore = "needs PostgreSQL 16: cargo xtask compatibility"]
+async fn since_16_an_owner_that_cannot_write_the_ledger_is_told_its_grants() {
+    let of_its_own = "CREATE ROLE follower LOGIN IN ROLE shop_owner; ALTER SUBSCRIPTION shop OWNER TO follower";
+    let cases: [(&str, &str, &[&str]); 3] = [
+        ("", of_its_own, &["GRANT lockstep TO follower"]),
+        ("", "ALTER SUBSCRIPTION shop OWNER TO shop_owner", &["ALTER SUBSCRIPTION shop OWNER TO lockstep"]),
+        (", run_as_owner", of_its_own, &["GRANT USAGE ON SCHEMA", "GRANT SELECT, INSERT"]),
+    ];
+    for (with, altered, remedies) in cases {
+        let pair = Pair::start(&format!(", password_required = false {with}"), altered).await;
+        let (database, administrator) = (pair.adapter(), pair.subscriber.administrator().await);
+        for expected in remedies {
+            let refusal = database.follow(&owner("copy")).await.unwrap_err().to_string();
+            let (_, statement) = refusal.split_once("let an administrator run ").expect(&refusal);
+            assert!(statement.starts_with(expected), "{refusal}");
+            administrator.batch(statement).await.unwrap();
+        }
+        drop(database);
+        pair.replicate(&pair.followed().await, "ALTER TABLE users ADD email text").await;
+        administrator.batch("SELECT email FROM users").await.unwrap();
+    }
+}

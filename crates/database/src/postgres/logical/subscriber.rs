@@ -31,6 +31,25 @@ FROM pg_subscription s JOIN pg_database d ON d.oid = subdbid
     LEFT JOIN pg_stat_subscription worker ON subid = s.oid AND relid IS NULL LEFT JOIN pg_stat_activity USING (pid)
 WHERE s.subname = $1 AND d.datname = current_database() ORDER BY received_lsn NULLS LAST LIMIT 1";
 
+/// The subscription's owner, and a statement that lets its worker write the ledger. From PostgreSQL 16 on, the worker switches to each
+/// table's owner, unless it has `run_as_owner`. Before that, the catalog lacks the column, and the name means the outer one.
+const MISSING_RIGHT: &str = "
+SELECT subowner::regrole::text, remedy
+FROM pg_subscription s JOIN pg_database d ON d.oid = subdbid, pg_class c,
+    LATERAL (SELECT (SELECT subrunasowner FROM pg_subscription WHERE oid = s.oid) FROM (SELECT true) AS older (subrunasowner)) AS mode (keeps_role),
+    LATERAL (SELECT CASE
+        WHEN CASE WHEN NOT keeps_role THEN NOT pg_has_role(subowner, relowner, 'SET') END THEN CASE
+            -- Two roles cannot be members of each other.
+            WHEN pg_has_role(relowner, subowner, 'MEMBER') THEN format('ALTER SUBSCRIPTION %I OWNER TO %s', subname, relowner::regrole)
+            ELSE format('GRANT %s TO %s WITH SET TRUE', relowner::regrole, subowner::regrole) END
+        WHEN NOT has_schema_privilege(subowner, relnamespace, 'USAGE') THEN format('GRANT USAGE ON SCHEMA lockstep TO %s', subowner::regrole)
+        WHEN keeps_role AND EXISTS (SELECT FROM unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) AS needed
+            WHERE NOT has_table_privilege(subowner, c.oid, needed))
+        THEN format('GRANT SELECT, INSERT, UPDATE, DELETE, TRUNCATE ON lockstep.meta, lockstep.ledger TO %s', subowner::regrole)
+    END) AS missing (remedy)
+WHERE subname = $1 AND datname = current_database() AND relnamespace = to_regnamespace('lockstep') AND relname IN ('meta', 'ledger')
+    AND remedy IS NOT NULL AND current_setting('server_version_num')::int >= 150000 LIMIT 1";
+
 /// True when the database has the trigger, and no subscription feeds its ledger any more.
 const WAS_SWITCHED: &str =
     "SELECT FROM pg_trigger WHERE tgrelid = 'lockstep.ledger'::regclass AND tgname = 'lockstep_replay'
@@ -68,7 +87,7 @@ impl<'a> Subscription<'a> {
         Some(Self { server, name: server.options.subscription.as_deref()? })
     }
 
-    /// Fails unless the subscription exists, and has brought the publisher's ledger.
+    /// Fails unless the subscription exists, may write the ledger, and has brought the publisher's.
     pub(in crate::postgres) async fn check(&self, client: &Client) -> Result<(), Error> {
         let status = self.status(client).await?;
         if status.publications > 1 {
@@ -77,6 +96,7 @@ impl<'a> Subscription<'a> {
                 self.unusable("has several publications", "put its tables and the ledger into one publication")
             );
         }
+        self.check_rights(client).await?;
         if !status.has_ledger {
             return Err(self.unusable(
                 "does not include lockstep.meta and lockstep.ledger",
@@ -87,6 +107,21 @@ impl<'a> Subscription<'a> {
             return Err(self.unusable("is still copying the ledger", "wait; if this lasts, read the server's log"));
         }
         Ok(())
+    }
+
+    async fn check_rights(&self, client: &Client) -> Result<(), Error> {
+        let row = client.query_typed_opt(MISSING_RIGHT, &[(&self.name, Type::TEXT)]).await;
+        let row = row.map_err(|error| meaning(&self.server.place, "looking for rights", &error))?;
+        let Some(row) = row else { return Ok(()) };
+        let (owner, statement): (&str, &str) = (row.get(0), row.get(1));
+        Err(Error::NoPermission {
+            database: self.server.place.clone(),
+            reason: format!(
+                "subscription {} stops at Lockstep's tables, which its owner {owner} may not write",
+                self.name
+            ),
+            remedy: format!("let an administrator run {statement}"),
+        })
     }
 
     pub(in crate::postgres) async fn install(&self, client: &Client) -> Result<(), Error> {
