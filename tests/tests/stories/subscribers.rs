@@ -367,6 +367,24 @@ async fn readers_of_a_subscriber_do_not_queue_behind_its_ddl() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_subscription_that_keeps_restarting_is_named() {
+    let cluster = joined("ALL TABLES", "", &PARTIAL).await;
+    let fails_late = "CREATE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(3); RAISE ''no''; END';
+        CREATE TRIGGER fail BEFORE INSERT ON teams FOR EACH ROW EXECUTE FUNCTION fail(); ALTER TABLE teams ENABLE REPLICA TRIGGER fail";
+    cluster.sql(SUBSCRIBER, fails_late).await;
+    cluster.sql(PUBLISHER, "INSERT INTO teams VALUES (1)").await;
+    submit(&cluster, "1_add", "ALTER TABLE items ADD phone text").await;
+    wait::until("the restarts are named", async || match cluster.program(&["cluster", "why"]).await {
+        (_, why) if why.contains("subscription shop keeps restarting") && !why.contains("behind its") => Ok(()),
+        (_, why) => Err(why),
+    })
+    .await;
+
+    cluster.sql(SUBSCRIBER, "DROP FUNCTION fail CASCADE").await;
+    cluster.wait_change("1_add", "it settles", |view| view.status == Status::Settled).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_lagging_subscriber_throttles_its_publisher() {
     let cluster = joined("ALL TABLES", "", &FULL).await;
     let holder = cluster.shards.connect(SUBSCRIBER).await;

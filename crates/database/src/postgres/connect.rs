@@ -9,6 +9,7 @@ pub use self::dsn::ignored_libpq_variables;
 use self::dsn::{Dsn, Wanted};
 pub(super) use self::reuse::{Reusable, SessionState, still_answers};
 use super::clients::KnownEntries;
+use super::logical::subscriber::Restarts;
 use super::lookout::FreeTables;
 use super::tls;
 use super::watchdog::Waiters;
@@ -66,6 +67,8 @@ pub(crate) struct Server {
     released: Spare<Reusable>,
     /// Left by the previous census.
     pub(super) known_entries: Arc<tokio::sync::Mutex<KnownEntries>>,
+    /// Of a logical subscriber's worker.
+    pub(super) restarts: Arc<Restarts>,
     /// The schema that is the node, if it is a tenant's.
     pub(super) tenant: Option<String>,
     /// Set for a tenant's database. Its watchdogs connect there, where all tenants share them.
@@ -100,6 +103,7 @@ impl Server {
             free_tables: Arc::default(),
             released: Spare::default(),
             known_entries: Arc::default(),
+            restarts: Arc::default(),
             tenant: None,
             host: None,
             first_schema: None,

@@ -1,9 +1,10 @@
 //! A logical subscriber's adapter. `tests/tests/stories/subscribers.rs` has whole clusters.
 
 use super::{give_rights, stand_on};
+use crate::conformance::locks::step;
 use crate::conformance::{Stand, execute, forward, one_integer, owner, statements};
 use lockstep_core::{Engine, Version};
-use lockstep_database::{DataSource, Database, Job, Options, Subscribers};
+use lockstep_database::{DataSource, Database, Job, Limits, Options, Subscribers};
 use lockstep_rehearsal::local_postgres::{LocalPostgres, Settings};
 use std::sync::Arc;
 use std::time::Duration;
@@ -103,4 +104,19 @@ async fn since_16_an_owner_that_cannot_write_the_ledger_is_told_its_grants() {
         pair.replicate(&pair.followed().await, "ALTER TABLE users ADD email text").await;
         administrator.batch("SELECT email FROM users").await.unwrap();
     }
+}
+
+#[tokio::test]
+#[ignore = "needs PostgreSQL 16: cargo xtask compatibility"]
+async fn since_16_parallel_streaming_blocks_a_step() {
+    let pair = Pair::start(", streaming = parallel", "").await;
+    let (database, step) = (pair.followed().await, step(Vec::new()));
+    let obstacles = async || database.replica_preflight(&step, &Limits::default()).await;
+    until("it streams", async || database.health().await.replication_lag_ms.is_some()).await;
+
+    let found = obstacles().await;
+    assert!(found.len() == 1 && found[0].message.contains("in parallel"), "{found:?}");
+    let (_, statement) = found[0].remedy.split_once("run on the subscriber: ").unwrap();
+    pair.subscriber.administrator().await.batch(statement).await.unwrap();
+    until("the step may run", async || obstacles().await.is_empty()).await;
 }

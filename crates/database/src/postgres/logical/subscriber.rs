@@ -1,8 +1,10 @@
 //! The subscriber's side: its agent installs `subscriber.sql`, watches the subscription, and refreshes it for new tables.
 
 mod preflight;
+mod restarts;
 
 pub(in crate::postgres) use preflight::obstacles;
+pub(in crate::postgres) use restarts::Restarts;
 
 use crate::error::Error;
 use crate::health::{Health, Writes};
@@ -17,8 +19,11 @@ const PROCEDURES: &str =
     concat!(include_str!("writes.sql"), include_str!("subscriber/own_tables.sql"), include_str!("subscriber.sql"));
 
 /// An idle worker is not behind, however old its last message is. The worker has the settings of the subscription's owner.
+/// Where the catalog lacks `substream`, the name means the outer column.
 const STATUS: &str = "
-SELECT subenabled, received_lsn IS NOT NULL AS is_streaming, pg_has_role(subowner, 'USAGE') AS is_owned, subowner::regrole::text AS owner,
+SELECT subenabled, CASE WHEN received_lsn IS NOT NULL THEN pid END AS streaming_pid,
+    pg_has_role(subowner, 'USAGE') AS is_owned, subowner::regrole::text AS owner,
+    (SELECT (SELECT substream::text = 'p' FROM pg_subscription WHERE oid = s.oid) FROM (SELECT false) AS older (substream)) AS is_parallel,
     CASE WHEN backend_xid IS NOT NULL OR wait_event_type = 'Lock'
         THEN (extract(epoch FROM clock_timestamp() - last_msg_send_time) * 1000)::bigint END AS lag_ms,
     (SELECT count(*) = 2 FROM pg_subscription_rel JOIN pg_class c ON c.oid = srrelid WHERE srsubid = s.oid
@@ -72,6 +77,9 @@ pub(in crate::postgres) struct Subscription<'a> {
 struct Status {
     is_enabled: bool,
     is_streaming: bool,
+    is_restarting: bool,
+    /// True for `streaming = parallel`.
+    is_parallel: bool,
     is_owned: bool,
     is_read_only: bool,
     has_ledger: bool,
@@ -142,7 +150,7 @@ impl<'a> Subscription<'a> {
         };
         Ok(Health {
             writes: Writes::Refused,
-            replication_lag_ms: status.is_streaming.then_some(status.lag_ms),
+            replication_lag_ms: (status.is_streaming && !status.is_restarting).then_some(status.lag_ms),
             replication_problem: self.stopped(&status).map(|obstacle| obstacle.message),
             ..health
         })
@@ -223,8 +231,20 @@ impl<'a> Subscription<'a> {
             let remedy = format!("run on the subscriber: ALTER SUBSCRIPTION {} ENABLE", quote(self.name));
             return Some(self.obstacle("is disabled", remedy));
         }
-        (!status.is_streaming)
-            .then(|| self.obstacle("is not streaming", "read the subscriber's server log".to_owned()))
+        let problem = match status {
+            Status { is_restarting: true, .. } => "keeps restarting",
+            Status { is_streaming: false, .. } => "is not streaming",
+            _ => return None,
+        };
+        let mut remedy = "read the subscriber's server log".to_owned();
+        if status.is_parallel {
+            remedy = format!("{remedy}; after a lock timeout or a deadlock, {}", self.end_parallel_streaming());
+        }
+        Some(self.obstacle(problem, remedy))
+    }
+
+    fn end_parallel_streaming(&self) -> String {
+        format!("run on the subscriber: ALTER SUBSCRIPTION {} SET (streaming = on)", quote(self.name))
     }
 
     async fn status(&self, client: &Client) -> Result<Status, Error> {
@@ -237,9 +257,15 @@ impl<'a> Subscription<'a> {
                  read-only or unreachable; a partial subscriber never does",
             )
         })?;
+        let streaming_pid: Option<i32> = row.get("streaming_pid");
+        if let Some(pid) = streaming_pid {
+            self.server.restarts.note(pid);
+        }
         Ok(Status {
             is_enabled: row.get("subenabled"),
-            is_streaming: row.get("is_streaming"),
+            is_streaming: streaming_pid.is_some(),
+            is_restarting: self.server.restarts.are_frequent(),
+            is_parallel: row.get("is_parallel"),
             is_owned: row.get("is_owned"),
             is_read_only: row.get("is_read_only"),
             has_ledger: row.get("has_ledger"),

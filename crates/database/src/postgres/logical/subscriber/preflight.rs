@@ -72,6 +72,11 @@ impl Subscription<'_> {
             );
             return Ok(Some(self.obstacle("has read-only transactions, which cannot run DDL", remedy)));
         }
+        if status.is_parallel {
+            // A parallel worker keeps the locks of an open transaction, which cannot end until the DDL before its commit has run.
+            let problem = "applies transactions in parallel, which can deadlock with DDL";
+            return Ok(Some(self.obstacle(problem, self.end_parallel_streaming())));
+        }
         let row = client
             .query_typed_opt(OF_OTHER_SUBSCRIPTION, &[(&self.name, Type::TEXT), (&step.targets, Type::TEXT_ARRAY)])
             .await
