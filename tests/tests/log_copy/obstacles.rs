@@ -2,7 +2,7 @@
 
 use super::scene::{Scene, is_swap};
 use lockstep_core::Engine;
-use lockstep_database::plain;
+use lockstep_database::plain::{self, Value};
 use lockstep_rehearsal::local_mysql::{LocalMysql, Settings, chosen, replicated};
 use lockstep_tests::cluster::{Cluster, node};
 
@@ -45,6 +45,51 @@ async fn a_copy_passes_large_events_and_compressed_columns() {
             assert_eq!(scene.rows("SELECT body FROM t").await, rows);
         }
     }
+}
+
+/// The adapter runs in this process, which nextest gives to one test.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "needs MySQL: `cargo xtask test --all` runs it"]
+async fn a_copy_does_not_unpack_a_large_compressed_transaction() {
+    let mut scene = Scene::on(Engine::Mysql).await;
+    scene
+        .sql("CREATE TABLE files (a int, body longblob); INSERT INTO files VALUES (0, REPEAT('x', 8000000))")
+        .await;
+    scene.sql("SET binlog_transaction_compression = ON").await;
+    let first_row = async |scene: &Scene, sql: &str| scene.administrator.query(sql, &[]).await.unwrap().remove(0);
+    let text =
+        |value: &Value| value.as_integer().map_or_else(|| value.as_text().unwrap().to_owned(), |n| n.to_string());
+
+    for resumes_behind_its_announcement in [false, true] {
+        scene.sql("CREATE TABLE t (id int PRIMARY KEY, a int); INSERT INTO t VALUES (1, 1)").await;
+        let steps = scene.plan(WIDEN).await;
+        scene.forward(&steps[..3]).await;
+        let end = first_row(&scene, "SHOW BINARY LOG STATUS").await;
+        // Each update logs the row twice: 320 MB in all.
+        scene
+            .sql(&format!("BEGIN; {} UPDATE t SET a = 7; COMMIT", "UPDATE files SET a = a + 1;".repeat(20)))
+            .await;
+        if resumes_behind_its_announcement {
+            let show = format!("SHOW BINLOG EVENTS IN '{}' FROM {} LIMIT 1", text(&end[0]), text(&end[1]));
+            let offset = text(&first_row(&scene, &show).await[4]);
+            let table = "SELECT TABLE_NAME FROM information_schema.COLUMNS WHERE COLUMN_NAME = 'checkpoint' AND TABLE_SCHEMA = DATABASE()";
+            let table = text(&first_row(&scene, table).await[0]);
+            let moved = format!("JSON_SET(CONVERT(checkpoint USING utf8mb4), '$.position.offset', {offset})");
+            scene.sql(&format!("UPDATE `{table}` SET checkpoint = {moved}")).await;
+        }
+
+        let before = peak_memory_kib();
+        scene.forward(&steps[3..]).await;
+        let growth_kib = peak_memory_kib() - before;
+        assert!(growth_kib < 128 * 1024, "{growth_kib} KiB more; resumed: {resumes_behind_its_announcement}");
+        assert!(scene.rows("SELECT a FROM t").await.contains('7'));
+        scene.sql("DROP TABLE t").await;
+    }
+}
+
+fn peak_memory_kib() -> u64 {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap();
+    status.split_once("VmHWM:").unwrap().1.split_whitespace().next().unwrap().parse().unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -7,6 +7,7 @@ mod audit;
 mod backlog;
 mod checkpoint;
 mod compare;
+mod compressed;
 mod indexes;
 mod logged_key;
 mod reader;
@@ -108,7 +109,8 @@ impl<'r, 'a> Follower<'r, 'a> {
         let Some(reader) = &mut self.reader else { return Ok(Outcome::AtEnd) };
         let (end, mut changed) = (reader.end(&mut self.run.connection).await?, Vec::new());
         let before = self.checkpoint.position.clone();
-        let outcome = reader.read(&mut self.checkpoint.position, &end, &mut changed).await?;
+        let outcome =
+            reader.read(&mut self.run.connection, &mut self.checkpoint.position, &end, &mut changed).await?;
         for key in changed {
             self.failures.remove(&key);
             if !self.backlog.defer(&key, &before, &self.checkpoint.compared) {

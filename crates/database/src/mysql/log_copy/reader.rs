@@ -1,5 +1,6 @@
 //! Reads the binary log as a replica does, and finds the changed rows of one table.
 
+use super::compressed::{SizeCheck, Upcoming};
 use super::logged_key::LoggedKey;
 use super::support;
 use crate::batches::Key;
@@ -9,7 +10,7 @@ use crate::mysql::sql::tokens;
 use crate::mysql::statement::{behind_set_statement, is_transactional};
 use futures_util::StreamExt as _;
 use lockstep_core::Engine;
-use mysql_async::binlog::events::{Event, EventData, QueryEvent};
+use mysql_async::binlog::events::{AnonymousGtidEvent, Event, EventData, QueryEvent};
 use mysql_async::prelude::Queryable as _;
 use mysql_async::{BinlogStream, BinlogStreamRequest, Conn, IoError, Row};
 use serde::{Deserialize, Serialize};
@@ -28,11 +29,13 @@ const KEYS_MAX: usize = 50_000;
 const READ_TIME_MAX: Duration = Duration::from_secs(2);
 
 /// The server sends events of up to 1 GiB, from any database, whatever its `max_allowed_packet`. An event is held in memory, so a
-/// larger one than this is a gap.
+/// larger one than this is a gap. So is a compressed transaction that unpacks to more.
 const EVENT_BYTES_MAX: usize = 128 * 1024 * 1024;
 
 /// The server cannot send the log from that position.
 const NO_SUCH_POSITION: u16 = 1236;
+/// Nor can it show the event there.
+const NO_SUCH_EVENT: u16 = 1220;
 
 /// MariaDB's compressed statements and rows.
 const COMPRESSED_EVENTS: RangeInclusive<u8> = 165..=171;
@@ -66,7 +69,7 @@ pub(super) enum Gap {
     Statement,
     #[error("XA transactions commit later than they log their rows")]
     Xa,
-    #[error("an event is too large, or not readable")]
+    #[error("an event or a compressed transaction is too large, or not readable")]
     Unreadable,
 }
 
@@ -81,6 +84,8 @@ pub(super) struct Reader {
     /// The furthest end of an event in this file. Those within a compressed transaction have none of their own.
     offset: u64,
     is_within_compressed: bool,
+    /// Set while the event at `offset` may be a compressed transaction whose size is not checked yet.
+    upcoming: Option<Upcoming>,
     gap: Option<Gap>,
 }
 
@@ -97,6 +102,7 @@ impl Reader {
             is_described: false,
             offset: 0,
             is_within_compressed: false,
+            upcoming: None,
             gap: None,
         }
     }
@@ -125,6 +131,7 @@ impl Reader {
     /// Moves `position` towards `end`, and adds the keys of the rows that have changed on the way.
     pub(super) async fn read(
         &mut self,
+        connection: &mut Conn,
         position: &mut Position,
         end: &Position,
         keys: &mut Vec<Key>,
@@ -136,7 +143,7 @@ impl Reader {
         if self.stream.is_none() && self.gap.is_none() {
             self.open(position).await?;
         }
-        let began = Instant::now();
+        let (began, mut sizes) = (Instant::now(), SizeCheck::new(connection, EVENT_BYTES_MAX as u64));
         loop {
             let (None, Some(stream)) = (self.gap, &mut self.stream) else {
                 return Ok(Outcome::Gap(self.gap.unwrap_or(Gap::Position)));
@@ -145,6 +152,15 @@ impl Reader {
                 return Ok(Outcome::AtEnd);
             } else if keys.len() >= KEYS_MAX || began.elapsed() > READ_TIME_MAX {
                 return Ok(Outcome::Partly);
+            }
+            if let Some(upcoming) = self.upcoming {
+                self.gap = match sizes.fits(upcoming, &position.file, self.offset).await {
+                    Ok(fits) => (!fits).then_some(Gap::Unreadable),
+                    Err(error) if code(&error) == Some(NO_SUCH_EVENT) => Some(Gap::Position),
+                    Err(error) => return Err(meaning(&self.server.place, "reading the binary log", &error)),
+                };
+                self.upcoming = None;
+                continue;
             }
             self.gap = match timeout(SILENCE_MAX, stream.next()).await {
                 // A value that the driver panics on must not end the agent.
@@ -174,6 +190,7 @@ impl Reader {
         let request = request.with_filename(position.file.as_bytes()).with_pos(position.offset);
         self.stream = Some(connection.get_binlog_stream(request).await.map_err(failed)?);
         (self.is_described, self.is_within_compressed, self.offset) = (false, false, position.offset);
+        self.upcoming = (self.server.engine == Engine::Mysql).then_some(Upcoming::UNKNOWN);
         Ok(())
     }
 
@@ -212,6 +229,9 @@ impl Reader {
                     keys.extend(self.key.read(&rows, table).ok_or(Gap::Unreadable)?);
                 }
                 return Ok(());
+            }
+            Some(EventData::GtidEvent(next) | EventData::AnonymousGtidEvent(AnonymousGtidEvent(next))) => {
+                self.upcoming = Some(Upcoming::of(&next));
             }
             Some(EventData::TransactionPayloadEvent(_)) => self.is_within_compressed = true,
             Some(EventData::XidEvent(_) | EventData::XaPrepareLogEvent(_)) => self.is_within_compressed = false,
