@@ -66,6 +66,9 @@ pub(super) async fn follow(database: &Postgres, owner: &Owner) -> Result<Ledger,
     let is_first = kept.as_ref().is_none_or(|claim| claim.client.is_closed());
     let client = locked(database, &mut kept).await?;
     let subscription = Subscription::of(&database.server);
+    if let Some(subscription) = subscription.as_ref().filter(|_| is_first) {
+        subscription.protect(&client).await?;
+    }
     match &subscription {
         Some(subscription) => subscription.check(&client).await?,
         None => require_recovery(&database.server.place, &client).await?,

@@ -167,3 +167,16 @@ async fn nobody_runs_sql_as_a_subscribers_agent() {
     assert_protected(stand, &["lockstep.meta", "lockstep.ledger", "lockstep.changed"]).await;
     assert_eq!(one_integer(&pair.publisher.administrator().await, OPEN_RIGHTS).await, 0);
 }
+
+#[tokio::test]
+async fn a_start_protects_a_subscriber_that_has_lost_its_subscription() {
+    let pair = Pair::start("", "").await;
+    let administrator = pair.subscriber.administrator().await;
+    administrator.batch(CREATE_OTHERS).await.unwrap();
+    drop(pair.followed().await);
+    administrator.batch(UNPROTECT).await.unwrap();
+    administrator.batch("DROP SUBSCRIPTION shop").await.unwrap();
+
+    pair.adapter().follow(&owner("copy")).await.unwrap_err();
+    assert_denied(&connect(&pair.subscriber, "reader").await, ATTACH_REPLAY).await;
+}

@@ -48,7 +48,7 @@ impl Pair {
         Self { publisher, subscriber, primary, _server: server }
     }
 
-    fn adapter(&self) -> Arc<dyn Database> {
+    pub(super) fn adapter(&self) -> Arc<dyn Database> {
         let options = Options { subscription: Some("shop".to_owned()), ..Options::default() };
         lockstep_database::connect_with(Engine::Postgres, &DataSource::fixed(&self.subscriber.dsn), &options)
             .unwrap()

@@ -132,6 +132,12 @@ impl<'a> Subscription<'a> {
         })
     }
 
+    /// An earlier release may have left its routines open to all, also in a database whose subscription fails the check.
+    pub(in crate::postgres) async fn protect(&self, client: &Client) -> Result<(), Error> {
+        self.execute(client, READ_WRITE).await?;
+        protection::apply(self.server, client).await
+    }
+
     pub(in crate::postgres) async fn install(&self, client: &Client) -> Result<(), Error> {
         self.execute(client, READ_WRITE).await?;
         let is_partial = format!(
