@@ -9,6 +9,9 @@ use lockstep_rehearsal::local_postgres::{LocalPostgres, Settings};
 use std::sync::Arc;
 use std::time::Duration;
 
+/// Later releases than PostgreSQL 13 grant this to everybody.
+const READ_SUBSCRIPTIONS: &str = "GRANT SELECT (oid) ON pg_subscription TO lockstep";
+
 /// Two databases of one server, each with a table of users.
 pub(super) struct Pair {
     pub(super) publisher: Stand,
@@ -39,7 +42,7 @@ impl Pair {
             .unwrap();
         administrator.batch("SELECT pg_create_logical_replication_slot('shop', 'pgoutput')").await.unwrap();
         let subscribe = format!(
-            "TRUNCATE users, lockstep.meta;
+            "TRUNCATE users, lockstep.meta; {READ_SUBSCRIPTIONS};
              CREATE SUBSCRIPTION shop CONNECTION '{}' PUBLICATION shop WITH (create_slot = false, enabled = false {with});
              {altered}; ALTER SUBSCRIPTION shop ENABLE",
             publisher.administrator_dsn
