@@ -1,16 +1,21 @@
 //! What a server's statement statistics say, and whether a statement in them names a table or column.
 
 mod by_position;
+mod form;
 mod preparable;
 mod routine;
 
+pub(crate) use self::by_position::{ByPosition, Layout};
+use self::form::Form;
 pub(crate) use self::routine::RoutineBody;
 use lockstep_core::Engine;
 use lockstep_core::footprint::Object;
 use lockstep_sql::Kind;
 use std::collections::BTreeSet;
 
-const VERBS: [&str; 7] = ["select", "insert", "update", "delete", "with", "replace", "merge"];
+/// The keywords before a table that a statement reads or writes.
+const BEFORE_TABLE: &str = "from join straight_join into update using only table insert replace ignore delayed low_priority \
+    high_priority copy binary handler ,";
 
 const CATALOGS: [&str; 3] = ["information_schema", "performance_schema", "pg_catalog"];
 
@@ -32,6 +37,7 @@ pub struct Statement {
     pub(crate) template_schema: Option<String>,
     /// Without values and comments.
     words: Vec<Word>,
+    form: Form,
     /// The server has kept only the beginning of the text.
     is_cut: bool,
 }
@@ -76,7 +82,21 @@ impl Statement {
     /// As the server has it.
     #[must_use]
     pub fn new(engine: Engine, id: String, user: Option<String>, calls: u64, text: &str, is_cut: bool) -> Self {
-        Self { id, user, calls, follows_renames: false, template_schema: None, words: words(engine, text), is_cut }
+        let words = words(engine, text);
+        let form = Form::of(&words, text);
+        Self { id, user, calls, follows_renames: false, template_schema: None, words, form, is_cut }
+    }
+
+    fn is_any(&self, at: usize, keywords: &str) -> bool {
+        self.words.get(at).is_some_and(|word| word.is_any(keywords))
+    }
+
+    /// True when one of the keywords stands before the name at this place, and before its schema and brackets.
+    fn follows(&self, mut at: usize, keywords: &str) -> bool {
+        while at >= 2 && self.is_any(at - 1, ".") {
+            at -= 2;
+        }
+        self.words[..at].iter().rfind(|word| !word.is_any("(")).is_some_and(|word| word.is_any(keywords))
     }
 
     fn is(&self, at: Option<usize>, text: &str) -> bool {
@@ -112,16 +132,14 @@ impl Statement {
     /// Whether it reads or writes this table, view or column. Judged by words, so a column of the same name in a joined table can count.
     #[must_use]
     pub fn names(&self, object: &Object) -> Naming {
-        let first = self.words.iter().position(|word| word.text != "(");
         let table = table_of(object);
-        if !VERBS.iter().any(|verb| self.is(first, verb)) || self.is_catalog_alias(table) {
+        if !matches!(self.form, Form::Query(_) | Form::Transfer) || self.is_catalog_alias(table) {
             return Naming::No;
         }
         let has_table = self.places_of_table(object).next().is_some();
         if object.table.is_none() {
             let is_source = |at: usize| {
-                let before = ["from", "join", "into", "update", "using", ",", "."];
-                before.iter().any(|word| self.is(at.checked_sub(1), word)) || self.is(Some(at + 1), ".")
+                self.follows(at, BEFORE_TABLE) || self.is(at.checked_sub(1), ".") || self.is_any(at + 1, ".")
             };
             return if self.places_of_table(object).any(is_source) { Naming::Yes } else { Naming::No };
         }
@@ -222,6 +240,15 @@ mod tests {
             (r#"SELECT "users"."mail" FROM "public"."users""#, Naming::Yes, Naming::Yes),
             ("(select u.MAIL from users as u)", Naming::Yes, Naming::Yes),
             ("INSERT INTO users (id, mail) VALUES ($1, $2)", Naming::Yes, Naming::Yes),
+            ("COPY public.users (id, mail) FROM STDIN", Naming::Yes, Naming::Yes),
+            ("COPY users TO STDOUT", Naming::No, Naming::Yes),
+            ("COPY (SELECT mail FROM ONLY users) TO STDOUT", Naming::Yes, Naming::Yes),
+            ("DECLARE c NO SCROLL CURSOR WITH HOLD FOR SELECT mail FROM users", Naming::Yes, Naming::Yes),
+            ("PREPARE p (int) AS UPDATE users SET mail = $1", Naming::Yes, Naming::Yes),
+            ("CREATE TEMP TABLE t AS SELECT mail FROM (users JOIN staff USING (id))", Naming::Yes, Naming::Yes),
+            ("LOAD DATA INFILE ? INTO TABLE users (id, mail)", Naming::Yes, Naming::Yes),
+            ("CREATE VIEW v AS SELECT mail FROM users", Naming::No, Naming::No),
+            ("CREATE TABLE t (mail text REFERENCES users)", Naming::No, Naming::No),
             ("SELECT email AS mail FROM users -- mail", Naming::No, Naming::Yes),
             ("SELECT s.mail FROM users u JOIN staff s USING (id)", Naming::No, Naming::Yes),
             ("SELECT mail FROM staff WHERE kind = 'users'", Naming::No, Naming::No),
@@ -274,6 +301,9 @@ mod tests {
                 Some(r#"SELECT "A" FROM t WHERE b >= $1 AND c ? $2"#),
             ),
             (Engine::Postgres, "TRUNCATE t", None),
+            (Engine::Postgres, "COPY t FROM STDIN", None),
+            (Engine::Postgres, "COPY (SELECT a FROM t) TO STDOUT (FORMAT csv)", Some("SELECT a FROM t")),
+            (Engine::Postgres, "DECLARE c CURSOR FOR SELECT a FROM t", Some("SELECT a FROM t")),
             (
                 Engine::Mysql,
                 "SELECT COUNT ( * ) FROM `t` WHERE `a` IN (...)",

@@ -2,12 +2,12 @@
 //!
 //! Tables are matched without their schema, so that one database answers for the schemas of all its tenants.
 
-use crate::statistics::{Naming, Statement};
+use crate::statistics::{ByPosition, Layout, Naming, Statement};
 use crate::{Database, Error};
 use lockstep_core::Engine;
 use lockstep_core::footprint::Object;
 use lockstep_core::usage::{Finding, Question, Topic};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A statement that has run less often may be a person's, or a migration's.
 const CALLS_MIN: u64 = 5;
@@ -19,11 +19,28 @@ const SLOTS: &str = "SELECT 1 FROM pg_catalog.pg_replication_slots WHERE databas
 const MAY_PUBLISH: &str =
     "SELECT 1 FROM pg_catalog.pg_publication UNION ALL SELECT 1 FROM pg_catalog.pg_get_replication_slots()";
 
+/// The agent's user, and whether the statistics have `COPY` and `DECLARE`.
+const SETTINGS: &str =
+    "SELECT session_user, pg_catalog.current_setting('pg_stat_statements.track_utility', true) = 'on'";
+
+fn literals(tables: &[String]) -> String {
+    Vec::from_iter(tables.iter().map(|table| lockstep_sql::literal(Engine::Postgres, table))).join(", ")
+}
+
+/// Each of the `tables`, with its columns as a JSON array.
+fn layouts_query(tables: &[String]) -> String {
+    format!(
+        "SELECT DISTINCT relname::text, pg_catalog.json_agg(attname ORDER BY attnum)::text
+         FROM pg_catalog.pg_class c JOIN pg_catalog.pg_attribute ON attrelid = c.oid AND attnum > 0 AND NOT attisdropped
+         WHERE relname IN ({}) GROUP BY c.oid, relname",
+        literals(tables)
+    )
+}
+
 /// Each published table, also through its parents or children, with a publication. Then each slot that needs no publication, without
 /// a table. Then, without a publication, those of the `tables` that do not exist yet, if the database publishes anything.
 fn published_query(tables: &[String]) -> String {
-    let tables =
-        Vec::from_iter(tables.iter().map(|table| lockstep_sql::literal(Engine::Postgres, table))).join(", ");
+    let tables = literals(tables);
     format!(
         "
 WITH RECURSIVE family (pubname, member) AS (
@@ -68,16 +85,11 @@ pub async fn look_up(
         _ if subscribers > 0 && database.text_rows(SLOTS).await?.len() <= subscribers => Vec::new(),
         tables => database.text_rows(&published_query(&tables)).await?,
     };
-    let statements = match tables(false) {
-        tables if tables.is_empty() => Vec::new(),
-        tables => database.statements(&[tables, vec!["*".to_owned()]].concat()).await?,
-    };
+    let statistics = Statistics::read(database, &tables(false), users).await?;
 
     let finding = |Question { topic, table }: &Question| match topic {
         Topic::Publication => publication(&published, &bare(engine, table)),
-        Topic::SelectAll | Topic::InsertByPosition => {
-            statement(engine, &statements, *topic, &Object::whole("table", &bare(engine, table)), users)
-        }
+        Topic::SelectAll | Topic::InsertByPosition => statistics.finding(*topic, &bare(engine, table)),
     };
     Ok(questions.iter().map(finding).collect())
 }
@@ -104,62 +116,113 @@ fn publication(published: &[Vec<Option<String>>], table: &str) -> Finding {
     published.iter().map(finding).max().unwrap_or(Finding::Absent)
 }
 
-fn statement(
+/// What a database tells of the statements on some tables.
+struct Statistics<'a> {
     engine: Engine,
-    statements: &[Statement],
-    topic: Topic,
-    table: &Object,
-    users: &BTreeSet<String>,
-) -> Finding {
-    let uses_table = |statement: &&Statement| statement.names(table) != Naming::No;
-    let is_of_topic = |statement: &&Statement| match topic {
-        Topic::SelectAll => statement.returns_all_columns(),
-        _ => statement.inserts_by_position(table),
-    };
-    // MariaDB and MySQL name no user, and Lockstep's own checks select all columns.
-    let is_of_application = |statement: &&Statement| match &statement.user {
-        Some(user) => users.contains(user),
-        None => topic == Topic::InsertByPosition,
-    };
-    let mut found = statements.iter().filter(uses_table).filter(is_of_topic).peekable();
-    let is_found = found.peek().is_some();
-    match found.filter(is_of_application).find(|statement| statement.calls >= CALLS_MIN) {
-        Some(statement) => Finding::Present { evidence: statement.shown() },
-        None if is_found => Finding::unknown("such a statement has run, but perhaps not in the application"),
-        None if engine != Engine::Postgres => {
-            Finding::unknown("the server keeps no statistics of prepared statements")
+    statements: Vec<Statement>,
+    /// By the name of the table. Only PostgreSQL's are needed.
+    layouts: BTreeMap<String, Vec<Layout>>,
+    /// False when PostgreSQL leaves out all statements but queries.
+    counts_copy: bool,
+    /// Those of the running application.
+    users: &'a BTreeSet<String>,
+}
+
+impl<'a> Statistics<'a> {
+    async fn read(database: &dyn Database, tables: &[String], users: &'a BTreeSet<String>) -> Result<Self, Error> {
+        let engine = database.engine();
+        let mut statistics =
+            Self { engine, statements: Vec::new(), layouts: BTreeMap::new(), counts_copy: false, users };
+        if !tables.is_empty() {
+            statistics.statements = database.statements(&[tables, &["*".to_owned()]].concat()).await?;
         }
-        None if !statements.iter().filter(uses_table).any(|statement| is_of_application(&statement)) => {
-            Finding::unknown("pg_stat_statements has no statement of the application on this table")
+        if engine != Engine::Postgres || statistics.statements.is_empty() {
+            return Ok(statistics);
         }
-        None if topic == Topic::SelectAll
-            && statements.iter().filter(is_of_application).any(Statement::returns_function_rows) =>
-        {
-            Finding::unknown("the application selects all columns of a function")
+        for row in database.text_rows(&layouts_query(tables)).await? {
+            if let [Some(table), Some(columns)] = &row[..] {
+                let layout = serde_json::from_str(columns).unwrap_or_default();
+                statistics.layouts.entry(table.clone()).or_default().push(layout);
+            }
         }
-        None => Finding::Absent,
+        if let [Some(agent), counts_copy] = &database.text_rows(SETTINGS).await?.concat()[..] {
+            statistics.counts_copy = counts_copy.as_deref() == Some("t");
+            // The steps of earlier changes say nothing about the application.
+            statistics
+                .statements
+                .retain(|statement| statement.user.as_ref() != Some(agent) || users.contains(agent));
+        }
+        Ok(statistics)
+    }
+
+    fn finding(&self, topic: Topic, table: &str) -> Finding {
+        let layouts = self.layouts.get(table).map_or(&[][..], Vec::as_slice);
+        let table = Object::whole("table", table);
+        let by_position = |statement: &Statement| match topic {
+            Topic::SelectAll => statement.reads_by_position(&table, layouts),
+            _ => statement.inserts_by_position(&table, layouts),
+        };
+        // MariaDB and MySQL name no user, and Lockstep's own checks select all columns.
+        let is_of_application = |statement: &Statement| match &statement.user {
+            Some(user) => self.users.contains(user),
+            None => topic == Topic::InsertByPosition,
+        };
+        let is_usual = |statement: &Statement| is_of_application(statement) && statement.calls >= CALLS_MIN;
+        let of_application = || self.statements.iter().filter(|statement| is_of_application(statement));
+
+        let judged = self.statements.iter().map(|statement| (by_position(statement), statement));
+        match judged.max_by_key(|(by_position, statement)| (*by_position, is_usual(statement))) {
+            Some((ByPosition::Yes, statement)) if is_usual(statement) => {
+                Finding::Present { evidence: statement.shown() }
+            }
+            Some((ByPosition::Yes, _)) => {
+                Finding::unknown("such a statement has run, but perhaps not in the application")
+            }
+            _ if self.engine != Engine::Postgres => {
+                Finding::unknown("the server keeps no statistics of prepared statements")
+            }
+            Some((ByPosition::NotUnderstood, statement)) => {
+                Finding::unknown(format!("a statement is not understood: {}", statement.shown()))
+            }
+            Some((ByPosition::Ambiguous, statement)) => Finding::unknown(format!(
+                "pg_stat_statements cannot tell this statement from one without a list of columns: {}",
+                statement.shown()
+            )),
+            _ if of_application().all(|statement| statement.names(&table) == Naming::No) => {
+                Finding::unknown("pg_stat_statements has no statement of the application on this table")
+            }
+            _ if topic == Topic::SelectAll && of_application().any(Statement::returns_function_rows) => {
+                Finding::unknown("the application selects all columns of a function")
+            }
+            _ if !self.counts_copy => {
+                Finding::unknown("pg_stat_statements.track_utility is off, so COPY is not recorded")
+            }
+            _ => Finding::Absent,
+        }
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::{Engine, Finding, Object, Statement, Topic, statement};
+    use super::{Engine, Finding, Statement, Statistics, Topic};
 
-    /// A text is that of the user `shop`, 100 times, unless it begins with `ann:` or `once:`.
+    const NAMED: &str = "SELECT id, count(*), 2 * id FROM users WHERE EXISTS (SELECT * FROM teams)";
+
+    /// A text is that of the user `shop`, 100 times, unless it begins with `ann:` or `once:`. The table is `users (id, name, mail)`.
     fn check(engine: Engine, topic: Topic, texts: &[&str], expected: &str) {
         let of = |text: &&str| {
             let (mark, sql) = text.split_once(':').unwrap_or(("", text));
             let user = (engine == Engine::Postgres).then(|| if mark == "ann" { "ann" } else { "shop" }.to_owned());
             Statement::new(engine, String::new(), user, if mark == "once" { 1 } else { 100 }, sql, false)
         };
-        let statements = Vec::from_iter(texts.iter().map(of));
-        let found = match statement(
+        let statistics = Statistics {
             engine,
-            &statements,
-            topic,
-            &Object::whole("table", "users"),
-            &["shop".to_owned()].into(),
-        ) {
+            statements: texts.iter().map(of).collect(),
+            layouts: [("users".to_owned(), vec![["id", "name", "mail"].map(str::to_owned).to_vec()])].into(),
+            counts_copy: true,
+            users: &["shop".to_owned()].into(),
+        };
+        let found = match statistics.finding(topic, "users") {
             Finding::Absent => "absent",
             Finding::Unknown { .. } => "unknown",
             Finding::Present { .. } => "present",
@@ -169,18 +232,26 @@ mod tests {
 
     #[test]
     fn a_select_of_all_columns_is_absent_only_beside_other_statements_of_the_table() {
-        const NAMED: &str = "SELECT id, count(*), 2 * id FROM users WHERE EXISTS (SELECT * FROM teams)";
         for (texts, expected) in [
             (&[NAMED, "SELECT * FROM teams"][..], "absent"),
             (&[NAMED, "SELECT * FROM users"], "present"),
             (&["SELECT t.id, u.* FROM teams t JOIN public.users u USING (id)"], "present"),
             (&["(SELECT DISTINCT ON (id) * FROM users) UNION (SELECT 1)"], "present"),
             (&["UPDATE users SET a = $1 RETURNING *"], "present"),
+            (&["INSERT INTO archive (a, b, c) (SELECT * FROM users)"], "present"),
+            (&["INSERT INTO log SELECT id FROM users WHERE EXISTS (SELECT * FROM teams)"], "absent"),
+            (&["SELECT * INTO archive FROM ONLY users"], "present"),
+            (&["COPY (TABLE users) TO STDOUT"], "present"),
+            (&["COPY users (id, name, mail) TO STDOUT"], "absent"),
+            (&["SELECT id, mail, name FROM users", "SELECT id, name FROM users"], "absent"),
+            (&["SELECT t.id, u.id AS a, u.name b, u.mail FROM teams t, users u"], "unknown"),
+            (&["DELETE FROM users RETURNING id, old_name, mail"], "unknown"),
             (&[], "unknown"),
             (&["ann:SELECT id FROM users"], "unknown"),
             (&[NAMED, "ann:SELECT * FROM users"], "unknown"),
             (&[NAMED, "once:SELECT * FROM users"], "unknown"),
             (&[NAMED, "SELECT * FROM app.active_people($1)"], "unknown"),
+            (&[NAMED, "CALL export('users')"], "unknown"),
         ] {
             check(Engine::Postgres, Topic::SelectAll, texts, expected);
         }
@@ -189,16 +260,31 @@ mod tests {
 
     #[test]
     fn an_insert_by_position_has_no_list_of_columns() {
-        for (engine, text, expected) in [
-            (Engine::Postgres, "INSERT INTO users (id) VALUES ($1)", "absent"),
-            (Engine::Postgres, "INSERT INTO users AS u (id) VALUES ($1)", "absent"),
-            (Engine::Postgres, "INSERT INTO teams SELECT id FROM users", "absent"),
-            (Engine::Postgres, "INSERT INTO public.users VALUES ($1)", "present"),
-            (Engine::Postgres, "INSERT INTO users (SELECT 1)", "present"),
-            (Engine::Mysql, "REPLACE INTO `users` VALUES (...)", "present"),
-            (Engine::Mysql, "INSERT INTO `users` ( `id` ) VALUES (?)", "unknown"),
+        for (text, expected) in [
+            ("INSERT INTO users (name) VALUES ($1)", "absent"),
+            ("INSERT INTO users AS u (id, mail) VALUES ($1, $2)", "absent"),
+            ("INSERT INTO users DEFAULT VALUES", "absent"),
+            ("INSERT INTO teams SELECT id FROM ONLY users", "absent"),
+            ("ann:ALTER TABLE users ADD mail text", "absent"),
+            ("INSERT INTO users (id, name) VALUES ($1, $2)", "unknown"),
+            ("INSERT INTO users (tags[1]) VALUES ($1)", "unknown"),
+            ("INSERT INTO public.users VALUES ($1)", "present"),
+            ("INSERT INTO users ((SELECT 1))", "present"),
+            ("COPY BINARY public.users FROM STDIN", "present"),
+            ("MERGE INTO users u USING t ON a WHEN NOT MATCHED THEN INSERT (mail) VALUES ($1)", "absent"),
+            ("MERGE INTO ONLY users u USING t ON a WHEN NOT MATCHED THEN INSERT VALUES ($1)", "present"),
         ] {
-            check(engine, Topic::InsertByPosition, &[text], expected);
+            check(Engine::Postgres, Topic::InsertByPosition, &[NAMED, text], expected);
+        }
+        for (text, expected) in [
+            ("REPLACE INTO `users` VALUES (...)", "present"),
+            ("INSERT INTO `users` PARTITION ( `a` , `b` ) VALUES (...)", "present"),
+            ("INSERT INTO `users` ( `id` ) VALUES (?)", "unknown"),
+            ("UPDATE IGNORE `users` SET `id` = ?", "unknown"),
+            ("LOAD XML INFILE ? INTO TABLE `users`", "unknown"),
+            ("LOAD DATA INFILE ? INTO TABLE `users` SET `id` = f ( ? )", "present"),
+        ] {
+            check(Engine::Mysql, Topic::InsertByPosition, &[text], expected);
         }
     }
 }

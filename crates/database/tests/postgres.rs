@@ -17,6 +17,7 @@ mod substeps;
 mod surveys;
 mod tenants;
 mod tls;
+mod usage;
 
 use crate::conformance::grants::{AGENT, as_user, give};
 use crate::conformance::{Running, Stand, conformance, execute, forward, one_integer, owner, revert, statements};

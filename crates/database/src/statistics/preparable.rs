@@ -1,6 +1,6 @@
 //! Makes a statement of the statistics one that a server can prepare again.
 
-use super::{Statement, VERBS, Word};
+use super::{Form, Statement, Word};
 use lockstep_core::Engine;
 use lockstep_sql::{Kind, quote};
 
@@ -8,16 +8,15 @@ use lockstep_sql::{Kind, quote};
 const LIST: &str = "(...)";
 
 impl Statement {
-    /// Its text with a placeholder for every value. `None` unless it reads or writes rows, and names no helper of Lockstep.
+    /// Its query, with a placeholder for every value. `None` if it has no query, or names a helper of Lockstep.
     #[must_use]
     pub fn to_prepare(&self, engine: Engine) -> Option<String> {
-        let first = self.words.iter().position(|word| word.text != "(");
-        let is_ours = self.words.iter().any(|word| word.text.starts_with("lockstep_"));
-        if is_ours || !VERBS.iter().any(|verb| self.is(first, verb)) {
+        let Form::Query(query) = &self.form else { return None };
+        if self.words.iter().any(|word| word.text.starts_with("lockstep_")) {
             return None;
         }
         let (mut sql, mut places, mut previous) = (String::new(), 0, None);
-        for word in self.words.iter().filter(|word| word.kind != Kind::Symbol || word.text != "$") {
+        for word in self.words[query.clone()].iter().filter(|word| word.kind != Kind::Symbol || word.text != "$") {
             if previous.is_some_and(|previous| !are_joined(previous, word)) {
                 sql.push(' ');
             }

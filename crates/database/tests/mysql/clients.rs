@@ -2,8 +2,12 @@
 
 use crate::conformance::grants::{APPLICATION, as_user};
 use crate::conformance::{Stand, one_integer};
-use lockstep_database::{Database, plain};
+use lockstep_core::usage::{Finding, Question, Topic};
+use lockstep_database::{Database, plain, usage};
 use lockstep_rehearsal::local_mysql::{LocalMysql, Settings, chosen};
+use std::collections::BTreeSet;
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
 use std::sync::Arc;
 
 async fn users(database: &Arc<dyn Database>) -> Vec<String> {
@@ -117,4 +121,31 @@ async fn reading_the_catalog_takes_no_digest_per_table() {
 
     administrator.batch("SET GLOBAL max_prepared_stmt_count = 0").await.unwrap();
     assert_eq!(read().await, definition);
+}
+
+#[tokio::test]
+async fn every_way_to_insert_by_position_is_found() {
+    let (_server, stand) = stand_with(&["performance-schema=ON", "secure-file-priv="]).await;
+    let administrator = stand.administrator().await;
+    administrator.batch("GRANT FILE ON *.* TO shop_app@'127.0.0.1'").await.unwrap();
+    let application = plain::connect(chosen(), &as_user(&stand.administrator_dsn, APPLICATION)).await.unwrap();
+    let rows = tempfile::Builder::new().permissions(Permissions::from_mode(0o644)).tempfile().unwrap();
+    let load = format!("LOAD DATA INFILE '{}' INTO TABLE", rows.path().display());
+
+    for (table, verb, rest, is_found) in [
+        ("loaded", load.as_str(), "CHARACTER SET utf8mb4 FIELDS TERMINATED BY ','", true),
+        ("listed", load.as_str(), "CHARACTER SET utf8mb4 (id, price)", false),
+        ("ignoring", "INSERT IGNORE", "VALUE (1, 2)", true),
+        ("assigned", "INSERT INTO", "SET price = 2", false),
+    ] {
+        administrator.batch(&format!("CREATE TABLE {table} (id int, price int)")).await.unwrap();
+        for _ in 0..5 {
+            application.batch(&format!("{verb} {table} {rest}")).await.unwrap();
+        }
+        // The server answers a statement before it counts it.
+        application.batch("DO 0").await.unwrap();
+        let questions = [Question { topic: Topic::InsertByPosition, table: table.to_owned() }];
+        let findings = usage::look_up(&*stand.database(), &questions, &BTreeSet::new(), 0).await.unwrap();
+        assert_eq!(matches!(findings[0], Finding::Present { .. }), is_found, "{table}: {findings:?}");
+    }
 }
