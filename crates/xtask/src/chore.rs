@@ -11,6 +11,9 @@ use std::process::Command;
 /// Cluster tests stop an agent at exact points of its work; the code for that is in no other build.
 pub(crate) const TEST_FEATURES: [&str; 2] = ["--features", "lockstep-cli/failpoints"];
 
+/// Makes the `.crate` files without building them.
+pub(crate) const PACKAGE: [&str; 5] = ["package", "--workspace", "--locked", "--no-verify", "--no-metadata"];
+
 /// Checks licences and bans. Advisories need the network, and change without a commit.
 const CARGO_DENY: &str = "cargo-deny=0.19";
 
@@ -33,6 +36,7 @@ pub(crate) fn check() -> Result<()> {
 
 fn check_rust() -> Result<()> {
     phase("check format", || cargo(&["fmt", "--all", "--check"], &[]))?;
+    phase("make packages", || cargo(&PACKAGE, &["--allow-dirty", "--quiet"]))?;
     phase("clippy", || cargo(&["clippy", "--workspace", "--all-targets"], &TEST_FEATURES_THEN_DENY))?;
     // With the examples, the libraries have the features that clippy has just checked them with.
     let doc = ["doc", "--workspace", "--no-deps", "--quiet", "--lib", "--bins", "--examples"];

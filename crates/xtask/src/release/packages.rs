@@ -1,7 +1,7 @@
 //! The packages of `cargo package --workspace`. Cargo would verify each with a build of its own; here one build verifies them all.
 
 use super::{Release, VERSION, command_in, names_in, root};
-use crate::chore::run;
+use crate::chore::{PACKAGE, run};
 use anyhow::Result;
 use std::fs;
 use std::path::PathBuf;
@@ -12,8 +12,7 @@ const UNPUBLISHED: [&str; 2] = ["lockstep-tests", "xtask"];
 /// Returns the program that was built from the unpacked packages.
 pub(super) fn make_and_build(release: &Release<'_>) -> Result<PathBuf> {
     let clone = &release.source.clone;
-    let package = ["package", "--workspace", "--locked", "--no-verify", "--no-metadata", "--target-dir", "target"];
-    run(command_in(clone, "cargo").args(package))?;
+    run(command_in(clone, "cargo").args(PACKAGE).args(["--target-dir", "target"]))?;
 
     let (packages, unpacked) = (clone.join("target/package"), release.scratch.join("packages"));
     fs::create_dir(&unpacked)?;
