@@ -77,6 +77,9 @@ const ATOMIC_DELETE: Case = ("atomic_delete", WritesName, Passes, "a");
 const GAP: Case = ("gap", WritesName, Blocks, "a! b! c!");
 const ENDLESS: Case = ("until_done", Inserts, Conflict, "a! b! c! late");
 const VIEW: Case = ("view", WritesOthers, Passes, "a! b! c!");
+const RETURNING: Case = ("returning", WritesName, Conflict, "a! b! late");
+const RETURNING_BESIDE: Case = ("returning", WritesOthers, Passes, "a! b! c!");
+const INTENTS: Case = ("intents", WritesName, Conflict, "a! b! late");
 const FUNCTION: Case = ("function_write", WritesName, Unchecked, "a b late");
 
 const POSTGRES_OBJECTS: &[&str] = &[
@@ -235,7 +238,8 @@ async fn no_write_is_lost(framework: Framework, engine: Engine, own_cases: &[Cas
 
 #[tokio::test]
 async fn django_on_postgres() {
-    no_write_is_lost(Django, Postgres, &[COMMITS_FIRST_ROW, DELETE, ATOMIC_DELETE]).await;
+    no_write_is_lost(Django, Postgres, &[RETURNING, RETURNING_BESIDE, COMMITS_FIRST_ROW, DELETE, ATOMIC_DELETE])
+        .await;
 }
 
 #[tokio::test]
@@ -245,7 +249,7 @@ async fn django_on_mariadb_or_mysql() {
 
 #[tokio::test]
 async fn django_on_sqlite() {
-    no_write_is_lost(Django, Sqlite, &[COMMITS_EACH_ROW, DELETE]).await;
+    no_write_is_lost(Django, Sqlite, &[RETURNING, RETURNING_BESIDE, COMMITS_EACH_ROW, DELETE]).await;
 }
 
 #[tokio::test]
@@ -266,8 +270,8 @@ async fn alembic_on_sqlite() {
 
 #[tokio::test]
 async fn rails_on_postgres() {
-    no_write_is_lost(Rails, Postgres, &[DELETE, ATOMIC_DELETE, COMMITS_EACH_ROW, GAP, ENDLESS, VIEW, FUNCTION])
-        .await;
+    let cases = [INTENTS, RETURNING, DELETE, ATOMIC_DELETE, COMMITS_EACH_ROW, GAP, ENDLESS, VIEW, FUNCTION];
+    no_write_is_lost(Rails, Postgres, &cases).await;
 }
 
 #[tokio::test]

@@ -10,8 +10,13 @@ use lockstep_rehearsal::local_mysql::chosen;
 const NODES: [&str; 2] = ["eu", "us"];
 
 async fn late_rows_are_filled(framework: Framework, engine: Engine) {
-    let shop = project_with(engine, &NODES).await;
+    let mut shop = project_with(engine, &NODES).await;
     let job = capture(&shop, framework, "required");
+    // In production, Rails has several databases by default.
+    if framework == Rails {
+        shop.shards.create("cache", 1).await;
+        shop.variables.push(("CACHE_URL", shop.urls[0].replace("/eu", "/cache")));
+    }
     for user in ["postgres", "root"] {
         shop.run(&format!("connection ignore --user {user} --reason tests"), 0, "");
     }
@@ -42,7 +47,12 @@ async fn late_rows_are_filled(framework: Framework, engine: Engine) {
         shop.sql(&["us"], "DELETE FROM users WHERE id = 7").await;
     }
 
-    shop.run("release finish 2 --old-release-stopped --now --reason done", 0, "all its changes have settled");
+    shop.sql(&["us"], "INSERT INTO users (id, name) VALUES (10, 'returned')").await;
+    run_case(
+        "returning",
+        "release finish 2 --old-release-stopped --now --reason done",
+        "all its changes have settled",
+    );
     assert!(column("token").await[5].starts_with("last-"));
 }
 

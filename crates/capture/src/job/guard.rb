@@ -12,7 +12,7 @@ module LockstepJob
     File.readlines(File.join(__dir__, file), chomp: true, encoding: "UTF-8")
   end
 
-  # A statement of the migration, on its way to the driver. `sender` sends a text in its place.
+  # A statement of the migration, on its way to the driver. `sender` sends a text with its binds in its place.
   Write = Struct.new(:connection, :statement, :binds, :sender) do
     # The rows that the statement is about to write.
     def matching(update, table, columns, lock_clause = "")
@@ -23,12 +23,12 @@ module LockstepJob
     end
 
     def send_unchanged
-      sender.call(statement.text)
+      sender.call(statement.text, binds)
     end
 
     # Leaves each column of `kept` unchanged in the rows that meet its condition.
     def send_changed(update, table, kept, restriction = nil)
-      sender.call(statement.changed(update, kept.transform_keys { |column| table.quoted.fetch(column) }, restriction))
+      sender.call(statement.changed(update, kept.transform_keys { |column| table.quoted.fetch(column) }, restriction), binds)
     end
   end
 
@@ -38,6 +38,8 @@ module LockstepJob
     METHODS = %i[select query execute exec_query exec_insert exec_insert_all exec_update exec_delete].freeze
     DRIVERS = %w[PG::Connection Mysql2::Client Trilogy].freeze
     DRIVER_METHODS = /\A(a?sync_|send_)?(exec|query|prepare)(_params|_with_flags)?\z/
+    # Stands for the count of written rows that Rails finds by itself.
+    OWN_COUNT = -1
     # A loop that waits for a write which the guard leaves out would never end.
     REPEATS_MAX = 10
 
@@ -51,8 +53,21 @@ module LockstepJob
       hooks = Module.new do
         METHODS.each do |name|
           define_method(name) do |sql, *rest, **options, &block|
-            guard.once(Connection.new(self), sql, rest[1]) { |text| super(text, *rest, **options, &block) }
+            guard.once(Connection.new(self), sql, rest[1]) do |text, binds|
+              rest[1] = binds if rest.size > 1
+              super(text, *rest, **options, &block)
+            end
           end
+        end
+
+        # Since Rails 8.2, models use none of those methods. A statement is an object, in which its result is left.
+        define_method(:execute_intent) do |intent|
+          count = guard.once(Connection.new(self), intent.processed_sql, intent.binds) do |text, binds|
+            { :@processed_sql => text, :@binds => binds, :@type_casted_binds => nil }.each { |field| intent.instance_variable_set(*field) }
+            super(intent)
+            OWN_COUNT
+          end
+          intent.define_singleton_method(:affected_rows) { count } unless count == OWN_COUNT
         end
       end
       adapter.class.prepend(hooks)
@@ -88,9 +103,9 @@ module LockstepJob
       LockstepJob.read_lines("columns").each { |line| @listed[Statement.bare(line.rpartition(".").first)] << Statement.bare(line) }
     end
 
-    # Nested calls, and the guard's own statements, pass unchanged.
+    # Nested calls, and the guard's own statements, pass unchanged. So does an object that a nested call turns into SQL.
     def once(connection, sql, binds, &sender)
-      return yield sql if Thread.current[:lockstep_guard]
+      return yield sql, binds if Thread.current[:lockstep_guard] || !sql.is_a?(String)
 
       begin
         Thread.current[:lockstep_guard] = true
@@ -140,6 +155,9 @@ module LockstepJob
       keys = rows.filter_map { |key, row| key if @written[table.name].key?(key) || row.value?(nil.hash) }
       # Code that expects an empty column may compute a value that another row has. The other rows still get theirs.
       result = write.connection.skipping_duplicate { fill(write, update, table, columns, keys) }
+      if update.returned
+        result = write.sender.call("SELECT #{update.returned} FROM #{update.table} WHERE #{['1 = 0', *rows.keys].join(' OR ')}", [])
+      end
       # Rails takes a count of 0 for a stale or missing row.
       result.is_a?(Integer) ? rows.size : result
     end

@@ -4,8 +4,9 @@ import os
 import re
 from abc import ABC, abstractmethod
 from collections import Counter, defaultdict
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from itertools import islice
 from typing import Any, NamedTuple, NoReturn
 
 from lockstep_connection import FOLDER, Catalog, Connection, Rows, Table, digest
@@ -48,13 +49,30 @@ class Write(NamedTuple):
 
 
 class CountedCursor:
-    """A driver's cursor with another count of written rows. Frameworks take a count of 0 for a missing row."""
+    """A driver's cursor whose rows have been fetched, perhaps with another count. Frameworks take a count of 0 for a missing row."""
 
-    def __init__(self, plain: Any, rowcount: int) -> None:
-        self.plain, self.rowcount = plain, rowcount
+    def __init__(self, plain: Any, rowcount: "int | None" = None) -> None:
+        self.plain, self.rows = plain, iter(plain.fetchall() if plain.description else ())
+        self.rowcount = plain.rowcount if rowcount is None else rowcount
+
+    def __iter__(self) -> Iterator[Any]:
+        return self.rows
+
+    def fetchone(self) -> Any:
+        return next(self.rows, None)
+
+    def fetchmany(self, size: int = 1) -> list[Any]:
+        return list(islice(self.rows, size))
+
+    def fetchall(self) -> list[Any]:
+        return list(self.rows)
 
     def __getattr__(self, name: str) -> Any:
         return getattr(self.plain, name)
+
+
+def plain_cursor(holder: Any) -> Any:
+    return holder.cursor.plain if isinstance(holder.cursor, CountedCursor) else holder.cursor
 
 
 class Guard(ABC):
@@ -80,9 +98,19 @@ class Guard(ABC):
     @unreported()
     def execute(self, write: Write, holder: Any) -> Any:
         """The framework fetches the result from `holder.cursor`."""
-        if isinstance(holder.cursor, CountedCursor):
-            holder.cursor = holder.cursor.plain
-        return self.pass_on(write, holder) if write.connection.is_supported else write.send(write.statement.text)
+        plain = holder.cursor = plain_cursor(holder)
+        if not write.connection.is_supported:
+            return write.send(write.statement.text)
+
+        # Until the rows of an UPDATE have been fetched, SQLite refuses savepoints and commits.
+        def send_and_fetch(text: str) -> Any:
+            holder.cursor = plain
+            write.send(text)
+            holder.cursor = CountedCursor(plain)
+            return holder.cursor
+
+        update = write.statement.update()
+        return self.pass_on(write._replace(send=send_and_fetch) if update and update.returned else write, holder)
 
     @abstractmethod
     def pass_on(self, write: Write, holder: Any, /) -> Any:
@@ -129,8 +157,12 @@ class CatchUp(Guard):
         # Code that expects an empty column may compute a value that another row has. The other rows still get theirs.
         with write.connection.skipping_violation():
             self.fill(write, update, table, columns, [key for key, row in rows if key in written or digest(None) in row.values()])
-        holder.cursor = CountedCursor(holder.cursor, len(rows))
-        return None
+        cursor = plain_cursor(holder)
+        # Django inserts a row if its UPDATE returns none.
+        if update.returned:
+            cursor.execute(f"SELECT {update.returned} FROM {update.table} WHERE {' OR '.join(dict(rows)) or '1 = 0'}")
+        holder.cursor = CountedCursor(cursor, len(rows))
+        return holder.cursor
 
     def fill(self, write: Write, update: Update, table: Table, columns: list[str], keys: list[str]) -> None:
         """The migration may also replace its own values, such as a placeholder."""

@@ -10,6 +10,9 @@ KEYWORD = r'(?<![\w."`])'
 PLACEHOLDER = r"%s|%\([^)]+\)s|\?|\$\d+"
 # A value that the migration may have computed. In `Statement.code`, a string is a single quote.
 LITERAL = rf"{PLACEHOLDER}|'|{KEYWORD}(\d|(true|false|null)\b)"
+# A RETURNING that only lists columns, as Django's `save` adds for generated fields.
+RETURNED = rf"(?:\*|{NAME})(?:\s+as\s+{NAME})?"
+RETURNING = rf"{KEYWORD}returning\s+({RETURNED}(?:\s*,\s*{RETURNED})*)\s*(?:;\s*)?$"
 FLAGS = re.IGNORECASE | re.DOTALL
 ALL_COLUMNS = "*"
 
@@ -39,6 +42,8 @@ class Update(NamedTuple):
     values: dict[str, slice]
     # WHERE, ORDER BY and LIMIT.
     clauses: slice
+    # The columns after RETURNING, if any.
+    returned: str = ""
 
 
 class Statement:
@@ -65,7 +70,7 @@ class Statement:
 
     def condition(self) -> "slice | None":
         """The outermost condition, without the word WHERE."""
-        found = re.search(rf"{KEYWORD}where\b(.*?)(?:{KEYWORD}(?:order\s+by|limit)\b.*|;\s*)?$", self.outline, FLAGS)
+        found = re.search(rf"{KEYWORD}where\b(.*?)(?:{KEYWORD}(?:order\s+by|limit|returning)\b.*|;\s*)?$", self.outline, FLAGS)
         return slice(*found.span(1)) if found else None
 
     def independent_of_reads(self) -> set[str]:
@@ -123,10 +128,12 @@ class Statement:
         if delete and not self.has(r"\breturning\s"):
             return Update(delete[1], values={}, clauses=slice(*delete.span(2)))
         pattern = rf"\s*update\s+({NAME})\s+set\b(.*?)({KEYWORD}(?:where|order|limit)\b[^;]*|)(?:;\s*)?"
-        found = re.fullmatch(pattern, self.outline, FLAGS)
-        if not found or re.search(rf"(?<!distinct ){KEYWORD}from\s|\breturning\s|;\s*\S", self.outline, FLAGS):
+        returning = re.search(RETURNING, self.outline, FLAGS)
+        outline = self.outline[: returning.start()] if returning else self.outline
+        found = re.fullmatch(pattern, outline, FLAGS)
+        if not found or re.search(rf"(?<!distinct ){KEYWORD}from\s|\breturning\s|;\s*\S", outline, FLAGS):
             return None
-        update = Update(found[1], values={}, clauses=slice(*found.span(3)))
+        update = Update(found[1], values={}, clauses=slice(*found.span(3)), returned=returning[1] if returning else "")
         for item in self.items(*found.span(2)):
             target = re.match(rf"\s*({NAME})\s*=", self.outline[item])
             if not target:

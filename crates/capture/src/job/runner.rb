@@ -3,6 +3,7 @@ require_relative "guard"
 
 module LockstepJob
   MIGRATION = ENV.fetch("LOCKSTEP_JOB_MIGRATION")
+  DATABASE = ENV.fetch("LOCKSTEP_JOB_DATABASE")
   KEYWORDS = ENV.fetch("LOCKSTEP_JOB_KEYWORDS").split
   FILE = File.read(File.join(__dir__, "migration.sql"), encoding: "UTF-8").downcase
   LEADING_COMMENTS = %r{\A(\s|--[^\n]*|/\*.*?\*/)*}m
@@ -26,13 +27,36 @@ module LockstepJob
     end
   end
 
+  # False for another database of the application. A configuration without a name leaves that to the driver's variables.
+  def self.own_database?(config)
+    name = config&.database
+    name.nil? || name == DATABASE || File.identical?(name, DATABASE)
+  end
+
+  # With several databases, `db:migrate` and `db:prepare` run only what this method calls pending. The job's migration may be recorded
+  # already, or follow others that are not.
+  module DatabaseTasks
+    def db_configs_with_versions(*)
+      own = ActiveRecord::Base.configurations.configs_for(env_name: env).select do |config|
+        folders = Array(config.migrations_paths || ActiveRecord::Migrator.migrations_paths)
+        files = folders.flat_map { |folder| Dir["#{folder}/**/[0-9]*_*.rb"] }
+        LockstepJob.own_database?(config) && files.any? { |file| File.basename(file).to_i == MIGRATION.to_i }
+      end
+      abort "no database named #{DATABASE} has the migration #{MIGRATION}" if own.empty?
+      abort "several databases are named #{DATABASE}: choose one in the command, as in db:migrate:#{own.first.name}" if own.size > 1
+      { MIGRATION.to_i => own }
+    end
+  end
+
   # Takes the place of the methods through which all migrations are applied.
   module Migrator
     def migrate
-      migrated
-      migration = migrations.find { |one| one.version.to_s == MIGRATION } || abort("no migration #{MIGRATION}")
       # Since Rails 7.2, an application can forbid `Base.connection`.
       own = respond_to?(:connection, true) ? connection : ActiveRecord::Base.connection
+      return [] unless LockstepJob.own_database?(own.pool.try(:db_config))
+
+      migrated
+      migration = migrations.find { |one| one.version.to_s == MIGRATION } || abort("no migration #{MIGRATION}")
       LockstepJob.skip_ddl(own)
       run = lambda do
         Guard.install(own, is_atomic: !migration.disable_ddl_transaction)
@@ -47,17 +71,19 @@ module LockstepJob
     alias run migrate
   end
 
+  patches = {
+    "ActiveRecord::Migrator" => ->(migrator) { migrator.prepend(Migrator) },
+    "ActiveRecord::Tasks::DatabaseTasks" => ->(tasks) { tasks.singleton_class.prepend(DatabaseTasks) }
+  }
   name_of = Module.instance_method(:name)
   TracePoint.trace(:end) do |trace|
-    next unless name_of.bind(trace.self).call == "ActiveRecord::Migrator"
-
-    trace.self.prepend(Migrator)
-    trace.disable
+    patches.delete(name_of.bind(trace.self).call)&.call(trace.self)
+    trace.disable if patches.empty?
   end
 
   # The command was given a database that does not exist, so that it can do no harm without this file.
   with_database = lambda do |text|
-    name = ENV.fetch("LOCKSTEP_JOB_DATABASE")
+    name = DATABASE
     name = name.gsub(/[^\w.-]/) { |sign| sign.bytes.map { |byte| format("%%%02X", byte) }.join } if text.include?("://")
     text.gsub(ENV.fetch("LOCKSTEP_JOB_NO_DATABASE")) { name }
   end

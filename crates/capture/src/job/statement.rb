@@ -8,11 +8,14 @@ module LockstepJob
     ESCAPED_STRING = /'(?:[^'\\]|\\.)*'/m
     # A value that the migration may have computed. In `code`, a string is a single quote.
     LITERAL = /[?']|#{KEYWORD}(\d|(true|false|null)\b)/i
+    # A RETURNING that only lists columns, as Rails adds for generated columns.
+    RETURNED = /(?:\*|#{NAME})(?:\s+as\s+#{NAME})?/i
+    RETURNING = /#{KEYWORD}returning\s+(#{RETURNED}(?:\s*,\s*#{RETURNED})*)\s*(?:;\s*)?\z/i
     ALL_COLUMNS = "*".freeze
 
     # An UPDATE or a DELETE of one table. `values` has the position of each column's new value, and `clauses` that of WHERE, ORDER BY
-    # and LIMIT.
-    Update = Struct.new(:table, :values, :clauses)
+    # and LIMIT. `returned` has the columns after RETURNING, if any.
+    Update = Struct.new(:table, :values, :clauses, :returned)
 
     # The last part of a name, in lower case and without quotes.
     def self.bare(name)
@@ -86,14 +89,16 @@ module LockstepJob
       delete = @outline.match(/\A\s*delete\s+from\s+(#{NAME})\s*((?:where|order|limit)\b[^;]*|)(?:;\s*)?\z/imo)
       return Update.new(delete[1], {}, delete.begin(2)...delete.end(2)) if delete && !match?(/\breturning\s/i)
 
-      found = @outline.match(/\A\s*update\s+(#{NAME})\s+set\b(.*?)(#{KEYWORD}(?:where|order|limit)\b[^;]*|)(?:;\s*)?\z/imo)
-      return if !found || @outline.gsub(/distinct\s+from/i, "").match?(/#{KEYWORD}(from|returning)\s|;\s*\S/io)
+      returning = @outline.match(RETURNING)
+      outline = returning ? returning.pre_match : @outline
+      found = outline.match(/\A\s*update\s+(#{NAME})\s+set\b(.*?)(#{KEYWORD}(?:where|order|limit)\b[^;]*|)(?:;\s*)?\z/imo)
+      return if !found || outline.gsub(/distinct\s+from/i, "").match?(/#{KEYWORD}(from|returning)\s|;\s*\S/io)
 
       values = items(*found.offset(2)).map do |item|
         target = @outline[item].match(/\A\s*(#{NAME})\s*=/o)
         target && [bare(target[1]), (item.begin + target.end(0))...item.end]
       end
-      Update.new(found[1], values.to_h, found.begin(3)...found.end(3)) if values.all?
+      Update.new(found[1], values.to_h, found.begin(3)...found.end(3), returning&.[](1)) if values.all?
     end
 
     # A part of the text. The block gives the literal for the parameter with an index.
@@ -135,7 +140,7 @@ module LockstepJob
 
     # The position of the outermost condition, without the word WHERE.
     def condition
-      found = @outline.match(/#{KEYWORD}where\b(.*?)(?:#{KEYWORD}(?:order\s+by|limit)\b.*|;\s*)?\z/imo)
+      found = @outline.match(/#{KEYWORD}where\b(.*?)(?:#{KEYWORD}(?:order\s+by|limit|returning)\b.*|;\s*)?\z/imo)
       found && (found.begin(1)...found.end(1))
     end
 

@@ -58,6 +58,37 @@ class Mark < ActiveRecord::Migration[6.1]
     mark(other, User.order(:id).pluck(:id, :name))
   end
 
+  # Rails 8.2 sends this for a model with a generated column.
+  def returning
+    User.order(:id).pluck(:id, :name).each do |id, name|
+      result = connection.exec_query("UPDATE users SET name = $1 WHERE id = $2 RETURNING users.id", "SQL", ["#{name}!", id])
+      raise "#{result.rows} for #{id}" unless result.rows == [[id]]
+
+      pause
+    end
+  end
+
+  Intent = Struct.new(:binds, :affected_rows) { attr_accessor :processed_sql }
+
+  # Makes `update` work as in Rails 8.2, past `exec_update`.
+  module Intents
+    def execute_intent(intent)
+      intent.affected_rows = raw_connection.exec_params(intent.processed_sql, type_casted_binds(intent.binds)).cmd_tuples
+    end
+
+    def update(arel, *)
+      intent = Intent.new
+      intent.processed_sql, intent.binds = to_sql_and_binds(arel)
+      execute_intent(intent)
+      intent.affected_rows
+    end
+  end
+
+  def intents
+    connection.class.include(Intents) unless defined?(ActiveRecord::ConnectionAdapters::QueryIntent)
+    save
+  end
+
   def save_twice
     save(User.order(:id).to_a * 2)
   end

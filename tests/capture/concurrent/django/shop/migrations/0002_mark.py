@@ -1,7 +1,7 @@
 """Each case appends "!" to the names, and pauses after its first UPDATE."""
 
 from django.db import connection, connections, migrations
-from django.db.models import F
+from django.db.models import F, QuerySet
 from pause import CASE, pause
 
 
@@ -45,6 +45,16 @@ def atomic_after_insert(users):
 
 def atomic_writing_elsewhere(users):
     save(users, using=other())
+
+
+def returning(users: QuerySet) -> None:
+    """What `save` sends in Django 6 for a model with a generated field."""
+    for user in users:
+        with connection.cursor() as cursor:
+            update = 'UPDATE "users" SET "name" = %s, "mail" = %s WHERE "users"."id" = %s RETURNING "users"."id"'
+            cursor.execute(update, [f"{user.name}!", user.mail, user.pk])
+            assert cursor.fetchall() == [(user.pk,)]
+        pause()
 
 
 def save_twice(users):

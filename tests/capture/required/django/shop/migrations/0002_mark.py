@@ -2,8 +2,16 @@
 
 from secrets import token_hex
 
-from django.db import migrations, models
+from django.db import connection, migrations, models
 from pause import CASE
+
+
+def save_returning(user: models.Model) -> None:
+    """What `save` does in Django 6 for a model with a generated field."""
+    with connection.cursor() as cursor:
+        cursor.execute("UPDATE users SET name = %s, token = %s WHERE id = %s RETURNING users.id", [user.name, user.token, user.pk])
+        if cursor.fetchall() != [(user.pk,)]:
+            user.save(force_insert=True)
 
 
 def run(apps, _editor):
@@ -14,7 +22,7 @@ def run(apps, _editor):
         user.token, user.name = f"{user.name}-{token_hex(4)}", f"{user.name}!"
         if user.name == "twin!":
             user.token = "own"
-        user.save()
+        save_returning(user) if CASE == "returning" else user.save()
     if CASE == "insert":
         users.create(id=9, name="twice", token=token_hex(4))
     if CASE == "delete":
