@@ -49,6 +49,7 @@ fn start(state: &State, name: &ReleaseName, around: &Surroundings) -> Result<Sta
     }?;
     let mut warnings = view::cluster::uncovered(state, around);
     warnings.extend(view::release::replaced_version(state, release));
+    warnings.extend(view::release::unprotected(state, release));
     let mut blockers = state.start_blockers(release);
     blockers.iter_mut().for_each(|blocker| view::job::advise(state, blocker));
     Ok(Start { release: release.name.clone(), blockers, warnings })

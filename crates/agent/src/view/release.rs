@@ -2,9 +2,10 @@
 
 use lockstep_core::change::{StepRecord, StepStatus};
 use lockstep_core::connection::{Attribution, Connections};
-use lockstep_core::release::{Liveness, Release};
+use lockstep_core::release::{Liveness, Mark, Release};
 use lockstep_core::{LogIndex, State};
 use lockstep_planner::bookkeeping::replaced_version_table;
+use lockstep_presentation::sentence;
 use lockstep_proto::view;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -74,6 +75,20 @@ pub(crate) fn replaced_version(state: &State, release: &Release) -> Option<view:
     );
     let remedy = "keep its running processes alive, or roll the newer release back first";
     Some(view::Warning::new("version_replaced", &message, remedy))
+}
+
+/// A release that has left is about to come back, and no step would wait for it. Agents cannot always see its connections, and only an
+/// operator can record that it runs.
+pub(crate) fn unprotected(state: &State, release: &Release) -> Option<view::Warning> {
+    let has_run = release.started_at.is_some() || release.mark == Some(Mark::Retired);
+    let change = state.changes_blocked_by(release, Liveness::Kept).next().filter(|_| has_run)?;
+    if state.protected_releases().contains_key(&release.id) {
+        return None;
+    }
+    let name = &release.name;
+    let message =
+        format!("{name} counts as gone, so the remaining steps of {} can break it while it runs", change.name);
+    Some(view::Warning::new("release_unprotected", message, sentence!(RecordReturn { name })))
 }
 
 fn releases_of<'a, 'b>(attribution: &'b Attribution<'a>) -> &'b [&'a Release] {

@@ -67,6 +67,7 @@ sentences! {
         "{fix}, and the step goes on {window} later; or: lockstep connection override {change} --statements \
          --reason ...";
     RecordDeployment { name }: "once it runs, record that: lockstep release deployed {name}";
+    RecordReturn { name }: "record it before it starts: lockstep release deployed {name}";
     ResumeChange { name }: "lockstep change resume {name} lets it go on";
     RetireRolledBack { previous, release }:
         "{previous} is deployed; the rollback goes on once {release} has stopped everywhere. Confirm that \

@@ -1,8 +1,10 @@
-{{/* An item of `initContainers`: the pod starts only on a schema that its release can use. */}}
+{{/* An item of `initContainers`: the pod starts only on a schema that its release can use, and only if steps wait for that release. */}}
 {{- define "lockstep-hooks.check" -}}
 {{- $settings := include "lockstep-hooks.settings" . | fromJson }}
 {{- $args := list "check" $settings.app $settings.version "--wait" }}
-{{- $container := dict "settings" $settings "name" "check" "args" $args "secret" $settings.clientSecret }}
+{{- /* Not the flag: an older image's program would refuse it. */}}
+{{- $env := list (dict "name" "LOCKSTEP_CHECK_PROTECTED" "value" "true") }}
+{{- $container := dict "settings" $settings "name" "check" "args" $args "env" $env "secret" $settings.clientSecret }}
 {{- include "lockstep-hooks.container" $container | fromYaml | list | toYaml }}
 {{- end }}
 

@@ -40,20 +40,24 @@ pub(super) enum Operation {
     HelmUpgrade,
     HelmRollback,
     ArgoSync,
+    /// A sync with the strategy `apply`, which runs no hooks.
+    ArgoRollback,
 }
 
 impl Operation {
     /// The hooks before the rollout, the application's init containers and containers, and the hooks after it.
     pub(super) fn containers(self, resources: &[Value]) -> Vec<&Value> {
         let helm = ["helm.sh/hook", "helm.sh/hook-weight"];
-        let ([phases_key, weight_key], before, after) = match self {
-            Self::HelmInstall => (helm, "pre-install", "post-install"),
-            Self::HelmUpgrade => (helm, "pre-upgrade", "post-upgrade"),
-            Self::HelmRollback => (helm, "pre-rollback", "post-rollback"),
-            Self::ArgoSync => (["argocd.argoproj.io/hook", "argocd.argoproj.io/sync-wave"], "PreSync", "PostSync"),
+        let argo = ["argocd.argoproj.io/hook", "argocd.argoproj.io/sync-wave"];
+        let ([phases_key, weight_key], phases): (_, &[&str]) = match self {
+            Self::HelmInstall => (helm, &["pre-install", "", "post-install"]),
+            Self::HelmUpgrade => (helm, &["pre-upgrade", "", "post-upgrade"]),
+            Self::HelmRollback => (helm, &["pre-rollback", "", "post-rollback"]),
+            Self::ArgoSync => (argo, &["PreSync", "", "PostSync"]),
+            Self::ArgoRollback => (argo, &[""]),
         };
         let mut ordered = Vec::new();
-        for phase in [before, "", after] {
+        for &phase in phases {
             let is_due = |resource: &&Value| annotation(resource, phases_key).split(',').any(|own| own == phase);
             let mut due = Vec::from_iter(resources.iter().filter(is_due));
             due.sort_by_key(|resource| annotation(resource, weight_key).parse().unwrap_or(0));

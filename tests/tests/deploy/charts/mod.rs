@@ -4,11 +4,12 @@ mod helm;
 
 use super::succeeds;
 use crate::project::Shop;
-use helm::Operation::{self, ArgoSync, HelmInstall, HelmRollback, HelmUpgrade};
+use helm::Operation::{self, ArgoRollback, ArgoSync, HelmInstall, HelmRollback, HelmUpgrade};
 use helm::{Charts, items};
 use lockstep_core::Engine;
 use lockstep_database::plain::{self, Connection};
 use lockstep_tests::agent::program;
+use lockstep_tests::wait;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::process::{Command, Stdio};
@@ -186,6 +187,30 @@ async fn argo_cd_rolls_a_rename_back_during_its_retention_on_postgres() {
         namespace.deploy(ArgoSync, "2", finish_now()).await.unwrap();
         namespace.check_columns("email", "mail").await;
     }
+}
+
+#[tokio::test]
+async fn a_rollback_without_hooks_starts_only_a_protected_release() {
+    let mut namespace = Namespace::new(Engine::Sqlite).await;
+    namespace.deploy(ArgoSync, "1", json!({})).await.unwrap();
+    namespace.deploy(ArgoSync, "2", allowed()).await.unwrap();
+    namespace.deploy(ArgoRollback, "1", json!({})).await.unwrap();
+
+    let finish = json!({"finish": {"version": "2", "args": ["--old-release-stopped"]}});
+    namespace.deploy(ArgoSync, "2", finish).await.unwrap();
+    namespace.deploy(ArgoRollback, "2", json!({})).await.unwrap();
+    assert_eq!(namespace.deploy(ArgoRollback, "1", json!({"timeout": "3s"})).await.unwrap_err(), "check 4");
+    namespace.shop.run("release check shop 1", 0, "lockstep release deployed shop 1");
+
+    namespace.shop.run("release deployed shop 1", 0, "");
+    namespace.deploy(ArgoRollback, "1", json!({})).await.unwrap();
+    namespace.shop.run("change approve 0002_email --all --now --reason test", 0, "");
+    let why = async || {
+        let said = succeeds(namespace.shop.command().args(["cluster", "why"])).unwrap_or_else(|said| said);
+        if said.contains("shop 1") { Ok(()) } else { Err(said) }
+    };
+    wait::until("the drop waits for the old release", why).await;
+    namespace.pool.query("SELECT mail FROM users", &[]).await.unwrap();
 }
 
 #[test]

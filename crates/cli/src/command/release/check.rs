@@ -13,6 +13,9 @@ use std::time::{Duration, Instant};
 /// Between two checks while it waits.
 pub(super) const PAUSE: Duration = Duration::from_millis(500);
 
+/// The kind of the warning that no step waits for the release.
+const UNPROTECTED: &str = "release_unprotected";
+
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
     /// The application, e.g. shop. With a lockstep.toml, leave it out and give only the version
@@ -24,9 +27,12 @@ pub(crate) struct Arguments {
     /// Ask about an older release [default version: the one that ran before the newest]
     #[arg(long)]
     rollback: bool,
-    /// Exit with 4 for a warning too: a database that is not active or has missing or altered objects, or a newer version in alembic_version
+    /// Exit with 4 for a warning too: a database that is not active or has missing or altered objects, a newer version in alembic_version, or a release that counts as gone
     #[arg(long)]
     strict: bool,
+    /// Exit with 4 if the release counts as gone, and remaining steps can break it while it runs. `release deployed` protects it again
+    #[arg(long, env = "LOCKSTEP_CHECK_PROTECTED")]
+    protected: bool,
     /// Wait until it may start, or until --timeout has passed
     #[arg(long)]
     wait: bool,
@@ -48,17 +54,24 @@ pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit,
     loop {
         let start = check(&client, &release, arguments.hold).await?;
         let may_wait = arguments.wait && context.patience().is_none_or(|patience| begun.elapsed() < patience);
-        let passes = start.blockers.is_empty() && (start.warnings.is_empty() || !arguments.strict);
+        let is_fatal =
+            |warning: &view::Warning| arguments.strict || (arguments.protected && warning.kind == UNPROTECTED);
+        let passes = start.blockers.is_empty() && !start.warnings.iter().any(is_fatal);
+        let explain_warnings = || {
+            if !passes && start.blockers.is_empty() {
+                let flag = if arguments.strict { "--strict" } else { "--protected" };
+                context.output.say(&format!("{flag} fails the check because of these warnings"));
+            }
+        };
         if passes || !may_wait {
             context.output.print(&start, |look| render::start(&start, look))?;
-            if !passes && start.blockers.is_empty() {
-                context.output.say("--strict fails the check because of these warnings");
-            }
+            explain_warnings();
             return Ok(if passes { Exit::Ok } else { Exit::Blocked });
         }
         let text = render::start(&start, stderr_look());
         if text != shown {
             context.output.say(&text);
+            explain_warnings();
             shown = text;
         }
         tokio::time::sleep(PAUSE).await;
@@ -71,10 +84,13 @@ pub(super) async fn check(
     release: &ReleaseName,
     hold: Option<Duration>,
 ) -> Result<view::Start, Failure> {
-    let start = client.start_blockers(release).await?;
+    let mut start = client.start_blockers(release).await?;
     let Some(time) = hold.filter(|_| start.blockers.is_empty()) else { return Ok(start) };
     match client.reserve_release(&start.release, time).await {
-        Ok(_) => Ok(start),
+        Ok(_) => {
+            start.warnings.retain(|warning| warning.kind != UNPROTECTED);
+            Ok(start)
+        }
         Err(error) if error.problem().kind == Kind::NotNow => {
             // A step came in between.
             let start = client.start_blockers(release).await?;
