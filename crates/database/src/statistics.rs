@@ -182,6 +182,11 @@ impl Statement {
         is_check || (is_write && contains(&["where", "$", "?", "operator", "("]))
     }
 
+    /// True for the cursor through which agents check preconditions on PostgreSQL.
+    pub(crate) fn is_of_preflight(&self) -> bool {
+        self.has(0, &["declare", "lockstep"])
+    }
+
     fn has(&self, at: usize, texts: &[&str]) -> bool {
         texts.iter().zip(at..).all(|(text, at)| self.is(Some(at), text))
     }

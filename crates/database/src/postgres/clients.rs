@@ -138,7 +138,8 @@ pub(super) async fn statements(
     };
     for row in statistics_rows(database, &sql).await? {
         // No program sends the statements of foreign keys, and they follow their tables and columns.
-        let sent = Some(statement(&row)).filter(|statement| !statement.is_of_foreign_key());
+        let sent = Some(statement(&row))
+            .filter(|statement| !statement.is_of_foreign_key() && !statement.is_of_preflight());
         statements.entry(text(&row, "datname")).or_default().extend(sent);
     }
     Ok(statements)
