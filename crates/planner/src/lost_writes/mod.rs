@@ -125,7 +125,7 @@ struct Loss {
 /// The new names of the columns in use that these statements convert with `-- lockstep: as`. Different values can become the same.
 fn converted_columns<'a>(statements: &'a [Statement], drafts: &Drafts) -> Vec<&'a str> {
     let is_in_use = drafts.steps.iter().any(|draft| draft.step.requires != ClientRequirement::Nothing);
-    statements.iter().filter(|_| is_in_use).filter_map(Statement::conversion).map(|(column, ..)| column).collect()
+    statements.iter().filter(|_| is_in_use).flat_map(Statement::conversions).map(|(column, ..)| column).collect()
 }
 
 /// How a statement may copy values.

@@ -2,11 +2,14 @@
 
 use super::cut::{Piece, directive_line};
 use super::{Directive, Error, Line, directive};
+use crate::name::has_word;
 use crate::wording::Refused;
 use lockstep_core::Engine;
 use lockstep_core::tenant_schema::Part;
+use lockstep_sql::mysql::clause::Clause;
+use lockstep_sql::postgres::{ColumnChange, TableAction};
 use lockstep_sql::token::{Reader, tokens};
-use lockstep_sql::{mysql, postgres, sqlite};
+use lockstep_sql::{mysql, postgres, sqlite, unquoted};
 use std::sync::Arc;
 
 /// A statement of a file.
@@ -117,12 +120,56 @@ impl Statement {
         if let Kind::Sqlite(parsed) = &self.kind { Some(parsed) } else { None }
     }
 
-    /// The column, and the expressions to and fro, of an `as` directive.
-    pub(crate) fn conversion(&self) -> Option<(&str, &str, &str)> {
-        self.directives.iter().find_map(|directive| match directive {
+    /// Of each `as` directive: the column, and the expressions to and fro.
+    pub(crate) fn conversions(&self) -> impl Iterator<Item = (&str, &str, &str)> {
+        self.directives.iter().filter_map(|directive| match directive {
             Directive::As { column, using, back } => Some((&**column, &**using, &**back)),
             _ => None,
         })
+    }
+
+    /// The `as` directive of a column whose type it changes. A directive belongs to the column that it is named after, or else to the
+    /// one that its conversion reads. If that is not clear, the directives follow the order of the clauses.
+    pub(crate) fn conversion_of(&self, column: &str) -> Option<(&str, &str, &str)> {
+        let (mut columns, mut directives) = (self.retyped_columns(), Vec::from_iter(self.conversions()));
+        while !columns.is_empty() && !directives.is_empty() {
+            let pair = |fits: &dyn Fn((&str, &str, &str), &[&str; 2]) -> bool| {
+                directives.iter().enumerate().find_map(|(at, directive)| {
+                    let fitting =
+                        Vec::from_iter((0..columns.len()).filter(|own| fits(*directive, &columns[*own])));
+                    (fitting.len() == 1).then(|| (at, fitting[0]))
+                })
+            };
+            let (directive, own) = pair(&|(name, ..), [_, new]| unquoted(name).eq_ignore_ascii_case(new))
+                .or_else(|| pair(&|(_, using, _), [old, _]| has_word(using, old)))
+                .unwrap_or_default();
+            let (directive, [old, _]) = (directives.remove(directive), columns.remove(own));
+            if old == column || (self.parsed().is_none() && old.eq_ignore_ascii_case(column)) {
+                return Some(directive);
+            }
+        }
+        None
+    }
+
+    /// The old and the new name of each column that it may give another type.
+    fn retyped_columns(&self) -> Vec<[&str; 2]> {
+        match (self.parsed(), self.mysql()) {
+            (Some(postgres::Statement::AlterTable(alter)), _) => {
+                Vec::from_iter(alter.actions.iter().filter_map(|action| match action {
+                    TableAction::AlterColumn { column, change: ColumnChange::SetType { .. } } => {
+                        Some([&**column; 2])
+                    }
+                    _ => None,
+                }))
+            }
+            (_, Some(mysql::Statement::AlterTable(alter))) => {
+                Vec::from_iter(alter.clauses.iter().filter_map(|clause| match clause {
+                    Clause::Change { from, new, .. } => Some([&**from, &*new.name]),
+                    _ => None,
+                }))
+            }
+            _ => Vec::new(),
+        }
     }
 
     /// What undoes it, by directive; empty when there is none.

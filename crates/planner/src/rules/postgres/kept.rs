@@ -187,7 +187,7 @@ fn needs_it_gone(
                 if is_used(column) =>
             {
                 let existing = known.columns.iter().find(|existing| existing.name == *column)?;
-                statement.conversion().is_some()
+                statement.conversion_of(column).is_some()
                     || !alter_type::only_widens(catalog, existing, data_type, using.as_ref())
             }
             TableAction::DropColumn { column, .. }

@@ -60,7 +60,7 @@ pub(crate) fn refuse_forgotten(change: &Redefinition<'_>) -> Result<(), Refused>
 }
 
 fn without_keys(rule: &mut RuleContext<'_>, found: &TableInfo, there: &Column, new: &NewColumn) -> Planned {
-    if let Some(conversion) = rule.statement.conversion() {
+    if let Some(conversion) = rule.statement.conversion_of(&there.name) {
         return rename_column::converted(rule, found, there, new, conversion.into());
     }
     let (change, engine) = (Redefinition::of(rule, found, there, new), rule.target.engine);

@@ -312,7 +312,7 @@ impl<'a> Both<'a> {
             hazard!(InsertOfBothNames { old: there.name, new: new.name }),
         ];
         let has_other_type =
-            made.data_type != there.data_type && self.change.rule.statement.conversion().is_none();
+            made.data_type != there.data_type && self.change.rule.statement.conversion_of(&there.name).is_none();
         all.extend(has_other_type.then(|| hazard!(WiderAfterDrop { column: shown, data_type: there.data_type })));
         all.extend(shadow::implicit_defaults(found));
         all.extend(

@@ -52,7 +52,7 @@ pub(super) fn plan(
     found: &TableInfo,
     with: impl Fn(&mut RuleContext<'_>, Copying) -> Planned,
 ) -> Planned {
-    if rule.statement.conversion().is_some() {
+    if rule.statement.conversions().next().is_some() {
         return with(rule, Copying::None);
     } else if rule.statement.says(&Directive::Copy) {
         return with(rule, Copying::All);

@@ -180,7 +180,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Result<(
         return Ok((while_empty(rule, change), false));
     }
     let can_wait = rule.statement.is_of_upgrade() || in_zone.is_some();
-    let only_moves_zone = can_wait && moves_zone(&existing.data_type, to) && rule.statement.conversion().is_none();
+    let only_moves_zone =
+        can_wait && moves_zone(&existing.data_type, to) && rule.statement.conversion_of(&existing.name).is_none();
     planned.map(|drafts| (if only_moves_zone { after_deployment(drafts) } else { drafts }, true))
 }
 
@@ -191,7 +192,7 @@ fn refuse_unconverted(
     Retyping { found, existing, to, .. }: Retyping<'_>,
 ) -> Result<(), Refused> {
     let from = &existing.data_type;
-    let shares_name = match rule.statement.conversion() {
+    let shares_name = match rule.statement.conversion_of(&existing.name) {
         None => true,
         Some((name, using, _)) => {
             let only_casts = crate::rules::postgres::syntax::expression(using)
@@ -299,7 +300,7 @@ fn widened(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
 /// The name that the new column keeps, and how values are converted.
 fn ways(rule: &RuleContext<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused> {
     let Retyping { found, existing, to, using, .. } = change;
-    if let Some((column, directed, _)) = rule.statement.conversion()
+    if let Some((column, directed, _)) = rule.statement.conversion_of(&existing.name)
         && let Some(written) =
             using.filter(|using| !is_cast(&existing.name, using) && !is_same_expression(using, directed))
     {
@@ -310,7 +311,7 @@ fn ways(rule: &RuleContext<'_>, change: Retyping<'_>) -> Result<(String, Ways), 
             directed
         }));
     }
-    if let Some((column, using, back)) = rule.statement.conversion() {
+    if let Some((column, using, back)) = rule.statement.conversion_of(&existing.name) {
         if syntax::expression(using).is_some_and(|using| is_cast(&existing.name, &using)) {
             // A text that is no value of the new type gives an error, which the trigger catches. Other casts round or cut silently.
             if !conversion::is_text(&existing.data_type) || conversion::is_text(to) || conversion::is_of_time(to) {
