@@ -91,6 +91,7 @@ impl Copies {
                 columns: deletion.columns.iter().collect(),
                 is_whole_table: false,
                 misses_inserts: true,
+                loses_other_table: false,
                 has_own_deletes: true,
             };
             let steps = &mut drafted[deletion.at].1.steps;

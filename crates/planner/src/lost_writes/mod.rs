@@ -59,6 +59,8 @@ struct Source {
     renamed: BTreeMap<String, String>,
     /// As [`CopiedRows::misses_inserts`].
     misses_inserts: bool,
+    /// As [`CopiedRows::loses_other_table`].
+    loses_other_table: bool,
     loss: Option<Loss>,
 }
 
@@ -75,6 +77,7 @@ impl Source {
             update: None,
             renamed: BTreeMap::new(),
             misses_inserts: true,
+            loses_other_table: false,
             loss: None,
         }
     }
@@ -90,6 +93,20 @@ impl Source {
                 && last.any(|last| last.name == column.name && last.default == column.default)
         };
         self.table.columns.iter().filter(is_filled).collect()
+    }
+
+    /// Its loss, which begins with the statement at this position unless an earlier one has begun it.
+    fn lose(&mut self, drop: usize, drafts: &Drafts) -> &mut Loss {
+        let loss = self.loss.get_or_insert_with(|| Loss {
+            drop,
+            name: self.names[1].clone(),
+            renamed: self.renamed.clone(),
+            columns: BTreeSet::new(),
+            is_whole_table: false,
+            needs_approval: false,
+        });
+        loss.needs_approval |= drafts.steps.iter().any(|draft| draft.step.needs_approval && !draft.is_of_own);
+        loss
     }
 
     /// Notes the new names of its columns, where one rule has taken several renames together.
@@ -335,16 +352,24 @@ impl Copies {
 
             let what = if column.is_empty() { table.clone() } else { format!("{table}.{column}") };
             drafts.warn(hazard!(WritesAfterCopyLost { what, line: source.line }));
-            let loss = source.loss.get_or_insert(Loss {
-                drop: at,
-                name: table,
-                renamed: source.renamed.clone(),
-                columns: BTreeSet::new(),
-                is_whole_table,
-                needs_approval: false,
-            });
-            loss.needs_approval |= drafts.steps.iter().any(|draft| draft.step.needs_approval && !draft.is_of_own);
+            let loss = source.lose(at, drafts);
+            loss.is_whole_table |= is_whole_table && loss.drop == at;
             loss.columns.extend(gone);
+        }
+        self.guard_unfilled_rows(at, drafts);
+    }
+
+    /// An UPDATE that reads another table has missed the later rows of its own. Once its source is lost, nobody can fill them.
+    fn guard_unfilled_rows(&mut self, at: usize, drafts: &Drafts) {
+        let is_lost = |source: &&Source| {
+            source.assigned.is_empty() && source.loss.as_ref().is_some_and(|loss| loss.drop == at)
+        };
+        let copies = BTreeSet::from_iter(self.sources.iter().filter(is_lost).map(|source| source.copy));
+        for source in self.sources.iter_mut().filter(|source| copies.contains(&source.copy)) {
+            if source.misses_inserts && !source.assigned.is_empty() {
+                source.loses_other_table = true;
+                source.lose(at, drafts);
+            }
         }
     }
 
@@ -377,7 +402,11 @@ impl Copies {
                     .collect(),
                 is_whole_table: loss.is_whole_table,
                 misses_inserts: source.misses_inserts,
+                loses_other_table: source.loses_other_table,
             };
+            if rows.columns.is_empty() && rows.is_unfilled().is_none() && source.loses_other_table {
+                continue;
+            }
             let steps = &mut drafted[loss.drop].1.steps;
             let takes_away = |draft: &Draft| {
                 draft.role == Some(Role::Hiding)

@@ -39,6 +39,8 @@ pub(crate) struct CopiedRows<'a> {
     pub(crate) is_whole_table: bool,
     /// False when another step copies the rows that are inserted later.
     pub(crate) misses_inserts: bool,
+    /// True when the copy has read another table, which loses those values. Later rows in which `filled` is NULL then count.
+    pub(crate) loses_other_table: bool,
     /// True when the files themselves delete rows of the table after they were noted.
     pub(crate) has_own_deletes: bool,
 }
@@ -238,6 +240,14 @@ impl CopiedRows<'_> {
         (!unset.is_empty()).then(|| format!("{name} <> {value} OR ({name} = {value} AND {})", unset.join(" AND ")))
     }
 
+    /// A condition for a row that lacks the values of another table. `None`: there are no such values, or a default hides the lack.
+    pub(crate) fn is_unfilled(&self) -> Option<String> {
+        let shows_lack =
+            !self.filled.is_empty() && self.filled.iter().all(|new| new.nullable && new.default.is_none());
+        let nulls = joined(&self.filled, " AND ", |new| format!("{} IS NULL", self.column_sql(&new.name)));
+        (self.loses_other_table && shows_lack && !self.key().is_empty()).then(|| format!("({nulls})"))
+    }
+
     /// A condition for the rows that count: those that were noted, and those that the new release cannot have inserted, since it leaves
     /// the columns at their defaults. A computed default cannot be told from a client's value. `None`: only the former.
     fn is_given(&self) -> Option<String> {
@@ -259,7 +269,7 @@ impl CopiedRows<'_> {
                 None => self.differs_from_placeholder(column).unwrap_or_else(|| format!("{name} IS NOT NULL")),
             }
         };
-        let mut conditions = Vec::from_iter(self.columns.iter().map(is_given));
+        let mut conditions = Vec::from_iter(self.columns.iter().map(is_given).chain(self.is_unfilled()));
         if has_key && (!self.misses_inserts || conditions.is_empty()) {
             return None;
         }

@@ -142,7 +142,7 @@ messages! {
     OmittingFails { column }: "from here on, a write that gives {column} no value fails";
     NewKeyBlocksDeletes { name, table, parent }: "the running release does not know {name} of {table}: its DELETE from {parent} fails for a row that this key refers to";
     NullUntilRefilled { column }: "rows that older releases insert have NULL in {column} until those releases have left; then the UPDATE runs again \
-         where it is NULL, even if the new release wrote that NULL, and misses rows that they updated";
+         where it is NULL, and misses rows that they updated";
     OldRowsKeepDefault { column }: "rows that older releases write after this UPDATE do not get its value in {column}";
     OnConflictFails { name }: "ON CONFLICT that relies on {name} fails from here on";
     OtherRowsVisible: "under row-level security, clients may now see other rows";

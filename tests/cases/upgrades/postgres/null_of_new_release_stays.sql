@@ -1,12 +1,12 @@
--- A NULL in a column that stays nullable is a value of the new release: neither a trigger nor the finish fills it.
-CREATE TABLE users (id int PRIMARY KEY, created int NOT NULL);
-INSERT INTO users VALUES (1, 10), (2, 20);
+-- The new release takes a card out of the archive, and the finish leaves it there.
+CREATE TABLE cards (id int PRIMARY KEY, done boolean NOT NULL DEFAULT false, changed date NOT NULL);
+INSERT INTO cards VALUES (1, true, '2020-01-01'), (2, false, '2020-01-02');
 -- file
-ALTER TABLE users ADD verified_at int;
-UPDATE users SET verified_at = created;
+ALTER TABLE cards ADD archived date;
+UPDATE cards SET archived = changed WHERE done;
+ALTER TABLE cards DROP done;
 -- both releases
-INSERT INTO users (id, created, verified_at) VALUES (3, 30, NULL);
-UPDATE users SET verified_at = NULL WHERE id = 2;
-UPDATE users SET created = created + 1;
+UPDATE cards SET archived = NULL WHERE id = 1;
+UPDATE cards SET done = true WHERE id = 2;
 -- nowhere
-SELECT id FROM users WHERE coalesce(verified_at, 0) <> CASE id WHEN 1 THEN 10 ELSE 0 END;
+SELECT 1 FROM cards WHERE (archived IS NULL) <> (id = 1);

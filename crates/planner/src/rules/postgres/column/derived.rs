@@ -2,8 +2,8 @@
 //! rows without them.
 //!
 //! The UPDATE happens once. Nothing here can see which release writes, so it is repeated in two cases only: for a NULL in a column that
-//! becomes NOT NULL, and for a source that the change drops, which only the old release knows. A trigger does that where it can;
-//! otherwise the NULLs are filled once the old release has left.
+//! becomes NOT NULL, and for a source that the change drops, which only the old release knows. A trigger does that where it can.
+//! Otherwise, a column that becomes NOT NULL is filled once the old release has left. In any other column, the new release may mean a NULL.
 
 use crate::draft::{Draft, Drafts, Finish, switch};
 use crate::name::{joined, quote};
@@ -64,11 +64,7 @@ pub(crate) fn keep_filled(
         _ => None,
     };
     let starts_as_null = columns.iter().all(|column| column.nullable && column.default.is_none());
-    let is_filled_again = starts_as_null
-        && match &trigger {
-            Some(trigger) => trigger.misses_inserts(),
-            None => names.iter().any(|name| later.forbids_null(name)) || later.drops_source_of(rule.statement),
-        };
+    let is_filled_again = starts_as_null && trigger.is_none() && names.iter().any(|name| later.forbids_null(name));
     let has_default = |column: &&Column| column.default.is_some() || later.default_of(&column.name).is_some();
 
     match &trigger {

@@ -22,11 +22,6 @@ pub(super) struct FillTrigger<'a> {
 }
 
 impl FillTrigger<'_> {
-    /// True when a row of the old release can look like one of the new release: it leaves each source at its default.
-    pub(super) fn misses_inserts(&self) -> bool {
-        !self.fills_null && self.dropped_sources.iter().all(|source| source.default.is_some())
-    }
-
     /// True when every row gets the same value, whatever is written to it later.
     pub(super) fn is_constant(&self) -> bool {
         self.condition.is_none_or(|condition| tests_for_null(condition, &self.column.name))
