@@ -198,6 +198,49 @@ mod tests {
     }
 
     #[test]
+    fn a_unique_key_that_no_write_can_violate_asks_nothing() {
+        let asks = |engine, sql: &str| {
+            let schema = ("schema.sql", "CREATE TABLE t (id int PRIMARY KEY, a int, b int, c int, UNIQUE (a))");
+            let context = PlanContext::offline(Some(engine), None, Some(schema)).unwrap();
+            let plan = context.plan(&[sample::file("0001_a.sql", sql)], Grouping::Upgrade).unwrap().remove(0);
+            Upgrade::of(plan).undecided(&[]).contains(&"duplicates_fail")
+        };
+        for engine in [Engine::Postgres, Engine::Mysql, Engine::Sqlite] {
+            assert!(!asks(engine, "CREATE UNIQUE INDEX k ON t (b, a)"), "{engine}");
+            assert!(asks(engine, "CREATE UNIQUE INDEX k ON t (b, c)"), "{engine}");
+        }
+        for (sql, expected) in [
+            ("ALTER TABLE t ADD UNIQUE (id, b)", false),
+            (
+                "ALTER TABLE t ADD u uuid NOT NULL DEFAULT gen_random_uuid(); ALTER TABLE t ADD UNIQUE (u, b)",
+                false,
+            ),
+            ("ALTER TABLE t ADD u text DEFAULT gen_random_uuid()::text; CREATE UNIQUE INDEX k ON t (u)", false),
+            (
+                "ALTER TABLE t ADD u text DEFAULT left(gen_random_uuid()::text, 2); CREATE UNIQUE INDEX k ON t (u)",
+                true,
+            ),
+            (
+                "ALTER TABLE t ADD u text DEFAULT gen_random_uuid(); UPDATE t SET u = b; ALTER TABLE t ADD UNIQUE (u)",
+                true,
+            ),
+        ] {
+            assert_eq!(asks(Engine::Postgres, sql), expected, "{sql}");
+        }
+    }
+
+    #[test]
+    fn a_foreign_key_that_is_absent_until_the_finish_is_a_decision() {
+        let schema = "CREATE TABLE p (id int PRIMARY KEY);
+            CREATE TABLE c (id int PRIMARY KEY, a int, CONSTRAINT k FOREIGN KEY (a) REFERENCES p (id))";
+        let sql = "ALTER TABLE c DROP FOREIGN KEY k;\nALTER TABLE p MODIFY id bigint NOT NULL;
+            ALTER TABLE c MODIFY a bigint;\nALTER TABLE c ADD CONSTRAINT k FOREIGN KEY (a) REFERENCES p (id)";
+        let context = PlanContext::offline(Some(Engine::Mysql), None, Some(("schema.sql", schema))).unwrap();
+        let plan = context.plan(&[sample::file("0001_a.sql", sql)], Grouping::Upgrade).unwrap().remove(0);
+        assert!(Upgrade::of(plan).undecided(&[]).contains(&"key_gap"));
+    }
+
+    #[test]
     fn an_irreversible_step_is_one_question_which_its_statement_can_answer() {
         const UPDATE: &str = "UPDATE users SET name = lower(name)";
         assert_eq!(upgrade(UPDATE).undecided(&[]), ["update_of_column_in_use", "irreversible"]);
@@ -205,6 +248,21 @@ mod tests {
         assert_eq!((allowed.decisions.len(), allowed.accepted.len()), (0, 2));
         let other = upgrade(&format!("-- lockstep: allow irreversible\nCREATE INDEX a ON teams (id);\n{UPDATE}"));
         assert!(other.undecided(&[]).contains(&"irreversible"));
+    }
+
+    #[test]
+    fn an_approval_is_not_asked_beside_its_reason() {
+        let asked = |engine, sql: &str| {
+            let schema = ("schema.sql", "CREATE TABLE t (id int PRIMARY KEY, a varchar(9))");
+            let context = PlanContext::offline(Some(engine), None, Some(schema)).unwrap();
+            let plan = context.plan(&[sample::file("0001_a.sql", sql)], Grouping::Upgrade).unwrap().remove(0);
+            let upgrade = Upgrade::of(plan);
+            ["copy_is_irreversible", "values_lost", "approval"].map(|code| upgrade.undecided(&[]).contains(&code))
+        };
+        let convert = "-- lockstep: copy\nALTER TABLE t CONVERT TO CHARACTER SET latin1";
+        assert_eq!(asked(Engine::Mysql, convert), [true, false, false]);
+        let reuse = "ALTER TABLE t DROP a;\nALTER TABLE t ADD a date";
+        assert_eq!(asked(Engine::Postgres, reuse), [false, true, false]);
     }
 
     #[test]

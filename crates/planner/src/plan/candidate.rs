@@ -2,13 +2,16 @@
 
 use super::fleet::Place;
 use super::graph::Graph;
-use super::{Explained, Gap, Note, Target, explain, new_keys, shared_code, shared_columns};
+use super::{
+    Explained, Gap, Note, Target, approvals, explain, new_keys, replica_identity, shared_code, shared_columns,
+};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Role};
 use crate::footprint;
 use crate::rules;
 use crate::script::{Line, Statement};
 use crate::wording::message;
+use lockstep_core::Engine;
 use lockstep_core::footprint::Footprint;
 use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
 
@@ -34,6 +37,9 @@ impl Candidate {
         before: &Catalog,
     ) -> Self {
         rules::set_up_undo_log(&mut steps);
+        if target.engine == Engine::Postgres {
+            replica_identity::check_first(&mut steps, &drafted, before);
+        }
         let footprint = footprint::of(
             target.engine,
             &drafted,
@@ -45,6 +51,7 @@ impl Candidate {
         shared_columns::warn(target.engine, &mut drafted, before, &after);
         shared_code::warn(target.engine, &mut drafted, before, &after);
         new_keys::warn(target.engine, &mut drafted, before, &after);
+        approvals::find_reasons(target.engine, &mut steps, &drafted);
         let lines = |draft: &Draft| {
             let mut statements = Vec::from_iter(draft.statements.iter().map(|at| drafted[*at].0));
             statements.sort_by(|one, other| {

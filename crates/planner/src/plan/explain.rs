@@ -2,7 +2,7 @@
 
 use super::replace_index::is_built_first;
 use super::{Explained, Message, MessageKind, arrange};
-use crate::draft::{Draft, Drafted, Drafts};
+use crate::draft::{Draft, Drafted, Drafts, Effect, add_missing};
 use crate::script::Statement;
 use crate::wording::{Hazard, Notice, hazard, notice};
 use lockstep_core::step::Phase;
@@ -29,6 +29,12 @@ pub(super) fn explain(written: &[Statement], drafted: Drafted<'_>, steps: &[Draf
         let foreign_key = drafts.steps.iter().filter(|draft| draft.key_rules.is_some()).find_map(Draft::made);
         if let Some(key) = foreign_key.filter(|_| statement.is_of_upgrade() && is_late(at)) {
             drafts.warn(hazard!(KeyComesLate { name: key.name }));
+        }
+        let is_named = drafts.hazards.iter().any(|hazard| matches!(hazard, Hazard::AbsentMeanwhile { .. }));
+        if statement.is_of_upgrade() && !is_named {
+            let own = (0..steps.len()).filter(|position| steps[*position].statements.contains(&at));
+            let absent = own.filter_map(|position| returning_key(&steps[position], &steps[position + 1..]));
+            add_missing(&mut drafts.hazards, absent.map(|name| hazard!(KeyGap { name })));
         }
         if drafts.steps.iter().any(drops_unique_index_late) {
             drafts.warn(Hazard::UniqueUntilDropped);
@@ -86,6 +92,16 @@ impl Explained {
 
 fn drops(statement: &Statement, name: &str) -> bool {
     matches!(statement.sqlite(), Some(sqlite::Statement::Drop(object)) if object.name.eq_ignore_ascii_case(name))
+}
+
+/// The name of the foreign key that a step drops, if one of the `later` steps adds the same key again.
+fn returning_key<'a>(draft: &'a Draft, later: &[Draft]) -> Option<&'a String> {
+    let (Some(Effect::Drops(key)), Some(old)) = (&draft.effect, &draft.key_rules) else { return None };
+    let adds_it = |add: &Draft| {
+        add.made().is_some_and(|made| made.table == key.table)
+            && add.key_rules.as_ref().is_some_and(|new| new.rest == old.rest)
+    };
+    later.iter().any(adds_it).then_some(&key.name)
 }
 
 fn drops_unique_index_late(draft: &Draft) -> bool {

@@ -2,6 +2,7 @@
 
 mod access;
 mod announced;
+mod approvals;
 mod arrange;
 mod bystanders;
 mod candidate;
@@ -22,6 +23,7 @@ mod own_objects;
 mod recreate_table;
 mod replace_index;
 mod replace_object;
+mod replica_identity;
 mod schedule;
 mod shared_code;
 mod shared_columns;

@@ -3,7 +3,7 @@
 
 use crate::catalog::Catalog;
 use crate::draft::{Drafted, Drafts, EVERYTHING, NewKey, Role};
-use crate::name::{has_word, is_same};
+use crate::name::{has_word, is_listed, is_same};
 use crate::rules::outline::{KeyOutline, Outline, TableWrite, is_table};
 use crate::script::Statement;
 use crate::wording::{Hazard, hazard};
@@ -11,6 +11,7 @@ use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Constraint};
 use lockstep_core::step::Action;
 use lockstep_sql::Write;
+use lockstep_sql::token::{Reader, Token, tokens};
 
 /// Adds a note to each statement of an upgrade that creates a table with such a foreign key.
 pub(super) fn warn(engine: Engine, drafted: &mut Drafted<'_>, before: &Catalog, after: &Catalog) {
@@ -23,21 +24,26 @@ pub(super) fn warn(engine: Engine, drafted: &mut Drafted<'_>, before: &Catalog, 
     }
 }
 
-/// Takes the hazard from each key whose columns are NULL in all rows that the running release writes. `after` still knows which
-/// columns are new.
+/// Takes the hazard from each key whose columns are NULL in all rows that the running release writes, and from each unique key that has
+/// a random UUID in them. `after` still knows which columns are new.
 pub(super) fn excuse(engine: Engine, drafted: &mut Drafted<'_>, after: &Catalog) {
     for at in 0..drafted.len() {
         for NewKey { hazard, table, columns, checks } in std::mem::take(&mut drafted[at].1.new_keys) {
             let Some(known) = after.schema.tables.get(&table) else { continue };
-            let stays_null = |name: &String| {
+            let new_column = |name: &String| {
                 let is_new =
                     [name, &name.to_lowercase()].iter().any(|name| after.is_column_created_here(&table, name));
-                is_new
-                    && known
-                        .columns
-                        .iter()
-                        .any(|column| is_same(engine, &column.name, name) && is_optional(column))
+                known.columns.iter().find(|column| is_new && is_same(engine, &column.name, name))
             };
+            let is_random = |column| gets_random_uuids(engine, drafted, &table, column);
+            if matches!(hazard, Hazard::DuplicatesFail { .. })
+                && columns.iter().filter_map(new_column).any(is_random)
+            {
+                replace(&mut drafted[at].1.hazards, &hazard, None);
+                continue;
+            }
+
+            let stays_null = |name: &String| new_column(name).is_some_and(is_optional);
             let is_filled = || {
                 drafted.iter().any(|(statement, drafts)| may_write(engine, statement, drafts, &table, &columns))
             };
@@ -54,13 +60,61 @@ pub(super) fn excuse(engine: Engine, drafted: &mut Drafted<'_>, after: &Catalog)
             let notes = notes
                 .filter_map(|key| blocked_deletes(engine, &table, key, |parent| !after.is_created_here(parent)));
             let notes = notes.filter(|_| matches!(hazard, Hazard::ViolationsFail { .. }));
-            let hazards = &mut drafted[at].1.hazards;
-            // Keys without names have equal hazards.
-            if let Some(position) = hazards.iter().position(|other| *other == hazard) {
-                hazards.splice(position..=position, notes);
-            }
+            replace(&mut drafted[at].1.hazards, &hazard, notes);
         }
     }
+}
+
+/// Replaces only one: keys without names have equal hazards.
+fn replace(hazards: &mut Vec<Hazard>, hazard: &Hazard, notes: impl IntoIterator<Item = Hazard>) {
+    if let Some(position) = hazards.iter().position(|other| other == hazard) {
+        hazards.splice(position..=position, notes);
+    }
+}
+
+/// True when the default or a backfill directive gives a new column random UUIDs, and no UPDATE gives it anything else.
+fn gets_random_uuids(engine: Engine, drafted: &Drafted<'_>, table: &str, column: &Column) -> bool {
+    let mut values = Vec::from_iter(column.default.clone());
+    let mut updates = Vec::new();
+    for (statement, _) in
+        drafted.iter().filter(|(_, drafts)| drafts.touches.iter().any(|touched| touched == table))
+    {
+        values.extend(statement.backfill_of(&column.name).map(str::to_owned));
+        let sets_it = |one: &TableWrite| match &one.write {
+            Write::Update { columns } => columns.iter().any(|name| name.eq_ignore_ascii_case(&column.name)),
+            _ => false,
+        };
+        if Outline::of(engine, statement).writes.iter().any(sets_it) {
+            updates.push(assigned_value(engine, &statement.sql, &column.name).unwrap_or_default());
+        }
+    }
+    !values.is_empty() && values.iter().chain(&updates).all(|value| is_random_uuid(engine, value))
+}
+
+fn assigned_value(engine: Engine, update: &str, column: &str) -> Option<String> {
+    let tokens = tokens(engine, update);
+    let mut reader = Reader::new(&tokens);
+    reader.skip_past("set");
+    reader.take_until(&["from", "where"]).items().into_iter().find_map(|mut assignment| {
+        assignment.take_if(|name| name.names(column))?;
+        assignment.symbol("=").then(|| assignment.text())
+    })
+}
+
+/// True for a call that makes a UUID, with any schema, parentheses and casts that keep all of it.
+fn is_random_uuid(engine: Engine, expression: &str) -> bool {
+    const FUNCTIONS: &str =
+        "gen_random_uuid uuid_generate_v1 uuid_generate_v1mc uuid_generate_v4 uuidv4 uuidv7 uuid uuid_v4 uuid_v7";
+    const WRAPPERS: &str = "pg_catalog public extensions text varchar character varying uuid_to_bin";
+    let tokens = tokens(engine, expression);
+    let is_call = |pair: &[Token]| is_listed(FUNCTIONS, &pair[0].value.to_lowercase()) && pair[1].is_symbol("(");
+    let is_known = |token: &Token| {
+        let word = token.value.to_lowercase();
+        ["(", ")", ".", "::"].iter().any(|symbol| token.is_symbol(symbol))
+            || is_listed(FUNCTIONS, &word)
+            || is_listed(WRAPPERS, &word)
+    };
+    tokens.windows(2).any(is_call) && tokens.iter().all(is_known)
 }
 
 fn is_optional(column: &Column) -> bool {

@@ -53,6 +53,8 @@ messages! {
     KeyActionsStop { name }: "the ON DELETE and ON UPDATE actions of {name} go with it, although the running release may rely on them";
     KeyComesLate { name }: "{name} is enforced only from the finish: until then both releases can leave orphans, and the finish \
          waits until you fix those rows";
+    KeyGap { name }: "{name} is not enforced from its drop until it is added again: meanwhile both releases can leave orphans, no \
+         ON DELETE action runs, and the step that adds it waits until you fix those rows";
     LocksAllRows { because }: "it runs in one transaction, which holds the locks of all its rows: {because}";
     LongTransaction: "the INSERT runs in one transaction, however long its query takes";
     ManyRows { rows }: "{rows} rows in one statement";
@@ -201,6 +203,8 @@ messages! {
          REPLACE overwrite the existing row";
     ViolationsBlockRollback { name }: "rows that violate {name} block a rollback";
     ViolationsFail { name }: "from here on, a write fails if it violates {name}";
+    WiderKeyRaces { key }: "{key} is implied by an existing key; of two concurrent `INSERT ... ON CONFLICT` with the same new \
+         values, one can fail with a duplicate key (23505)";
     WidensLater { column, from, to }: "the new release starts before the swap, and must work with {column} as {from} and as {to}";
 
     ZoneChangesLater { column, from, to }: "the new release starts before the swap, and must work with {column} as {from} and as \

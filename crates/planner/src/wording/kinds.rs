@@ -69,6 +69,7 @@ impl Hazard {
             | Self::KeyActionStarts { .. }
             | Self::KeyActionsStop { .. }
             | Self::KeyComesLate { .. }
+            | Self::KeyGap { .. }
             | Self::KeyNotDeferred { .. }
             | Self::KeysMerge { .. }
             | Self::MisfitBecomesNull { .. }
@@ -211,7 +212,8 @@ impl Hazard {
             | Self::RowVersions { .. }
             | Self::SequenceKeepsType { .. }
             | Self::SmallTable { .. }
-            | Self::TakenTogether { .. } => HazardKind::Note,
+            | Self::TakenTogether { .. }
+            | Self::WiderKeyRaces { .. } => HazardKind::Note,
         }
     }
 
@@ -270,6 +272,7 @@ impl Hazard {
             Self::KeyComesLate { name } => {
                 of("both releases can leave orphans, which block the finish, for", name)
             }
+            Self::KeyGap { name } => of("until it is added again, both releases can leave orphans for", name),
             Self::NullUntilRefilled { column } => {
                 of("the old release inserts NULL, and the finish fills every NULL, in", column)
             }

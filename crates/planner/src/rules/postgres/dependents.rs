@@ -363,17 +363,33 @@ pub(crate) fn is_own_publication(link: &str) -> String {
 
 /// Fails on a node where a publication needs the table's primary key: without it, UPDATE and DELETE would fail.
 pub(crate) fn key_is_unpublished(found: &TableInfo) -> Assertion {
-    let table = format!("{}::pg_catalog.regclass", literal(&found.sql()));
-    let query = format!(
-        "SELECT pg_catalog.format('publication %I needs the primary key of %s for UPDATE and DELETE', pubname, one.oid::pg_catalog.regclass) \
-         AS problem, pg_catalog.format('ALTER TABLE %s REPLICA IDENTITY FULL', one.oid::pg_catalog.regclass) AS remedy \
+    let query = unless_published(&found.sql(), ["the primary key", ""], "one.relreplident = 'd'");
+    catalog_assertion(format!("no publication needs the primary key of {found}"), query)
+}
+
+/// Fails on a node that publishes the table's updates or deletes, although nothing identifies its rows.
+pub(crate) fn has_replica_identity(table: &str) -> Assertion {
+    let lacks_it = "(one.relreplident = 'n' OR one.relreplident = 'd' AND NOT EXISTS \
+         (SELECT FROM pg_catalog.pg_index WHERE indrelid = one.oid AND indisprimary))";
+    let words = ["a replica identity", "cancel the change, and begin its first file with: "];
+    catalog_assertion(
+        format!("no publication needs a replica identity of {table}"),
+        unless_published(table, words, lacks_it),
+    )
+}
+
+/// The problems and remedies of a table and its partitions, each called `one`, that are published and meet a `condition`.
+fn unless_published(table: &str, [needed, advice]: [&str; 2], condition: &str) -> String {
+    let table = format!("{}::pg_catalog.regclass", literal(table));
+    format!(
+        "SELECT pg_catalog.format('publication %I needs {needed} of %s for UPDATE and DELETE', pubname, one.oid::pg_catalog.regclass) \
+         AS problem, pg_catalog.format('{advice}ALTER TABLE %s REPLICA IDENTITY FULL', one.oid::pg_catalog.regclass) AS remedy \
          FROM pg_catalog.pg_publication JOIN pg_catalog.pg_publication_tables USING (pubname) \
          JOIN pg_catalog.pg_namespace AS place ON place.nspname = schemaname \
          JOIN pg_catalog.pg_class AS one ON one.relnamespace = place.oid AND one.relname = tablename \
-         WHERE (pubupdate OR pubdelete) AND one.relreplident = 'd' \
+         WHERE (pubupdate OR pubdelete) AND {condition} \
          AND (one.oid = {table} OR one.oid IN (SELECT relid FROM pg_catalog.pg_partition_tree({table})))"
-    );
-    catalog_assertion(format!("no publication needs the primary key of {found}"), query)
+    )
 }
 
 /// Subscribers match columns by name, also those that a table has for a while only. The catalog does not tell of publications.

@@ -32,6 +32,7 @@ mod views_around;
 mod volatility;
 
 pub(crate) use column::types::printed as printed_type;
+pub(crate) use dependents::has_replica_identity;
 pub(crate) use dependents::is_own_publication;
 pub(crate) use procedural::is_self_contained;
 pub(crate) use table::row_security::move_behind_policies as before_row_security;

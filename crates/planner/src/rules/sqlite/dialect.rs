@@ -5,7 +5,7 @@ use crate::draft::{Draft, Drafts, Mode, Revert, Sql, Stall, assertion, step};
 use crate::name::{is_helper, quote};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule;
-use crate::rules::sqlite::table::definition::{has_key, plain_columns};
+use crate::rules::sqlite::table::definition::{implies_key, plain_columns};
 use crate::script::{self, Directive};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
@@ -53,10 +53,10 @@ impl TableInfo {
         format!("ALTER TABLE {} RENAME COLUMN {} TO {}", self.sql(), quote(from), quote(to))
     }
 
-    /// Adds the hazard of a new unique index, unless it repeats a key.
+    /// Adds the hazard of a new unique index, unless a key of the table implies it.
     pub(crate) fn with_unique_key(&self, drafts: Drafts, name: &str, key: &IndexKey) -> Drafts {
         let columns = plain_columns(key).unwrap_or_default();
-        if has_key(&self.table, &columns) {
+        if implies_key(&self.table, &columns) {
             return drafts;
         }
         let key = if is_helper(name) { format!("{self} ({})", columns.join(", ")) } else { name.to_owned() };

@@ -165,6 +165,16 @@ pub(super) fn is_needed(found: &TableInfo, becomes: &Table, clauses: &[Clause]) 
     !becomes.columns.iter().all(is_kept) || clauses.iter().any(is_fulltext)
 }
 
+/// True when a text column gets another character set.
+pub(super) fn changes_charset(found: &TableInfo, becomes: &Table) -> bool {
+    let charset = |table, column| schema::collation(table, column).map(column::charset_of);
+    let mut texts = found.table.columns.iter().filter(|there| types::is_text(&there.data_type));
+    texts.any(|there| {
+        schema::column(becomes, &there.name)
+            .is_some_and(|made| charset(becomes, made) != charset(&found.table, there))
+    })
+}
+
 /// What is computed from a timestamp and then stored or indexed depends on the time zone of the statement that writes the row.
 pub(super) fn refuse_computed_in_utc(come: &Copy<'_>) -> Result<(), Refused> {
     let Table { columns, indexes, .. } = come.becomes;

@@ -122,7 +122,9 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
         statements.extend(cascades::dropping(rule, found, &names.old));
     }
     last.push(swap.holds_all(parents.clone(), EXCLUSIVE));
-    let is_needed = definition::is_needed(found, &becomes, clauses);
+    // No hazard tells the new release of the old character set, so it waits for a swap that need not wait for the old release.
+    let is_needed = definition::is_needed(found, &becomes, clauses)
+        || (changed.is_empty() && definition::changes_charset(found, &becomes));
     last.extend(is_needed.then(|| shadow_column::in_effect(name)));
     last.extend(trigger::named(rule.target.engine, &found.table, name, &names.old));
     last.extend(named.into_iter().chain([gone]).chain(keys.named(rule, found)));

@@ -246,8 +246,9 @@ fn key(rule: &RuleContext<'_>, found: &TableInfo, new: &NewConstraint, outgoing:
     let ignores_null = !key_columns(new).is_empty() || new.columns.iter().all(is_required);
     // A deferrable key on the same columns makes upserts fail.
     let is_immediate = Checking::of(&new.definition).deferral.is_none();
-    if ignores_null && is_immediate && uniqueness::has_key(&found.table, &new.columns) {
-        return Ok(drafts);
+    if ignores_null && is_immediate && uniqueness::implies_key(&found.table, &new.columns) {
+        let is_wider = !uniqueness::has_key(&found.table, &new.columns);
+        return Ok(drafts.with_hazards(is_wider.then(|| hazard!(WiderKeyRaces { key: new.name }))));
     }
     Ok(drafts.with_new_rule(hazard!(DuplicatesFail { key: new.name }), found, key_columns(new)))
 }

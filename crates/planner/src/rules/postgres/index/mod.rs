@@ -118,7 +118,10 @@ fn drafts(
     let duplicates = duplicates_of(&found.name, &keys, condition, written.nulls_distinct);
     step.require(written.is_unique.then(|| assertion(format!("no two rows are equal by {index}"), duplicates)));
     let mut drafts = on(found, vec![step]);
-    if written.is_unique && !uniqueness::has_equal_key(&found.table, made) {
+    if uniqueness::of_index(made).is_some_and(|columns| uniqueness::implies_key(&found.table, &columns)) {
+        let is_wider = !uniqueness::has_equal_key(&found.table, made);
+        drafts = drafts.with_hazards(is_wider.then(|| hazard!(WiderKeyRaces { key: index })));
+    } else if written.is_unique {
         let columns = written.keys.iter().map(|key| match &key.expression.kind {
             ExpressionKind::Name(column) if written.nulls_distinct => Some(column.clone()),
             _ => None,

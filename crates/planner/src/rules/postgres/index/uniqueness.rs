@@ -6,11 +6,18 @@ use lockstep_core::schema::{Constraint, Index, Table};
 use lockstep_sql::postgres::{ExpressionKind, IndexKey};
 use std::collections::BTreeSet;
 
-/// True when the table has a key of exactly these columns. A wider key is no arbiter of its upserts, and can make them fail.
+/// True when the table has a key of exactly these columns.
 pub(crate) fn has_key(table: &Table, columns: &[String]) -> bool {
-    let of_constraints = table.constraints.values().filter_map(of_constraint);
-    let mut keys = of_constraints.chain(table.indexes.values().filter_map(of_index));
-    keys.any(|key| BTreeSet::from_iter(&key) == BTreeSet::from_iter(columns))
+    keys(table).any(|key| BTreeSet::from_iter(&key) == BTreeSet::from_iter(columns))
+}
+
+/// True when a key of the table makes these columns unique. A key on all of them is no arbiter of its upserts, so those can race.
+pub(crate) fn implies_key(table: &Table, columns: &[String]) -> bool {
+    keys(table).any(|key| key.iter().all(|column| columns.contains(column)))
+}
+
+fn keys(table: &Table) -> impl Iterator<Item = Vec<String>> {
+    table.constraints.values().filter_map(of_constraint).chain(table.indexes.values().filter_map(of_index))
 }
 
 /// True when the table has a key that does all that this index does.
@@ -25,7 +32,7 @@ fn of_constraint(constraint: &Constraint) -> Option<Vec<String>> {
 }
 
 /// `None` unless it is a unique index of all rows, which compares whole columns in the usual way.
-fn of_index(index: &Index) -> Option<Vec<String>> {
+pub(super) fn of_index(index: &Index) -> Option<Vec<String>> {
     let create = (index.unique && index.valid).then(|| typed_index(index))??;
     let column = |key: IndexKey| match (key.expression.kind, key.collation, key.operator_class) {
         (ExpressionKind::Name(column), None, None) => Some(column),

@@ -92,9 +92,18 @@ pub(crate) fn unique_columns(index: &Index) -> Option<Vec<String>> {
 
 /// True when a constraint or an index makes exactly these columns unique.
 pub(crate) fn has_key(table: &Table, columns: &[String]) -> bool {
+    keys_within(table, columns).any(|key| key.len() == columns.len())
+}
+
+/// True when a constraint or an index makes some of these columns unique, and so all of them.
+pub(crate) fn implies_key(table: &Table, columns: &[String]) -> bool {
+    keys_within(table, columns).next().is_some()
+}
+
+fn keys_within(table: &Table, columns: &[String]) -> impl Iterator<Item = Vec<String>> {
     let declared = keys(table, PrimaryKey).chain(keys(table, Unique)).cloned();
-    let mut all = declared.chain(table.indexes.values().filter_map(unique_columns));
-    all.any(|key| key.len() == columns.len() && key.iter().all(|column| includes(columns, column)))
+    let all = declared.chain(table.indexes.values().filter_map(unique_columns));
+    all.filter(|key| !key.is_empty() && key.iter().all(|column| includes(columns, column)))
 }
 
 /// Writes a CREATE TABLE.
