@@ -42,9 +42,10 @@ async fn finds(ground: &Ground, name: &str, case: Case, (release, effect, text):
     let found = compare(ground, name, &case).await;
     let mut fitting = found.differences.iter().filter(|one| (one.release, one.effect) == (release, effect));
     assert!(fitting.any(|one| one.to_string().contains(text)), "{name}: {found:#?}");
-    // Where the steps are the files, only the old release can notice anything.
+    // Where the steps are the files, only the old release can notice anything at the meeting point.
     let plain = compare(ground, &format!("{name}_plain"), &Case { steps: case.files, ..case }).await;
-    assert!(plain.differences.iter().all(|one| one.release == Release::Old), "{name}: {plain:#?}");
+    let mut at_meeting_point = plain.differences.iter().filter(|one| one.after_step.is_none());
+    assert!(at_meeting_point.all(|one| one.release == Release::Old), "{name}: {plain:#?}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -15,6 +15,7 @@ mod demo;
 mod deploy;
 mod docs;
 mod driver;
+mod each_step;
 mod first_format;
 mod first_release;
 mod fixtures;

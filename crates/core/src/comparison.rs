@@ -1,4 +1,4 @@
-//! What a rehearsal finds when it tries both releases at the meeting point of an upgrade.
+//! What a rehearsal finds when it tries the releases after each step of an upgrade.
 //!
 //! The plain files are the specification. The old release must get what it would get from the database before them, and the new release
 //! what it would get after them. These two databases are the *twins* of the copy on which the steps run.
@@ -45,10 +45,12 @@ pub enum Effect {
     ReadsDiffer,
     /// A write stores other values.
     WritesDiffer,
-    /// A write succeeds that both twins reject.
+    /// A write succeeds that both twins reject, or that a unique key of the new release does.
     Accepts,
     /// An object or a right is missing, or has a definition that neither twin has.
     Definition,
+    /// In the end, a row that the release wrote on the way is missing or has other values.
+    WriteLost,
 }
 
 /// One way in which the copy differs from a twin.
@@ -60,7 +62,7 @@ pub struct Difference {
     pub effect: Effect,
     /// The table, view or other object, as that release's schema names it.
     pub object: String,
-    /// The statement that shows it. For [`Effect::Definition`], the part of the object.
+    /// The statement that shows it. For [`Effect::Definition`], the part of the object; for [`Effect::WriteLost`], the table.
     pub statement: String,
     /// The twin's answer.
     pub expected: String,
@@ -68,6 +70,9 @@ pub struct Difference {
     pub found: String,
     /// True: only a rollback has it.
     pub is_of_rollback: bool,
+    /// The step after which it shows first, or after whose revert. `None`: the meeting point or the end has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after_step: Option<String>,
     /// The names of the columns, triggers, functions and views that the files redefine, and that the answer may depend on.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub redefined: Vec<String>,
@@ -81,7 +86,13 @@ impl fmt::Display for Difference {
             Release::New => "the new release",
             Release::Both => "both releases",
         };
-        let when = if self.is_of_rollback { " during a rollback" } else { "" };
-        write!(formatter, "for {who}{when}, `{statement}`: expected {expected}, found {found}")
+        let when = match (&self.after_step, self.is_of_rollback) {
+            (Some(step), false) => format!(" after step `{step}`"),
+            (Some(step), true) => format!(" after the revert of step `{step}`"),
+            (None, true) => " during a rollback".to_owned(),
+            (None, false) => String::new(),
+        };
+        let what = if self.effect == Effect::WriteLost { "its rows after the finish in " } else { "" };
+        write!(formatter, "for {who}{when}, {what}`{statement}`: expected {expected}, found {found}")
     }
 }

@@ -20,7 +20,6 @@ pub use remaining::{Broken, try_statements};
 pub use stage::Refusal;
 
 use copy::{Copy, Look};
-use lockstep_core::comparison::Comparison;
 use lockstep_core::rehearsal::{Change, Finding, Outcome, Problem};
 use lockstep_core::step::{Action, Assertion, Step};
 use lockstep_database::{Database, Error};
@@ -120,15 +119,8 @@ pub async fn rehearse(
         && !outcome.findings.iter().any(|finding| finding.problem.is_failure())
     {
         let upgrade = Upgrade::new(original.engine(), change, catalogs);
-        let not_tried =
-            |reason| Comparison { not_tried: vec![format!("both releases: {reason}")], ..Comparison::default() };
-        let compared =
-            timeout_at(deadline, releases::compare(&mut stage, original, &upgrade, meeting_point)).await;
-        let comparison =
-            outcome.comparison.insert(match compared.unwrap_or(Err(Impossible::Slow(options.duration_max))) {
-                Err(error @ Impossible::Interrupted(_)) => return Err(error),
-                compared => compared.unwrap_or_else(not_tried),
-            });
+        let compared = releases::compare(&mut stage, original, &upgrade, meeting_point, deadline).await?;
+        let comparison = outcome.comparison.insert(compared);
         comparison.not_tried.extend(left_out.iter().cloned());
     }
     Ok(outcome)

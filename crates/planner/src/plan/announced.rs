@@ -49,7 +49,22 @@ impl Plan {
         let is_of_rows = !matches!(difference.effect, Effect::Definition | Effect::ApplicationFails);
         (is_of_rows && bookkeeping::is_of_tool(&difference.object))
             || self.statements.iter().any(|statement| statement.announces(difference))
+            || (difference.effect == Effect::WriteLost && causes(difference).any(|cause| self.announces(&cause)))
     }
+}
+
+/// A write that is lost in the end may have been stored otherwise at once. The files also change the old release's rows, as the new
+/// release reads them.
+fn causes(lost: &Difference) -> impl Iterator<Item = Difference> {
+    let releases = if lost.release == Release::Old { &[Release::Old, Release::New][..] } else { &[Release::New] };
+    releases.iter().flat_map(move |&release| {
+        [Effect::WritesDiffer, Effect::ReadsDiffer].map(|effect| Difference { release, effect, ..lost.clone() })
+    })
+}
+
+/// True when the new release had the right answer at the meeting point, and a later step has taken that away.
+fn is_regression(difference: &Difference) -> bool {
+    difference.release == Release::New && difference.after_step.is_some()
 }
 
 impl Explained {
@@ -74,8 +89,12 @@ fn reach(is_named: bool, reach: Reach) -> Reach {
 fn of_directive(directive: &Directive, difference: &Difference) -> Reach {
     let is_of_values = matches!(difference.effect, Effect::ReadsDiffer | Effect::WritesDiffer);
     match directive {
-        // A statement that the application really sends proves the author wrong.
-        Directive::Compatible => reach(difference.effect != Effect::ApplicationFails, Reach::Own),
+        // A statement that the application really sends proves the author wrong. The directive does not speak of keys or lost writes.
+        Directive::Compatible => {
+            let is_excused =
+                !matches!(difference.effect, Effect::ApplicationFails | Effect::Accepts | Effect::WriteLost);
+            reach(is_excused && !is_regression(difference), Reach::Own)
+        }
         Directive::Backfill { .. } => reach(is_of_values, Reach::Own),
         Directive::Revert { .. } => reach(is_of_values && difference.is_of_rollback, Reach::Own),
         Directive::As { .. } => reach(is_of_values || difference.effect == Effect::Fails, Reach::Own),
@@ -84,18 +103,22 @@ fn of_directive(directive: &Directive, difference: &Difference) -> Reach {
 }
 
 fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
-    use Effect::{Accepts, ApplicationFails, Definition, Fails, ReadsDiffer, WritesDiffer};
+    use Effect::{Accepts, ApplicationFails, Definition, Fails, ReadsDiffer, WriteLost, WritesDiffer};
     use Hazard as H;
     use Reach::{Anywhere, Own};
 
     let of = |release: Release, effects: &[Effect]| {
         difference.release == release && effects.contains(&difference.effect)
     };
-    let (old, new) = (|effects| of(Release::Old, effects), |effects| of(Release::New, effects));
+    let old = |effects| of(Release::Old, effects);
+    // These hazards describe the meeting point.
+    let new = |effects| of(Release::New, effects) && !is_regression(difference);
     let either = |effects: &[Effect]| effects.contains(&difference.effect);
     match hazard {
         H::Opaque | H::CallMayWrite { .. } | H::AbsentMeanwhile { .. } => Anywhere,
         H::UniqueGap { .. } => reach(either(&[Accepts, Definition]), Own),
+        H::KeyGap { .. } => reach(either(&[Accepts, Definition, WritesDiffer]), Own),
+        H::KeyComesLate { .. } => reach(new(&[WritesDiffer]), Own),
         H::BackfillFiresTrigger { .. } | H::WriteFiresTrigger { .. } => reach(either(&[ReadsDiffer]), Anywhere),
 
         // A new rule rejects writes of the old release.
@@ -132,6 +155,7 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
         | H::TypeChangesAtSwap { .. }
         | H::BothTypes { .. }
         | H::DeclaredTypeStays { .. }
+        | H::RoundedUntilFinish { .. }
         | H::CopyHasOtherType { .. } => reach(new(&[Fails, ReadsDiffer, WritesDiffer]), Own),
         H::NeitherName { .. } => reach(either(&[Fails, ApplicationFails, Definition]), Anywhere),
         H::LabelChangesLater { .. } | H::TriggerChangesLater { .. } => {
@@ -155,6 +179,17 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
         }
         H::RowsDeletedLate { .. } => reach(new(&[Fails]), Anywhere),
         H::UpdateOfColumnInUse { .. } => reach(old(&[ReadsDiffer, WritesDiffer, Fails]), Own),
+        H::UpdatesNotFollowed { .. }
+        | H::OldRowsKeepDefault { .. }
+        | H::FollowsUpdate { .. }
+        | H::FollowsSource { .. }
+        | H::NullUntilRefilled { .. }
+        | H::FilledValueGoesStale { .. }
+        | H::InsertsGetDefault { .. }
+        | H::BatchesMissWrites => reach(old(&[WriteLost]), Own),
+        H::InsertMissesWrites | H::UpdateMissesWrites | H::WritesAfterCopyLost { .. } => {
+            reach(old(&[WriteLost]), Anywhere)
+        }
         H::NullBecomesDefault { .. }
         | H::ExplicitNullLost { .. }
         | H::MisfitBecomesNull { .. }

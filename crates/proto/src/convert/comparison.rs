@@ -1,4 +1,4 @@
-//! What a rehearsal finds at the meeting point.
+//! What a rehearsal finds when it tries both releases.
 
 use super::{Error, enumeration, list, same_variants};
 use crate::v1;
@@ -13,7 +13,8 @@ same_variants!(
     ReadsDiffer,
     WritesDiffer,
     Accepts,
-    Definition
+    Definition,
+    WriteLost
 );
 
 impl From<Comparison> for v1::ReleaseComparison {
@@ -45,6 +46,7 @@ impl From<Difference> for v1::ReleaseDifference {
             expected: difference.expected,
             found: difference.found,
             is_of_rollback: difference.is_of_rollback,
+            after_step: difference.after_step,
             redefined: difference.redefined,
         }
     }
@@ -62,6 +64,7 @@ impl TryFrom<v1::ReleaseDifference> for Difference {
             expected: message.expected,
             found: message.found,
             is_of_rollback: message.is_of_rollback,
+            after_step: message.after_step,
             redefined: message.redefined,
         })
     }

@@ -22,7 +22,7 @@ pub(super) enum Answer {
     Rows(Rows),
     /// The server's message.
     Rejected(String),
-    /// The rows that it refers to could not be inserted. The probes of their own tables show why.
+    /// It was left out, or the rows that it refers to could not be inserted. The probes of their own tables show why.
     NotSent,
 }
 
@@ -80,11 +80,13 @@ pub(super) async fn send(
     probe: &Probe,
     query: &str,
 ) -> Result<Answer, Error> {
-    let begin = [&["BEGIN".to_owned()], &probe.setup[..]].concat().join("; ");
-    if rejection(connection.batch(&begin).await)?.is_err() {
+    let mut write = checked(engine, &probe.write);
+    if probe.setup.is_empty() {
+        write = format!("BEGIN; {write}");
+    } else if rejection(connection.batch(&format!("BEGIN; {}", probe.setup.join("; "))).await)?.is_err() {
         return Ok(Answer::NotSent);
     }
-    if let Err(message) = rejection(connection.batch(&checked(engine, &probe.write)).await)? {
+    if let Err(message) = rejection(connection.batch(&write).await)? {
         return Ok(Answer::Rejected(message));
     }
     let answer = read(connection, query).await?;
@@ -92,8 +94,21 @@ pub(super) async fn send(
     Ok(answer)
 }
 
+/// The rows of the first twin, and the columns in which the others differ from it. `None`: not all have answered with as many rows.
+pub(super) fn agreed<'a>(mut answers: impl Iterator<Item = &'a Answer>) -> Option<(&'a Rows, BTreeSet<usize>)> {
+    let Answer::Rows(first) = answers.next()? else { return None };
+    let mut unstable = BTreeSet::new();
+    for answer in answers {
+        match answer {
+            Answer::Rows(rows) if rows.len() == first.len() => unstable.extend(differing_columns(first, rows)),
+            _ => return None,
+        }
+    }
+    Some((first, unstable))
+}
+
 /// The values of one column, in order.
-fn column(rows: &Rows, position: usize) -> Vec<&Option<String>> {
+pub(super) fn column(rows: &Rows, position: usize) -> Vec<&Option<String>> {
     let mut values = Vec::from_iter(rows.iter().map(|row| &row[position]));
     values.sort();
     values

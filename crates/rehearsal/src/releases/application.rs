@@ -3,6 +3,7 @@
 use super::Upgrade;
 use super::answer::rejection;
 use super::definition::{bare, words};
+use super::route::Move;
 use crate::copy::Copy;
 use lockstep_core::comparison::{Comparison, Difference, Effect, Release};
 use lockstep_database::{Database, Error};
@@ -64,7 +65,7 @@ impl Statements {
     }
 
     /// Takes out those that no longer work after a step.
-    pub(super) async fn broken_by(&mut self, step: &str, copy: &Copy) -> Result<Vec<Difference>, Error> {
+    pub(super) async fn broken_by(&mut self, last: Move<'_>, copy: &Copy) -> Result<Vec<Difference>, Error> {
         let mut differences = Vec::new();
         for statement in std::mem::take(&mut self.0) {
             match rejection(copy.connection().prepare(&statement.sql).await)? {
@@ -75,8 +76,9 @@ impl Statements {
                     object: statement.relation,
                     statement: statement.shown,
                     expected: "success".to_owned(),
-                    found: format!("an error after step `{step}` ({message})"),
-                    is_of_rollback: false,
+                    found: format!("an error after {last} ({message})"),
+                    is_of_rollback: last.is_revert,
+                    after_step: None,
                     redefined: Vec::new(),
                 }),
             }

@@ -3,16 +3,18 @@
 //! An object that the files do not change must stay the same. One that they change must have its old or its new definition. A view, function or type that
 //! only one release knows must exist. Whether a constraint of one release rejects the writes of the other, the probes show.
 
+use super::Upgrade;
 use super::answer::{Answer, read};
-use super::definition::constants;
+use super::definition::{bare, constants, constraints};
 use crate::copy::Copy;
 use lockstep_core::comparison::{Difference, Effect, Release};
 use lockstep_core::facts::Facts;
-use lockstep_core::schema::{Column, Table};
+use lockstep_core::footprint::{Footprint, Object, Scope};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::{Engine, Schema};
 use lockstep_database::Error;
 use lockstep_sql::Kind;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What roles may do with tables, views and sequences, and whether that is because they own them.
 const RIGHTS: &str = "
@@ -112,6 +114,40 @@ impl Catalog {
     }
 }
 
+/// The checks that both releases have and the copy lacks, in the tables among these words. Generated writes cannot violate every check.
+pub(super) async fn absent_checks(
+    copy: &Copy,
+    upgrade: &Upgrade<'_>,
+    words: &BTreeSet<String>,
+) -> Result<Vec<Difference>, Error> {
+    let [old, new] = upgrade.catalogs.each_ref().map(|catalog| &catalog.schema);
+    let mut shared = Vec::new();
+    for name in upgrade.touched.iter().filter(|name| words.contains(&bare(upgrade.engine, name))) {
+        let [before, after] = [old, new].map(|schema| schema.tables.get(*name).map(checks).unwrap_or_default());
+        shared.extend(before.intersection(&after).map(|check| (*name, check.clone())));
+    }
+    if shared.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let tables = shared.iter().map(|(name, _)| Object::whole("table", name)).collect();
+    let found = copy.database().schema_within(&Scope::of(Some(&Footprint::of(tables, BTreeSet::new())))).await?;
+    shared.retain(|(name, check)| found.tables.get(*name).is_some_and(|table| !checks(table).contains(check)));
+    let absent = |(name, check): (&String, _)| difference(Release::Both, name, check, "that it exists", None);
+    Ok(shared.into_iter().map(absent).collect())
+}
+
+/// The definitions of a table's checks and exclusion constraints.
+fn checks(table: &Table) -> BTreeSet<String> {
+    let all = constraints(table, ConstraintKind::Check).chain(constraints(table, ConstraintKind::Exclusion));
+    all.map(rule_of).collect()
+}
+
+/// A constraint holds for every write, also before it is validated.
+fn rule_of(constraint: &Constraint) -> String {
+    constraint.describe().trim_end_matches(" NOT VALID").to_owned()
+}
+
 /// What decides how a table is read and written, by kind and name. An index that is not unique does not.
 fn parts(table: &Table) -> BTreeMap<String, String> {
     let of_column = |column: &Column| {
@@ -120,10 +156,8 @@ fn parts(table: &Table) -> BTreeMap<String, String> {
         [("type", column.data_type.as_str()), ("nullability", nullability), ("default", default)]
             .map(|(what, text)| (format!("{what} of {}", column.name), text.to_owned()))
     };
-    let constraints = table.constraints.iter().map(|(name, constraint)| {
-        // It holds for every write.
-        (format!("constraint {name}"), constraint.describe().trim_end_matches(" NOT VALID").to_owned())
-    });
+    let constraints =
+        table.constraints.iter().map(|(name, constraint)| (format!("constraint {name}"), rule_of(constraint)));
     let indexes = table.indexes.iter().filter(|(_, index)| index.unique);
     let policies = table.options.iter().filter(|(name, _)| name.starts_with("policy ") || *name == "row security");
     (table.columns.iter().flat_map(of_column))
@@ -148,6 +182,7 @@ fn difference(release: Release, object: &str, part: String, expected: &str, foun
         expected: expected.to_owned(),
         found: found.map_or("none", String::as_str).to_owned(),
         is_of_rollback: false,
+        after_step: None,
         redefined: Vec::new(),
     }
 }

@@ -23,6 +23,12 @@ pub(super) fn words(engine: Engine, text: &str) -> BTreeSet<String> {
     tokens(engine, text).filter_map(|piece| word(&piece)).collect()
 }
 
+/// The same, with the words in its strings, such as the body of a function.
+pub(super) fn loose_words(engine: Engine, text: &str) -> BTreeSet<String> {
+    let inside = text.split(|letter: char| !letter.is_alphanumeric() && letter != '_').map(str::to_lowercase);
+    words(engine, text).into_iter().chain(inside).filter(|word| !word.is_empty()).collect()
+}
+
 /// True for a query of the server's sessions, locks or statistics, whose rows no twin can predict.
 pub(super) fn reads_server_state(engine: Engine, query: &str) -> bool {
     const SOURCES: [&str; 3] = ["information_schema", "performance_schema", "pg_locks"];

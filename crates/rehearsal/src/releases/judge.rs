@@ -2,11 +2,11 @@
 //!
 //! Rows that the files add are no difference for the old release, and neither are the numbers that these rows take from a counter.
 
-use super::answer::{Answer, Rows, contrast, differing_columns, subtract, without_columns};
-use super::definition::constraints;
-use super::probe::Probe;
+use super::answer::{Answer, Rows, agreed, column, contrast, differing_columns, subtract, without_columns};
+use super::definition::{constraints, unique_keys};
+use super::probe::{Intent, Probe};
 use super::rows::is_numbered;
-use super::twin::{Answers, Recorded};
+use super::twin::{Answers, Record, Recorded};
 use super::{Catalog, Release, redefined};
 use lockstep_core::comparison::{self, Difference, Effect};
 use lockstep_core::schema::{Column, ConstraintKind};
@@ -18,41 +18,47 @@ const STATEMENT_CHARS_MAX: usize = 300;
 /// The answers to one script.
 pub(super) struct Judge<'a> {
     pub(super) release: Release<'a>,
-    pub(super) twins: &'a Recorded,
+    twins: &'a Recorded,
     /// What the other release's twin has answered for the same relation.
-    pub(super) other: Option<&'a Recorded>,
-    pub(super) found: &'a Answers,
-    /// Of the copy.
-    pub(super) catalog: &'a Catalog,
+    other: Option<&'a Recorded>,
+    found: &'a Answers,
+    /// Of the copy at the meeting point.
+    catalog: &'a Catalog,
 }
 
-/// The rows of the first twin, and the columns in which the others differ from it. `None`: not all have answered with as many rows.
-fn agreed<'a>(mut answers: impl Iterator<Item = &'a Answer>) -> Option<(&'a Rows, BTreeSet<usize>)> {
-    let Answer::Rows(first) = answers.next()? else { return None };
-    let mut unstable = BTreeSet::new();
-    for answer in answers {
-        match answer {
-            Answer::Rows(rows) if rows.len() == first.len() => unstable.extend(differing_columns(first, rows)),
-            _ => return None,
-        }
+impl<'a> Judge<'a> {
+    /// `found` answers the release's script at this `position` of the record.
+    pub(super) fn new(
+        release: Release<'a>,
+        record: &'a Record,
+        position: usize,
+        found: &'a Answers,
+        catalog: &'a Catalog,
+    ) -> Self {
+        let twins = &record.of(release)[position];
+        let name = release.counterpart_name(&twins.script.relation);
+        // A table that the copy has beside it only looks like a renamed one.
+        let is_table = |name: &str| catalog.schema.tables.contains_key(name);
+        let name = name.filter(|name| {
+            *name == twins.script.relation || !(is_table(name) && is_table(&twins.script.relation))
+        });
+        let other = record.of(release.other()).iter().find(|other| Some(&*other.script.relation) == name);
+        Self { release, twins, other, found, catalog }
     }
-    Some((first, unstable))
-}
 
-impl Judge<'_> {
     fn is_of_view(&self) -> bool {
         !self.release.schema().tables.contains_key(&self.twins.script.relation)
     }
 
     /// The name of the table, if the copy has other rows in it than the twins.
-    pub(super) fn table_with_other_rows(&self) -> Option<&String> {
+    pub(super) fn table_with_other_rows(&self) -> Option<&'a String> {
         let (expected, unstable) = agreed(self.twins.answers.iter().map(|answers| &answers.read))?;
         let Answer::Rows(found) = &self.found.read else { return None };
         let differs = expected.len() != found.len() || !differing_columns(expected, found).is_subset(&unstable);
         (differs && !self.is_of_view()).then_some(&self.twins.script.relation)
     }
 
-    /// The first difference of each effect and cause. The rows of `skewed_views` differ because those of their tables do.
+    /// The rows of `skewed_views` differ because those of their tables do.
     pub(super) fn differences(&self, skewed_views: &[&String]) -> Vec<Difference> {
         let script = &self.twins.script;
         let Some((expected, mut ignored)) = agreed(self.twins.answers.iter().map(|answers| &answers.read)) else {
@@ -67,8 +73,7 @@ impl Judge<'_> {
 
         let mut differences = Vec::new();
         let stable = [expected, found].map(|rows| without_columns(rows, &ignored));
-        let has_more_rows =
-            found.len() > expected.len() && (self.release.name == comparison::Release::New || self.is_of_view());
+        let has_more_rows = found.len() > expected.len() && (!self.release.is_old() || self.is_of_view());
         if has_more_rows || !subtract(&stable[0], &stable[1]).is_empty() {
             let answers = contrast(&script.columns, &stable[0], &stable[1]);
             let redefined = if self.is_of_view() {
@@ -82,13 +87,7 @@ impl Judge<'_> {
         }
         for (position, probe) in script.writes.iter().enumerate() {
             if expected.len() == found.len() || !probe.needs_stored_rows {
-                let difference = self.of_write(position, [expected, found], &ignored);
-                let is_first = |new: &Difference| {
-                    differences
-                        .iter()
-                        .all(|known| (known.effect, &known.redefined) != (new.effect, &new.redefined))
-                };
-                differences.extend(difference.filter(is_first));
+                differences.extend(self.of_write(position, [expected, found], &ignored));
             }
         }
         differences
@@ -100,7 +99,7 @@ impl Judge<'_> {
         let Some((expected, unstable)) =
             agreed(self.twins.answers.iter().map(|answers| &answers.writes[position]))
         else {
-            return self.wrongly_accepted(position);
+            return self.wrongly_accepted(position, before);
         };
         let table = &self.twins.script.relation;
         let mut redefined = redefined::columns(self.release, self.catalog, table, probe);
@@ -130,25 +129,63 @@ impl Judge<'_> {
         Some(Difference { redefined, ..self.difference(Effect::WritesDiffer, &probe.write, answers) })
     }
 
-    fn wrongly_accepted(&self, position: usize) -> Option<Difference> {
-        let (probe, other) = (&self.twins.script.writes[position], self.other?);
-        let twin_position = other.script.writes.iter().position(|same| same.write == probe.write)?;
+    /// A write that the copy accepts, although both twins reject it, or a unique key of the new release does.
+    fn wrongly_accepted(&self, position: usize, before: [&Rows; 2]) -> Option<Difference> {
+        let probe = &self.twins.script.writes[position];
         // A duplicate of a random value is rejected only by the twin that has drawn it.
         let is_rejected = |twins: &Recorded, at: usize| {
             twins.answers.iter().all(|answers| matches!(answers.writes[at], Answer::Rejected(_)))
         };
-        let (Answer::Rejected(message), Answer::Rows(_), true) = (
-            &self.twins.answers[0].writes[position],
-            &self.found.writes[position],
-            is_rejected(self.twins, position) && is_rejected(other, twin_position),
-        ) else {
+        let (Answer::Rejected(message), Answer::Rows(found)) =
+            (&self.twins.answers[0].writes[position], &self.found.writes[position])
+        else {
             return None;
         };
+        // The copy may have other values than those from which the write was made.
+        let has_other_values = |at: usize| probe.columns.contains(&self.twins.script.columns[at]);
+        let misses_its_aim = match &probe.intent {
+            Intent::Ordinary | Intent::Omit(_) | Intent::Value(..) => false,
+            Intent::Orphan(_) => differing_columns(before[1], found).is_empty(),
+            Intent::Duplicate(_) => {
+                differing_columns(before[1], found).is_empty()
+                    || differing_columns(before[0], before[1]).into_iter().any(has_other_values)
+            }
+            Intent::DeleteParent(key) => differing_columns(before[0], before[1])
+                .iter()
+                .any(|at| key.contains(&self.twins.script.columns[*at])),
+        };
+        if misses_its_aim || !is_rejected(self.twins, position) {
+            return None;
+        }
+
+        let both_reject = self.other.is_some_and(|other| {
+            let mut writes = other.script.writes.iter().enumerate();
+            writes.any(|(at, same)| self.is_same(probe, same, other) && is_rejected(other, at))
+        });
+        let own_keys =
+            || unique_keys(self.release.engine(), &self.release.schema().tables[&self.twins.script.relation]);
+        let release = match &probe.intent {
+            _ if both_reject => comparison::Release::Both,
+            Intent::Duplicate(key) if !self.release.is_old() && own_keys().contains(key) => self.release.name,
+            _ => return None,
+        };
         let answers = [format!("an error ({message})"), "success".to_owned()];
-        Some(Difference {
-            release: comparison::Release::Both,
-            ..self.difference(Effect::Accepts, &probe.write, answers)
-        })
+        Some(Difference { release, ..self.difference(Effect::Accepts, &probe.write, answers) })
+    }
+
+    /// True when a write of the `other` release tries the same, with the names that its columns have there.
+    fn is_same(&self, own: &Probe, theirs: &Probe, other: &Recorded) -> bool {
+        let is_same =
+            |own: &String, theirs: &String| own == theirs || is_renamed([(self.twins, own), (other, theirs)]);
+        match (&own.intent, &theirs.intent) {
+            (Intent::Value(own, value), Intent::Value(theirs, same)) => value == same && is_same(own, theirs),
+            (Intent::Duplicate(own), Intent::Duplicate(theirs))
+            | (Intent::Orphan(own), Intent::Orphan(theirs))
+            | (Intent::DeleteParent(own), Intent::DeleteParent(theirs)) => {
+                own.len() == theirs.len() && own.iter().zip(theirs).all(|(own, theirs)| is_same(own, theirs))
+            }
+            _ => own.write == theirs.write,
+        }
     }
 
     /// The columns whose values after this write depend on a counter.
@@ -179,7 +216,20 @@ impl Judge<'_> {
             expected,
             found,
             is_of_rollback: false,
+            after_step: None,
             redefined: Vec::new(),
         }
     }
+}
+
+/// True when each release has one of two columns alone, and their twins hold the same values in them.
+fn is_renamed(columns: [(&Recorded, &String); 2]) -> bool {
+    let [own, theirs] = columns.map(|(twins, name)| {
+        let position = twins.script.columns.iter().position(|column| column == name)?;
+        let Answer::Rows(rows) = &twins.answers[0].read else { return None };
+        Some(column(rows, position)).filter(|values| values.iter().any(|value| value.is_some()))
+    });
+    let [(own_twins, own_name), (other_twins, other_name)] = columns;
+    let is_shared = own_twins.script.columns.contains(other_name) || other_twins.script.columns.contains(own_name);
+    !is_shared && own.is_some() && own == theirs
 }

@@ -1,6 +1,6 @@
-//! Tries both releases at the meeting point of an upgrade, on the way forward and on the way back.
+//! Tries the releases that may run after each step of an upgrade, on the way forward and on the way back.
 //!
-//! A server of MariaDB or MySQL holds one copy at a time. So the twins are asked first, and their answers recorded.
+//! A server of MariaDB or MySQL holds one copy at a time. So a copy and its twins are asked in turn, and their answers recorded.
 //!
 //! Deliberately absent: the planner's rules, and what the plan announces. This finds every difference; the caller knows which were named.
 
@@ -8,36 +8,44 @@ mod answer;
 mod application;
 mod catalog;
 mod definition;
+mod dependents;
 mod judge;
+mod lasting;
 mod probe;
 mod redefined;
+mod route;
 mod rows;
 pub(crate) mod seed;
 mod twin;
 mod value;
+mod visits;
+mod writer;
 
 pub(crate) use answer::rejection;
 pub(crate) use catalog::Catalog;
 
 use crate::Impossible;
-use crate::copy::Copy;
 use crate::stage::Stage;
-use application::Statements;
-use definition::{bare, reads_server_state, words};
-use judge::Judge;
-use lockstep_core::comparison::{self, Comparison, Difference};
+use definition::{bare, references, words};
+use dependents::{Objects, changed_parents};
+use lockstep_core::comparison::{self, Comparison};
 use lockstep_core::facts::Facts;
 use lockstep_core::rehearsal::Change;
-use lockstep_core::schema::Table;
-use lockstep_core::step::{Action, Step};
+use lockstep_core::schema::{Column, Table};
 use lockstep_core::{Engine, Schema};
-use lockstep_database::{Database, Error};
-use std::collections::BTreeSet;
-use twin::{Answers, Record, Recorded};
+use lockstep_database::Database;
+use route::Route;
+use rows::takes_numbers;
+use std::collections::{BTreeMap, BTreeSet};
+use tokio::time::{Instant, timeout_at};
+use twin::Record;
+use visits::Visits;
 
 /// Through these extensions a trigger can reach other machines, which must not hear of generated rows.
 const NETWORK_EXTENSIONS: [&str; 8] =
     ["aws_lambda", "aws_s3", "dblink", "http", "pg_amqp", "pg_curl", "pg_net", "plproxy"];
+
+const OUT_OF_TIME: &str = "the time ran out";
 
 /// An upgrade, and the catalogs before and after its plain files.
 pub(crate) struct Upgrade<'a> {
@@ -48,6 +56,10 @@ pub(crate) struct Upgrade<'a> {
     words: BTreeSet<String>,
     /// The tables that a step, a view or a data statement names, or whose definition the files change.
     touched: BTreeSet<&'a String>,
+    /// The other tables whose keys or triggers use those.
+    dependents: BTreeSet<&'a str>,
+    /// By table, the columns that a foreign key of either release refers to.
+    referred: BTreeMap<&'a str, BTreeSet<String>>,
     /// An extension that keeps rows from being written.
     network_extension: Option<&'static str>,
 }
@@ -74,6 +86,20 @@ impl<'a> Upgrade<'a> {
             old.tables.get(*name) != new.tables.get(*name) || data_words.contains(&bare(engine, name))
         };
         let targets = change.steps.iter().flat_map(|step| &step.targets);
+        let touched =
+            BTreeSet::from_iter(old.tables.keys().chain(new.tables.keys()).filter(is_changed).chain(targets));
+        let names = BTreeSet::from_iter(touched.iter().map(|table| bare(engine, table)));
+        let parents = changed_parents(engine, [old, new], &change.steps);
+        let dependents =
+            [old, new].into_iter().flat_map(|schema| Objects::of(engine, schema).dependents(&names, &parents));
+        let dependents = dependents.filter(|table| !touched.contains(table)).map(String::as_str).collect();
+
+        let mut referred = BTreeMap::<_, BTreeSet<_>>::new();
+        for schema in [old, new] {
+            for key in schema.tables.values().flat_map(|table| references(engine, schema, table)) {
+                referred.entry(key.parent).or_default().extend(key.parent_columns);
+            }
+        }
 
         let has_triggers =
             [old, new].iter().flat_map(|schema| schema.tables.values()).any(|table| !table.triggers.is_empty());
@@ -84,9 +110,27 @@ impl<'a> Upgrade<'a> {
             change,
             catalogs,
             words: change.statements.iter().chain(definitions).flat_map(|text| words(engine, text)).collect(),
-            touched: old.tables.keys().chain(new.tables.keys()).filter(is_changed).chain(targets).collect(),
+            touched,
+            dependents,
+            referred,
             network_extension: NETWORK_EXTENSIONS.into_iter().find(is_installed).filter(|_| has_triggers),
         }
+    }
+
+    /// True when the files number the rows of an existing table. An insert during the preparation takes one of those numbers, even if
+    /// it is rolled back.
+    fn numbers_rows(&self) -> bool {
+        let new = self.new_release();
+        new.touched_tables().any(|name| {
+            let is_added = |column: &&Column| {
+                new.counterpart(name).is_some_and(|old| old.columns.iter().all(|own| own.name != column.name))
+            };
+            new.schema().tables[name]
+                .columns
+                .iter()
+                .filter(is_added)
+                .any(|column| takes_numbers(self.engine, column))
+        })
     }
 
     fn old(&self) -> Release<'_> {
@@ -100,8 +144,16 @@ impl<'a> Upgrade<'a> {
 
 impl<'a> Release<'a> {
     fn other(self) -> Self {
-        let is_old = self.name == comparison::Release::Old;
-        Self { name: if is_old { comparison::Release::New } else { comparison::Release::Old }, ..self }
+        Self { name: if self.is_old() { comparison::Release::New } else { comparison::Release::Old }, ..self }
+    }
+
+    fn is_old(self) -> bool {
+        self.name == comparison::Release::Old
+    }
+
+    /// Its position in a pair of the old and the new release.
+    fn index(self) -> usize {
+        usize::from(!self.is_old())
     }
 
     fn engine(self) -> Engine {
@@ -109,7 +161,7 @@ impl<'a> Release<'a> {
     }
 
     fn catalog(self) -> &'a Catalog {
-        &self.upgrade.catalogs[usize::from(self.name == comparison::Release::New)]
+        &self.upgrade.catalogs[self.index()]
     }
 
     fn schema(self) -> &'a Schema {
@@ -129,26 +181,31 @@ impl<'a> Release<'a> {
         self.upgrade.words.contains(&name.to_lowercase())
     }
 
-    /// A partition is tried through its table.
+    /// With their dependents. A partition is tried through its table.
     fn touched_tables(self) -> impl Iterator<Item = &'a String> {
         let is_partition = move |name: &String| {
             [self, self.other()]
                 .iter()
                 .any(|release| release.schema().tables.get(name).is_some_and(Table::is_partition))
         };
-        self.schema().tables.keys().filter(move |name| self.upgrade.touched.contains(name) && !is_partition(name))
+        let Upgrade { touched, dependents, .. } = self.upgrade;
+        let is_touched = |name: &&String| touched.contains(name) || dependents.contains(name.as_str());
+        self.schema().tables.keys().filter(is_touched).filter(move |name| !is_partition(name))
     }
 
     /// A table in the other release's schema. If that lacks the name, the files may have renamed it: then it has the same columns.
-    fn counterpart(self, name: &str) -> Option<&'a Table> {
+    fn counterpart_name(self, name: &str) -> Option<&'a str> {
         let (own, other) = (&self.schema().tables, &self.other().schema().tables);
-        let begins_alike = |table: &&Table| {
-            table.columns.iter().zip(&own[name].columns).all(|(one, other)| one.name == other.name)
+        let columns = &own.get(name)?.columns;
+        let is_renamed = |(name, table): &(&String, &Table)| {
+            !own.contains_key(*name)
+                && table.columns.iter().zip(columns).all(|(one, other)| one.name == other.name)
         };
-        let renamed = || {
-            other.iter().filter(|(name, _)| !own.contains_key(*name)).map(|(_, table)| table).find(begins_alike)
-        };
-        other.get(name).or_else(renamed)
+        other.get_key_value(name).or_else(|| other.iter().find(is_renamed)).map(|(name, _)| name.as_str())
+    }
+
+    fn counterpart(self, name: &str) -> Option<&'a Table> {
+        self.other().schema().tables.get(self.counterpart_name(name)?)
     }
 
     fn written_tables(self) -> impl Iterator<Item = &'a String> {
@@ -182,55 +239,52 @@ impl<'a> Release<'a> {
     }
 }
 
-/// What a copy has shown at the meeting point.
-struct Meeting {
-    catalog: Catalog,
-    /// In the order of the record's scripts.
-    old: Vec<Answers>,
-    new: Vec<Answers>,
-    is_of_rollback: bool,
-}
-
-impl Meeting {
-    async fn of(copy: &Copy, record: &Record, is_of_rollback: bool) -> Result<Self, Error> {
-        let ask = async |scripts: &[Recorded]| {
-            let mut answers = Vec::new();
-            for Recorded { script, .. } in scripts {
-                answers.push(script.send(copy.connection(), copy.database().engine()).await?);
-            }
-            Ok::<_, Error>(answers)
-        };
-        let (old, new) = (ask(&record.old).await?, ask(&record.new).await?);
-        Ok(Self { catalog: Catalog::of(copy).await?, old, new, is_of_rollback })
-    }
-
-    fn differing_answers(&self, upgrade: &Upgrade<'_>, record: &Record) -> Vec<Difference> {
-        let releases = [
-            (upgrade.old(), &record.old, &record.new, &self.old),
-            (upgrade.new_release(), &record.new, &record.old, &self.new),
-        ];
-        let mut differences = Vec::new();
-        for (release, own, others, found) in releases {
-            let judges = Vec::from_iter(own.iter().zip(found).map(|(twins, found)| {
-                let other = others.iter().find(|other| other.script.relation == twins.script.relation);
-                Judge { release, twins, other, found, catalog: &self.catalog }
-            }));
-            // One twin cannot tell a clock's values from a difference. The views are then compared, so that a second twin is asked.
-            let skewed = judges.iter().filter(|_| record.is_repeated).filter_map(Judge::table_with_other_rows);
-            let skewed_views = release.views_over(skewed, |_, query| reads_server_state(release.engine(), query));
-            differences.extend(judges.iter().flat_map(|judge| judge.differences(&skewed_views)));
-        }
-        differences
-    }
-}
-
-/// Runs the first `meeting_point` steps on a copy with generated rows, and compares it with its twins.
+/// Compares copies with their twins: after each step, and then with writes that stay until the end.
 pub(crate) async fn compare(
     stage: &mut Stage,
     original: &dyn Database,
     upgrade: &Upgrade<'_>,
     meeting_point: usize,
+    deadline: Instant,
 ) -> Result<Comparison, Impossible> {
+    let route = Route::new(upgrade, meeting_point);
+    let (record, mut comparison) =
+        match within(deadline, after_each_step(stage, original, (upgrade, route), deadline)).await? {
+            Ok(compared) => compared,
+            Err(reason) => {
+                (None, Comparison { not_tried: vec![format!("both releases: {reason}")], ..Comparison::default() })
+            }
+        };
+    if let Some(record) = record {
+        match within(deadline, lasting::compare(stage, (upgrade, route), &record)).await?.flatten() {
+            Ok(differences) => comparison.differences.extend(differences),
+            Err(reason) => comparison.not_tried.push(format!("writes that stay until the end: {reason}")),
+        }
+    }
+    Ok(comparison)
+}
+
+/// The inner error says why there is no result.
+async fn within<T>(
+    deadline: Instant,
+    work: impl Future<Output = Result<T, Impossible>>,
+) -> Result<Result<T, String>, Impossible> {
+    match timeout_at(deadline, work).await {
+        Ok(Err(error @ Impossible::Interrupted(_))) => Err(error),
+        Ok(outcome) => Ok(outcome.map_err(|error| error.to_string())),
+        Err(_) => Ok(Err(OUT_OF_TIME.to_owned())),
+    }
+}
+
+/// Also returns what the twins have shown, if a copy has reached the meeting point.
+async fn after_each_step(
+    stage: &mut Stage,
+    original: &dyn Database,
+    (upgrade, route): (&Upgrade<'_>, Route<'_>),
+    deadline: Instant,
+) -> Result<(Option<Record>, Comparison), Impossible> {
+    // The rest of the time is for the meeting point, and for a second twin.
+    let visits_deadline = Instant::now() + deadline.saturating_duration_since(Instant::now()) / 3;
     let mut comparison = Comparison::default();
     if let Some(extension) = upgrade.network_extension {
         comparison.not_tried.push(format!("generated rows: triggers could send them out through {extension}"));
@@ -240,77 +294,16 @@ pub(crate) async fn compare(
         Record::default()
     });
 
-    let meetings = meet(stage, original, upgrade, meeting_point, &record, &mut comparison).await?;
-    let doubts = Vec::from_iter(meetings.iter().flat_map(|meeting| meeting.differing_answers(upgrade, &record)));
+    let visits =
+        Visits::make(stage, original, (upgrade, route), &record, visits_deadline, &mut comparison).await?;
+    if !visits.has_met() {
+        return Ok((None, comparison));
+    }
+    let doubts = visits.differences(&record);
     record.repeat(stage, upgrade, &doubts).await?;
-
-    let [old, new] = upgrade.catalogs;
-    for meeting in &meetings {
-        let found = [meeting.catalog.differences(old, new), meeting.differing_answers(upgrade, &record)].concat();
-        for difference in found {
-            let is_same = |known: &Difference| {
-                (known.release, known.effect, &known.statement)
-                    == (difference.release, difference.effect, &difference.statement)
-            };
-            if !comparison.differences.iter().any(is_same) {
-                comparison.differences.push(Difference { is_of_rollback: meeting.is_of_rollback, ..difference });
-            }
-        }
-    }
-    if !meetings.is_empty() {
-        count(&record, &mut comparison);
-    }
-    Ok(comparison)
-}
-
-/// Forward to the meeting point, then on as far as there is a way back, and back to it.
-async fn meet(
-    stage: &mut Stage,
-    original: &dyn Database,
-    upgrade: &Upgrade<'_>,
-    meeting_point: usize,
-    record: &Record,
-    comparison: &mut Comparison,
-) -> Result<Vec<Meeting>, Impossible> {
-    let steps = &upgrade.change.steps;
-    let (prepare, finish) = steps.split_at(meeting_point.min(steps.len()));
-    let mut copy = record.copy(stage).await?;
-    let mut statements = Statements::find(original, &copy, upgrade, comparison).await?;
-    for step in prepare {
-        if let Err(reason) = execute(&mut copy, step, &step.forward).await? {
-            comparison.not_tried.push(format!("both releases: {reason}"));
-            return Ok(Vec::new());
-        }
-        comparison.differences.extend(statements.broken_by(&step.name, &copy).await?);
-    }
-    let mut meetings = vec![Meeting::of(&copy, record, false).await?];
-
-    let reversible = Vec::from_iter(finish.iter().map_while(|step| Some((step, step.revert.as_ref()?))));
-    if reversible.iter().all(|(step, _)| step.forward == Action::Nothing) {
-        return Ok(meetings);
-    }
-    let forward = reversible.iter().map(|(step, _)| (*step, &step.forward));
-    for (step, action) in Vec::from_iter(forward.chain(reversible.iter().rev().copied())) {
-        if let Err(reason) = execute(&mut copy, step, action).await? {
-            comparison.not_tried.push(format!("both releases during a rollback: {reason}"));
-            return Ok(meetings);
-        }
-    }
-    let broken = statements.broken_by(&finish[0].name, &copy).await?;
-    comparison.differences.extend(broken.into_iter().map(|one| Difference { is_of_rollback: true, ..one }));
-    meetings.push(Meeting::of(&copy, record, true).await?);
-    Ok(meetings)
-}
-
-/// The step has worked on an empty copy. Generated rows need not be rows that it is meant for.
-async fn execute(copy: &mut Copy, step: &Step, action: &Action) -> Result<Result<(), String>, Impossible> {
-    let reason = match copy.execute(step, action).await {
-        Ok(Ok(_)) => return Ok(Ok(())),
-        Ok(Err(reason)) => reason,
-        Err(error @ Impossible::Interrupted(_)) => return Err(error),
-        Err(error) => error.to_string(),
-    };
-    Ok(Err(format!("step `{}` does not take the generated rows ({reason})", step.name)))
+    comparison.differences.extend(visits.differences(&record));
+    count(&record, &mut comparison);
+    Ok((Some(record), comparison))
 }
 
 fn count(record: &Record, comparison: &mut Comparison) {

@@ -2,9 +2,10 @@
 
 use super::Release;
 use super::answer::Rows;
-use super::definition::{constraints, references, relation_sql, unique_keys};
-use super::rows::{Row, insert, is_optional};
+use super::definition::{Reference, constraints, references, relation_sql, unique_keys};
+use super::rows::{NULL, Row, insert, is_optional};
 use super::value::{Values, Variant};
+use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_sql::{literal, quote};
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +20,37 @@ pub(super) struct Probe {
     pub(super) columns: Vec<String>,
     /// False for an INSERT of a new row.
     pub(super) needs_stored_rows: bool,
+    pub(super) intent: Intent,
+}
+
+/// What a write tries. Two releases can try the same with other names and values.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Intent {
+    /// It concerns whole rows.
+    Ordinary,
+    /// It inserts a row without a value in this column.
+    Omit(String),
+    /// It sets a column to this value.
+    Value(String, String),
+    /// It makes two rows equal in these columns.
+    Duplicate(Vec<String>),
+    /// It makes these columns refer to no row.
+    Orphan(Vec<String>),
+    /// It deletes the row that these columns refer to.
+    DeleteParent(Vec<String>),
+}
+
+impl Intent {
+    /// The one column that the write is about, if it concerns no key.
+    pub(super) fn column(&self) -> Option<&String> {
+        if let Self::Omit(column) | Self::Value(column, _) = self { Some(column) } else { None }
+    }
+}
+
+/// `column = value` for each entry.
+pub(super) fn equations(engine: Engine, values: &BTreeMap<String, String>, separator: &str) -> String {
+    let equation = |(column, value): (&String, _)| format!("{} = {value}", quote(engine, column));
+    Vec::from_iter(values.iter().map(equation)).join(separator)
 }
 
 /// What the writes to one table are made from.
@@ -37,9 +69,10 @@ impl Writes<'_> {
         let mut probes = self.inserted.as_ref().map(|row| self.inserts(row)).unwrap_or_default();
         if let Some(first) = self.stored.first() {
             let this_row = self.condition(first);
-            probes.extend(self.updates().into_iter().map(|row| self.update(row, &this_row)));
+            probes.extend(self.updates().into_iter().map(|(intent, row)| self.update(intent, row, &this_row)));
             probes.extend(self.upserts(first));
             probes.push(self.delete(self.name, &this_row));
+            probes.extend(self.parent_deletions(first));
             probes.extend(self.former_parents().iter().map(|parent| self.delete(parent, "")));
         }
         let mut distinct = Vec::new();
@@ -53,7 +86,37 @@ impl Writes<'_> {
 
     fn delete(&self, table: &str, condition: &str) -> Probe {
         let write = format!("DELETE FROM {}{condition}", relation_sql(self.release.engine(), table));
-        Probe { setup: Vec::new(), write, columns: Vec::new(), needs_stored_rows: true }
+        Probe { setup: Vec::new(), write, columns: Vec::new(), needs_stored_rows: true, intent: Intent::Ordinary }
+    }
+
+    /// For each foreign key, the DELETE of the row that a stored row refers to.
+    fn parent_deletions(&self, row: &[Option<String>]) -> Vec<Probe> {
+        let engine = self.release.engine();
+        let deletion = |key: Reference<'_>| {
+            let own = self.stored_values(row, key.columns)?;
+            let parent = key.parent_columns.into_iter().zip(key.columns.iter().map(|column| own[column].clone()));
+            let condition = format!(" WHERE {}", equations(engine, &parent.collect(), " AND "));
+            Some(Probe {
+                intent: Intent::DeleteParent(key.columns.to_vec()),
+                ..self.delete(key.parent, &condition)
+            })
+        };
+        references(engine, self.release.schema(), self.table).into_iter().filter_map(deletion).collect()
+    }
+
+    /// The updates that write NULL into the columns which only this release has, in two of the stored rows.
+    pub(super) fn nulls(&self) -> Vec<String> {
+        let other = self.release.counterpart(self.name).into_iter().flat_map(|table| &table.columns);
+        let shared = Vec::from_iter(other.map(|column| &column.name));
+        let own = self.updated_columns().filter(|column| column.nullable && !shared.contains(&&column.name));
+        let own = Vec::from_iter(own);
+        let of_row = |row: &Vec<Option<String>>| {
+            let write = |column: &&Column| {
+                self.update(Intent::Ordinary, alone(column, NULL.to_owned()), &self.condition(row))
+            };
+            Vec::from_iter(own.iter().map(write).map(|probe| probe.write))
+        };
+        self.stored.iter().take(2).flat_map(of_row).collect()
     }
 
     /// For the new release, the tables that only the old release's foreign keys tie this one to.
@@ -70,18 +133,15 @@ impl Writes<'_> {
 
     /// The named columns that no foreign key of either release refers to: applications do not change those.
     fn updated_columns(&self) -> impl Iterator<Item = &Column> {
-        let schemas = [self.release, self.release.other()].map(Release::schema).into_iter();
-        let all = schemas.flat_map(|schema| {
-            schema.tables.values().flat_map(move |table| references(self.release.engine(), schema, table))
-        });
-        let referred =
-            Vec::from_iter(all.filter(|key| key.parent == self.name).flat_map(|key| key.parent_columns));
-        self.named_columns().filter(move |column| !referred.contains(&column.name))
+        let referred = self.release.upgrade.referred.get(self.name);
+        self.named_columns().filter(move |column| referred.is_none_or(|columns| !columns.contains(&column.name)))
     }
 
-    /// The columns that are tried one by one: those that the files name.
+    /// The columns that are tried one by one: those that the files name or give another type. A dependent table has none.
     fn named_columns(&self) -> impl Iterator<Item = &Column> {
-        self.table.columns.iter().filter(|column| column.generated.is_none() && self.release.names(&column.name))
+        let is_named = |column: &Column| self.release.names(&column.name) || self.values(column).is_retyped();
+        let columns = self.table.columns.iter().filter(|_| !self.release.upgrade.dependents.contains(self.name));
+        columns.filter(move |column| column.generated.is_none() && is_named(column))
     }
 
     fn values<'v>(&'v self, column: &'v Column) -> Values<'v> {
@@ -102,17 +162,11 @@ impl Writes<'_> {
         columns.iter().map(value).collect()
     }
 
-    fn equations(&self, values: &BTreeMap<String, String>, separator: &str) -> String {
-        let equation =
-            |(column, value): (&String, _)| format!("{} = {value}", quote(self.release.engine(), column));
-        Vec::from_iter(values.iter().map(equation)).join(separator)
-    }
-
     /// The WHERE clause for a row. Without a key, all rows are written.
     fn condition(&self, row: &[Option<String>]) -> String {
         let keys = unique_keys(self.release.engine(), self.table);
         let key = keys.iter().find_map(|key| self.stored_values(row, key));
-        key.map_or_else(String::new, |key| format!(" WHERE {}", self.equations(&key, " AND ")))
+        key.map_or_else(String::new, |key| format!(" WHERE {}", equations(self.release.engine(), &key, " AND ")))
     }
 
     /// With all columns, with the required ones, and without each optional one or with NULL in it.
@@ -121,66 +175,74 @@ impl Writes<'_> {
         for column in self.table.columns.iter().filter(|column| is_optional(column)) {
             required.remove(&column.name);
         }
-        let mut all = vec![row.values.clone(), required];
+        let mut all = vec![(Intent::Ordinary, row.values.clone()), (Intent::Ordinary, required)];
         for column in self.named_columns().filter(|column| is_optional(column)) {
             let mut values = row.values.clone();
             values.remove(&column.name);
-            all.push(values.clone());
+            all.push((Intent::Omit(column.name.clone()), values.clone()));
             if column.nullable && column.default.is_some() {
-                values.insert(column.name.clone(), "NULL".to_owned());
-                all.push(values);
+                values.insert(column.name.clone(), NULL.to_owned());
+                all.push((Intent::Omit(column.name.clone()), values));
             }
         }
-        let probe = |values: BTreeMap<String, String>| Probe {
+        let probe = |(intent, values): (Intent, BTreeMap<String, String>)| Probe {
             setup: row.setup.clone(),
             write: insert(self.release, self.name, &values),
             columns: values.into_keys().collect(),
             needs_stored_rows: false,
+            intent,
         };
         all.into_iter().map(probe).collect()
     }
 
     /// All columns at once, then each named one, then what a constraint of either release may forbid.
-    fn updates(&self) -> Vec<Row> {
+    fn updates(&self) -> Vec<(Intent, Row)> {
         let (engine, mut rows) = (self.release.engine(), Vec::new());
-        let alone = |column: &Column, value: String| Row {
-            values: BTreeMap::from([(column.name.clone(), value)]),
-            setup: Vec::new(),
-        };
-        let foreign = self.both_tables().flat_map(|table| constraints(table, ConstraintKind::ForeignKey));
-        let foreign = Vec::from_iter(foreign.flat_map(|key| &key.columns));
+        let foreign =
+            Vec::from_iter(self.both_tables().flat_map(|table| constraints(table, ConstraintKind::ForeignKey)));
         if let Some(updated) = &self.updated {
             let key = unique_keys(engine, self.table).into_iter().next().unwrap_or_default();
             let mut others = updated.clone();
             others.values.retain(|column, _| !key.contains(column));
-            rows.extend(Some(others).filter(|others| !others.values.is_empty()));
+            rows.extend(Some((Intent::Ordinary, others)).filter(|(_, others)| !others.values.is_empty()));
             for column in self.updated_columns() {
-                let setup = if foreign.contains(&&column.name) { updated.setup.clone() } else { Vec::new() };
-                rows.extend(
-                    updated.values.get(&column.name).map(|value| Row { setup, ..alone(column, value.clone()) }),
-                );
+                let is_foreign = foreign.iter().any(|key| key.columns.contains(&column.name));
+                let setup = if is_foreign { updated.setup.clone() } else { Vec::new() };
+                let set = updated.values.get(&column.name).map(|value| set(column, value.clone()));
+                rows.extend(set.map(|(intent, row)| (intent, Row { setup, ..row })));
             }
         }
 
         for column in self.updated_columns() {
             let own = self.values(column);
             let of_both = [own].into_iter().chain(own.counterpart());
-            let limits = of_both.flat_map(|values| values.boundaries().into_iter().chain(values.widest()));
-            let orphan = foreign.contains(&&column.name).then(|| own.typical(Variant::Updated));
-            rows.extend(limits.chain(orphan).chain(["NULL".to_owned()]).map(|value| alone(column, value)));
+            let limits = of_both.flat_map(|values| values.boundaries().into_iter().chain(values.limits()));
+            rows.extend(limits.chain([NULL.to_owned()]).map(|value| set(column, value)));
+        }
+        for key in foreign {
+            let is_first =
+                |column: &&Column| key.columns.first() == Some(&column.name) && column.generated.is_none();
+            let orphan = |column| alone(column, self.values(column).typical(Variant::Updated));
+            let row = self.table.columns.iter().find(is_first).map(orphan);
+            rows.extend(row.map(|row| (Intent::Orphan(key.columns.clone()), row)));
         }
         if let Some(second) = self.stored.get(1) {
-            let keys = self.both_tables().flat_map(|table| unique_keys(engine, table));
-            let duplicates = keys.filter_map(|key| self.stored_values(second, &key));
-            rows.extend(duplicates.map(|values| Row { values, setup: Vec::new() }));
+            for key in self.both_tables().flat_map(|table| unique_keys(engine, table)) {
+                let row = self.stored_values(second, &key).map(|values| Row { values, setup: Vec::new() });
+                rows.extend(row.map(|row| (Intent::Duplicate(key), row)));
+            }
         }
         rows
     }
 
-    fn update(&self, Row { values, setup }: Row, condition: &str) -> Probe {
-        let table = relation_sql(self.release.engine(), self.name);
-        let write = format!("UPDATE {table} SET {}{condition}", self.equations(&values, ", "));
-        Probe { setup, write, columns: values.into_keys().collect(), needs_stored_rows: true }
+    fn update(&self, intent: Intent, Row { values, setup }: Row, condition: &str) -> Probe {
+        let (engine, columns) = (self.release.engine(), values.keys().cloned().collect());
+        let write = format!(
+            "UPDATE {} SET {}{condition}",
+            relation_sql(engine, self.name),
+            equations(engine, &values, ", ")
+        );
+        Probe { setup, write, columns, needs_stored_rows: true, intent }
     }
 
     /// For each key, an INSERT that meets a stored row and updates it.
@@ -203,10 +265,19 @@ impl Writes<'_> {
             let write = format!(
                 "{} {clause} {}",
                 insert(self.release, self.name, &values),
-                self.equations(&assigned, ", ")
+                equations(engine, &assigned, ", ")
             );
-            Some(Probe { setup, write, columns: assigned.into_keys().collect(), needs_stored_rows: true })
+            let columns = assigned.into_keys().collect();
+            Some(Probe { setup, write, columns, needs_stored_rows: true, intent: Intent::Ordinary })
         };
         keys.iter().filter_map(upsert).collect()
     }
+}
+
+fn set(column: &Column, value: String) -> (Intent, Row) {
+    (Intent::Value(column.name.clone(), value.clone()), alone(column, value))
+}
+
+fn alone(column: &Column, value: String) -> Row {
+    Row { values: BTreeMap::from([(column.name.clone(), value)]), setup: Vec::new() }
 }

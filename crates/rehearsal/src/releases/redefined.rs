@@ -26,6 +26,20 @@ pub(super) fn columns(release: Release<'_>, copy: &Catalog, table: &str, probe: 
     columns.filter(is_redefined).map(|column| column.name.clone()).collect()
 }
 
+/// Those of these columns whose default or other automatic value the files change.
+pub(super) fn columns_among(
+    release: Release<'_>,
+    table: &str,
+    names: impl Iterator<Item = String>,
+) -> Vec<String> {
+    let definition = |table: Option<&Table>, name: &String| {
+        let column = table?.columns.iter().find(|column| column.name == *name)?;
+        Some((column.default.clone(), column.generated.clone(), column.options.clone()))
+    };
+    let (own, other) = (release.schema().tables.get(table), release.counterpart(table));
+    names.filter(|name| definition(own, name) != definition(other, name)).collect()
+}
+
 /// The triggers and functions that a write to this table may run.
 pub(super) fn code_of_table(release: Release<'_>, table: &str) -> Vec<String> {
     let none = Table::default();

@@ -4,6 +4,7 @@ use super::Release;
 use super::answer::attempt;
 use super::definition::{Reference, bare, checks_of, constraints, references, relation_sql, unique_keys, words};
 use super::value::{Values, Variant, hash};
+use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_database::Error;
 use lockstep_database::plain::Connection;
@@ -13,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Inserts that are tried for one row.
 const ATTEMPTS_MAX: usize = 40;
 
-const NULL: &str = "NULL";
+pub(super) const NULL: &str = "NULL";
 
 /// A row that a table has taken.
 #[derive(Clone, Default)]
@@ -52,6 +53,12 @@ pub(super) fn is_numbered(column: &Column) -> bool {
     column.options.iter().any(|option| option.starts_with("identity") || option.starts_with("auto"))
 }
 
+/// The same, or its default is the next number of a sequence.
+pub(super) fn takes_numbers(engine: Engine, column: &Column) -> bool {
+    is_numbered(column)
+        || column.default.as_ref().is_some_and(|default| words(engine, default).contains("nextval"))
+}
+
 pub(super) fn insert(release: Release<'_>, table: &str, values: &BTreeMap<String, String>) -> String {
     let engine = release.engine();
     let name = relation_sql(engine, table);
@@ -74,9 +81,9 @@ impl<'a> Generator<'a> {
         Self { release, connection, excluded, rows, choices, stored: Vec::new(), rejections }
     }
 
-    /// Finds a row, after those that it refers to. The variants that exist before the upgrade are stored.
+    /// Finds a row, after those that it refers to. A stored variant is committed.
     pub(super) async fn row(&mut self, name: &str, variant: Variant) -> Result<Option<Row>, Error> {
-        let (key, is_stored) = ((name.to_owned(), variant), variant >= Variant::Matching);
+        let (key, is_stored) = ((name.to_owned(), variant), variant.is_stored());
         if let Some(known) = self.rows.get(&key) {
             return Ok(known.clone());
         }
@@ -120,7 +127,7 @@ impl<'a> Generator<'a> {
                 None => values.candidates(variant),
             };
             let stays_nullable = column.nullable && values.counterpart().is_none_or(|other| other.column.nullable);
-            if variant == Variant::Sparse && stays_nullable && !is_key {
+            if variant.is_sparse() && stays_nullable && !is_key {
                 let typical = std::mem::replace(&mut all[0], NULL.to_owned());
                 all.push(typical);
             }

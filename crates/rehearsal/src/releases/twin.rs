@@ -2,6 +2,7 @@
 
 use super::answer::{self, Answer};
 use super::definition::{bare, relation_sql, words};
+use super::dependents::Objects;
 use super::probe::{Probe, Writes};
 use super::rows::{Generator, takes_rows};
 use super::value::Variant;
@@ -25,6 +26,10 @@ pub(super) struct Script {
     /// Reads all rows.
     pub(super) query: String,
     pub(super) writes: Vec<Probe>,
+    /// See [`Writes::nulls`].
+    pub(super) nulls: Vec<String>,
+    /// The bare names of the objects that it depends on, in either release.
+    pub(super) uses: BTreeSet<String>,
 }
 
 /// What one database answers to a [`Script`].
@@ -35,9 +40,24 @@ pub(super) struct Answers {
 
 impl Script {
     pub(super) async fn send(&self, connection: &Connection, engine: Engine) -> Result<Answers, Error> {
+        self.send_for(connection, engine, &BTreeSet::new()).await
+    }
+
+    /// If the `words` of a step name some of the columns that are tried one by one, it leaves out the writes for the others.
+    pub(super) async fn send_for(
+        &self,
+        connection: &Connection,
+        engine: Engine,
+        words: &BTreeSet<String>,
+    ) -> Result<Answers, Error> {
+        let is_named = |probe: &Probe| probe.intent.column().map(|column| words.contains(&column.to_lowercase()));
+        let names_some = self.writes.iter().any(|probe| is_named(probe) == Some(true));
         let mut answers = Answers { read: answer::read(connection, &self.query).await?, writes: Vec::new() };
         for probe in &self.writes {
-            answers.writes.push(answer::send(connection, engine, probe, &self.query).await?);
+            answers.writes.push(match is_named(probe) {
+                Some(false) if names_some => Answer::NotSent,
+                _ => answer::send(connection, engine, probe, &self.query).await?,
+            });
         }
         Ok(answers)
     }
@@ -54,6 +74,8 @@ pub(super) struct Recorded {
 pub(super) struct Record {
     /// The inserts of the rows that exist before the upgrade.
     pub(super) stored: Vec<String>,
+    /// The tables that have no such rows, because the files fail on them.
+    pub(super) excluded: BTreeSet<String>,
     pub(super) old: Vec<Recorded>,
     pub(super) new: Vec<Recorded>,
     /// True after [`Record::repeat`].
@@ -87,12 +109,16 @@ pub(super) async fn record(stage: &mut Stage, upgrade: &Upgrade<'_>) -> Result<R
         }
         let generator = Generator::new(upgrade.new_release(), copy.connection(), &excluded);
         record.new = scripts(upgrade.new_release(), copy.connection(), generator, &mut record.rejections).await?;
-        return Ok(Ok(record));
+        return Ok(Ok(Record { excluded, ..record }));
     }
     Ok(Err(reason))
 }
 
 impl Record {
+    pub(super) fn of(&self, release: Release<'_>) -> &[Recorded] {
+        if release.is_old() { &self.old } else { &self.new }
+    }
+
     /// The next copy, with the stored rows.
     pub(super) async fn copy(&self, stage: &mut Stage) -> Result<Copy, Error> {
         let copy = Copy::of(stage).await?;
@@ -140,14 +166,14 @@ impl Record {
 }
 
 /// A statement of the files that the generated rows do not suit.
-struct Failure {
-    message: String,
+pub(super) struct Failure {
+    pub(super) message: String,
     /// Those of the old release that it names.
     tables: Vec<String>,
 }
 
 /// After a failure, the statement's tables are emptied and the files go on, so that one round finds all such tables.
-async fn run_files(copy: &mut Copy, upgrade: &Upgrade<'_>) -> Result<Vec<Failure>, Error> {
+pub(super) async fn run_files(copy: &mut Copy, upgrade: &Upgrade<'_>) -> Result<Vec<Failure>, Error> {
     let (engine, mut failures) = (upgrade.engine, Vec::new());
     for statement in &upgrade.change.statements {
         let Err(message) = run_plainly(copy.connection(), engine, statement).await? else { continue };
@@ -197,11 +223,15 @@ async fn scripts(
     rejections: &mut BTreeMap<String, Option<String>>,
 ) -> Result<Vec<Recorded>, Error> {
     let (engine, mut scripts) = (release.engine(), Vec::new());
+    let objects = [release, release.other()].map(|one| Objects::of(engine, one.schema()));
     let reading = |relation: &str, columns: Vec<String>| Script {
         relation: relation.to_owned(),
         query: answer::select(engine, relation, &columns),
         columns,
         writes: Vec::new(),
+        nulls: Vec::new(),
+        uses: &objects[0].used_by(relation)
+            | &objects[1].used_by(release.counterpart_name(relation).unwrap_or(relation)),
     };
     for name in release.written_tables() {
         let table = &release.schema().tables[name];
@@ -214,7 +244,8 @@ async fn scripts(
             let rejection = rejections.entry(name.clone()).or_insert_with(|| generator.rejections.remove(name));
             *rejection = rejection.take().filter(|_| inserted.is_none() && stored.is_empty());
             stored.sort_by_key(|row| row.iter().filter(|value| value.is_none()).count());
-            script.writes = Writes { release, name, table, stored: &stored, inserted, updated }.all();
+            let writes = Writes { release, name, table, stored: &stored, inserted, updated };
+            (script.writes, script.nulls) = (writes.all(), writes.nulls());
         }
         scripts.push(script);
     }

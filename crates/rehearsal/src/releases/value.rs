@@ -13,11 +13,14 @@ const CONSTANTS_MAX: usize = 12;
 /// The longest text that is generated.
 const TEXT_CHARS_MAX: usize = 2_000;
 
+/// Rows of [`Variant::Lasting`] that have different values.
+pub(super) const LASTING_ROWS_MAX: usize = 750;
+
 /// Which of the generated rows of a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Variant {
     /// A release inserts it.
-    Inserted = 1,
+    Inserted,
     /// A release updates another row to its values.
     Updated,
     /// It exists before the upgrade, with the constants that the files look for.
@@ -26,6 +29,31 @@ pub(super) enum Variant {
     Ordinary,
     /// It exists before the upgrade, with NULL where both releases allow that.
     Sparse,
+    /// A release inserts it between two steps, and commits.
+    Lasting { number: usize, is_sparse: bool },
+}
+
+impl Variant {
+    /// True for a row that is committed.
+    pub(super) fn is_stored(self) -> bool {
+        self >= Self::Matching
+    }
+
+    pub(super) fn is_sparse(self) -> bool {
+        matches!(self, Self::Sparse | Self::Lasting { is_sparse: true, .. })
+    }
+
+    /// From 1 to 9.
+    fn digit(self) -> usize {
+        match self {
+            Self::Inserted => 1,
+            Self::Updated => 2,
+            Self::Matching => 3,
+            Self::Ordinary => 4,
+            Self::Sparse => 5,
+            Self::Lasting { number, .. } => number % 9 + 1,
+        }
+    }
 }
 
 pub(super) fn hash(value: impl Hash) -> usize {
@@ -105,7 +133,7 @@ impl<'a> Values<'a> {
         match (variant == Variant::Matching && !self.is_json()).then(sought).flatten() {
             Some(sought) => sought,
             None if shared.is_empty() => self.of_own_type(variant),
-            None => shared[variant as usize % shared.len()].clone(),
+            None => shared[variant.digit() % shared.len()].clone(),
         }
     }
 
@@ -116,12 +144,19 @@ impl<'a> Values<'a> {
     }
 
     fn of_own_type(self, variant: Variant) -> String {
-        let (engine, small) = (self.engine(), variant as usize);
+        let (engine, small) = (self.engine(), variant.digit());
         let (name, labels, sizes) = (self.base_type().to_lowercase(), self.labels(), self.sizes());
-        // It fits the smallest integer, and differs between variants and between most columns.
-        let number = 20 + 5 * (hash(&self.column.name) % 20) + small;
         let first_word =
             name.split([' ', '(']).next().and_then(|word| word.rsplit('.').next()).unwrap_or_default();
+        let (number, year) = match variant {
+            Variant::Lasting { number, .. } => {
+                let is_byte = matches!(first_word, "tinyint" | "inet" | "cidr" | "inet4");
+                // Downward, because a counter goes on above the highest key.
+                (if is_byte { 20 - number % 20 } else { 900 - number }, 2002 + number / 9 % 20)
+            }
+            // It fits the smallest integer, and differs between variants and between most columns.
+            _ => (20 + 5 * (hash(&self.column.name) % 20) + small, 2001),
+        };
         let text = match (first_word, &sizes[..]) {
             _ if !labels.is_empty() => return labels[small % labels.len()].clone(),
             _ if name.ends_with("[]") => "{}".to_owned(),
@@ -133,8 +168,8 @@ impl<'a> Values<'a> {
             ("geometry" | "geography", _) => format!("POINT(1 {small})"),
             ("point", _) => format!("(1,{small})"),
             ("uuid", _) => format!("00000000-0000-4000-8000-{number:012}"),
-            ("timestamp" | "datetime", _) => format!("2001-02-0{small} 04:05:06"),
-            ("date", _) => format!("2001-02-0{small}"),
+            ("timestamp" | "datetime", _) => format!("{year}-02-0{small} 04:05:06"),
+            ("date", _) => format!("{year}-02-0{small}"),
             ("time", _) => format!("04:05:0{small}"),
             ("year", _) => format!("200{small}"),
             ("inet" | "cidr" | "inet4", _) => format!("192.0.2.{number}"),
@@ -192,18 +227,60 @@ impl<'a> Values<'a> {
         values
     }
 
-    /// A value that a narrower type would not hold.
-    pub(super) fn widest(self) -> Option<String> {
-        match self.sizes()[..] {
-            [length @ ..=TEXT_CHARS_MAX] if self.is_text() => Some(literal(self.engine(), &"1".repeat(length))),
-            _ => self.base_type().starts_with("bigint").then(|| "5000000000".to_owned()),
+    /// True when the other release's column holds other values: it has another type or character set.
+    pub(super) fn is_retyped(self) -> bool {
+        self.counterpart().is_some_and(|other| {
+            self.base_type() != other.base_type() || (self.is_text() && self.collation() != other.collation())
+        })
+    }
+
+    /// On MariaDB and MySQL, where it implies the character set.
+    fn collation(self) -> Option<&'a str> {
+        let own = self.column.options.iter().find_map(|option| option.strip_prefix("collate "));
+        let of_table = self.table.options.get("collation").map(String::as_str);
+        own.or(of_table).filter(|_| lockstep_sql::is_mysql(self.engine()))
+    }
+
+    /// Values that a narrower type or character set would not hold.
+    pub(super) fn limits(self) -> Vec<String> {
+        let (name, sizes) = (self.base_type().to_lowercase(), self.sizes());
+        let of_counterpart =
+            self.counterpart().filter(|other| other.is_text()).map(Self::sizes).unwrap_or_default();
+        let mut values = match (&sizes[..], &of_counterpart[..]) {
+            ([length @ ..=TEXT_CHARS_MAX], _) if self.is_text() => vec!["1".repeat(*length)],
+            ([], [shorter @ ..TEXT_CHARS_MAX]) if self.is_text() => vec!["1".repeat(shorter + 1)],
+            _ => Vec::from_iter(name.starts_with("bigint").then(|| "5000000000".to_owned())),
+        };
+        // SQLite's types limit nothing.
+        if self.is_retyped() && self.engine() != Engine::Sqlite {
+            values.extend(self.limit_of_type(&name, &sizes));
         }
+        values.iter().map(|value| literal(self.engine(), value)).collect()
+    }
+
+    fn limit_of_type(self, name: &str, sizes: &[usize]) -> Option<String> {
+        let largest = |bits: u32| ((1_u64 << (bits - u32::from(!name.contains("unsigned")))) - 1).to_string();
+        Some(match (name.split([' ', '(']).next()?, sizes) {
+            _ if self.is_text() && self.collation().is_some() => "\u{1F600}".to_owned(),
+            _ if name.ends_with("[]") => return None,
+            ("tinyint", [1]) => return None,
+            ("tinyint", _) => largest(8),
+            ("smallint", _) => largest(16),
+            ("mediumint", _) => largest(24),
+            ("int" | "integer", _) => largest(32),
+            ("numeric" | "decimal", [digits, scale]) => {
+                format!("0{}.{}", "1".repeat(digits.saturating_sub(*scale)), "1".repeat(*scale))
+            }
+            ("numeric" | "double", []) => "1.23456789012".to_owned(),
+            ("timestamp" | "datetime", _) => "2001-02-03 04:05:06.123456".to_owned(),
+            _ => return None,
+        })
     }
 
     /// What is tried until the table takes the row, the likeliest first.
     pub(super) fn candidates(self, variant: Variant) -> Vec<String> {
-        let (small, typical) = (variant as usize, self.typical(variant));
-        let word = format!("ab{}", char::from(b'a' + variant as u8));
+        let (small, typical) = (variant.digit(), self.typical(variant));
+        let word = format!("ab{}", char::from(b'a' + small as u8));
         let others = match self.base_type() {
             _ if self.is_json() => vec!["[]".to_owned()],
             _ if self.is_text() => {
@@ -232,6 +309,6 @@ impl<'a> Values<'a> {
         let (mut list, other) =
             (list_of(self).filter(|_| self.engine() == Engine::Sqlite)?, self.counterpart().and_then(list_of));
         list.retain(|one| other.as_ref().is_none_or(|other| other.contains(one)));
-        (!list.is_empty() && !list.contains(typical)).then(|| list[variant as usize % list.len()].clone())
+        (!list.is_empty() && !list.contains(typical)).then(|| list[variant.digit() % list.len()].clone())
     }
 }

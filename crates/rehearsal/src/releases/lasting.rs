@@ -1,0 +1,243 @@
+//! Both releases commit writes after each step. In the end, the tables must be those of a twin that got the old release's writes, then the
+//! files, and then the new release's writes.
+//!
+//! The twin comes after the copy, and gets only the writes that the copy has accepted. The visits judge those that it rejects.
+
+use super::answer::{self, Answer, Rows, contrast, differing_columns, subtract, without_columns};
+use super::route::{Move, Route};
+use super::rows::takes_numbers;
+use super::twin::{Record, Script, run_files};
+use super::writer::Writer;
+use super::{Release, Upgrade, redefined};
+use crate::Impossible;
+use crate::stage::Stage;
+use lockstep_core::comparison::{Difference, Effect};
+use lockstep_database::Error;
+use lockstep_database::plain::Connection;
+use std::collections::BTreeSet;
+use std::time::Duration;
+use tokio::time::{Instant, sleep_until};
+
+/// After this time, a clock of any column shows another value.
+const CLOCK_TICK: Duration = Duration::from_secs(1);
+
+/// Which releases write, and on which way.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Traffic {
+    /// Both, also while the preparation and the finish are rolled back and repeated.
+    Full,
+    /// Only the new one, and only forward. A step or a revert may rightly wait for an operator because of the other writes.
+    Reduced,
+}
+
+/// The committed writes of each release, in order.
+struct Writes {
+    old: Vec<String>,
+    new: Vec<String>,
+}
+
+/// The new release's tables in a twin.
+struct Twin {
+    after_files: Vec<Answer>,
+    in_the_end: Vec<Answer>,
+    finished_at: Instant,
+}
+
+/// The inner error says why nothing was compared.
+pub(super) async fn compare(
+    stage: &mut Stage,
+    (upgrade, route): (&Upgrade<'_>, Route<'_>),
+    record: &Record,
+) -> Result<Result<Vec<Difference>, String>, Impossible> {
+    let mut moves = route.through(&[route.end, 0]).into_iter();
+    if upgrade.network_extension.is_some() || !moves.any(|one| one.may_change_rows(upgrade.engine)) {
+        return Ok(Ok(Vec::new()));
+    }
+    let tables = record.new.iter().map(|recorded| &recorded.script).filter(|script| !script.writes.is_empty());
+    let trial = Trial { upgrade, route, record, tables: tables.collect() };
+    if !upgrade.numbers_rows() {
+        match trial.run(stage, Traffic::Full).await? {
+            Ok(differences) => return Ok(Ok(differences)),
+            Err(reason) => tracing::debug!(reason, "only the new release's writes are kept"),
+        }
+    }
+    trial.run(stage, Traffic::Reduced).await
+}
+
+struct Trial<'a> {
+    upgrade: &'a Upgrade<'a>,
+    route: Route<'a>,
+    record: &'a Record,
+    /// The new release's scripts for the tables that are compared.
+    tables: Vec<&'a Script>,
+}
+
+impl Trial<'_> {
+    async fn run(
+        &self,
+        stage: &mut Stage,
+        traffic: Traffic,
+    ) -> Result<Result<Vec<Difference>, String>, Impossible> {
+        let (writes, found) = match self.write_on_copy(stage, traffic).await? {
+            Ok(written) => written,
+            Err(reason) => return Ok(Err(reason)),
+        };
+        let mut twins: Vec<Twin> = Vec::new();
+        // Values on which two twins disagree come from clocks or chance.
+        while twins.is_empty() || (twins.len() == 1 && !self.differences(&twins, &found).is_empty()) {
+            let not_before = twins.first().map(|first| first.finished_at + CLOCK_TICK);
+            match self.twin(stage, &writes, not_before).await? {
+                Ok(twin) => twins.push(twin),
+                Err(reason) => return Ok(Err(format!("the files do not run beside them ({reason})"))),
+            }
+        }
+        Ok(Ok(self.differences(&twins, &found)))
+    }
+
+    /// Returns the writes, and the tables in the end.
+    async fn write_on_copy(
+        &self,
+        stage: &mut Stage,
+        traffic: Traffic,
+    ) -> Result<Result<(Writes, Vec<Answer>), String>, Impossible> {
+        let Route { earliest, meeting_point, turn, end, .. } = self.route;
+        let moves = match traffic {
+            // A step that is repeated after a partial rollback may have its effect twice.
+            Traffic::Full if earliest > 0 => self.route.through(&[turn, meeting_point, end]),
+            Traffic::Full => self.route.through(&[meeting_point, 0, turn, meeting_point, end]),
+            Traffic::Reduced => self.route.through(&[end]),
+        };
+        let last_revert = moves.iter().rposition(|one| one.is_revert);
+        let last_preparation = moves.iter().rposition(|one| one.position < meeting_point);
+
+        let mut copy = self.record.copy(stage).await?;
+        let mut writer = Writer::new(self.record);
+        if meeting_point == 0 {
+            writer.meet(copy.connection(), self.upgrade.new_release()).await?;
+        }
+        for (at, &next) in moves.iter().enumerate() {
+            if let Err(reason) = next.execute(&mut copy).await? {
+                return Ok(Err(reason));
+            }
+            // A rollback of the preparation drops the new release's columns, and wider values would block any rollback.
+            let (new_is_kept, is_final) = (Some(at) > last_preparation, Some(at) >= last_revert);
+            let writes =
+                |release: &Release<'_>| if release.is_old() { traffic == Traffic::Full } else { new_is_kept };
+            for release in self.route.releases(next.position).into_iter().filter(writes) {
+                if !release.is_old() && is_arrival(next, meeting_point) {
+                    writer.meet(copy.connection(), release).await?;
+                } else {
+                    writer.after(copy.connection(), release, &next.words(release.engine())).await?;
+                }
+                if !release.is_old() && is_final {
+                    writer.widen(copy.connection(), release).await?;
+                }
+            }
+        }
+        let [old, new] = writer.committed;
+        Ok(Ok((Writes { old, new }, self.read(copy.connection()).await?)))
+    }
+
+    async fn twin(
+        &self,
+        stage: &mut Stage,
+        writes: &Writes,
+        not_before: Option<Instant>,
+    ) -> Result<Result<Twin, String>, Error> {
+        let mut twin = self.record.copy(stage).await?;
+        sleep_until(not_before.unwrap_or_else(Instant::now)).await;
+        if let Err(message) = replay(twin.connection(), &writes.old).await? {
+            return Ok(Err(message));
+        }
+        if let Some(failure) = run_files(&mut twin, self.upgrade).await?.into_iter().next() {
+            return Ok(Err(failure.message));
+        }
+        let after_files = self.read(twin.connection()).await?;
+        if let Err(message) = replay(twin.connection(), &writes.new).await? {
+            return Ok(Err(message));
+        }
+        Ok(Ok(Twin { after_files, in_the_end: self.read(twin.connection()).await?, finished_at: Instant::now() }))
+    }
+
+    async fn read(&self, connection: &Connection) -> Result<Vec<Answer>, Error> {
+        let mut tables = Vec::new();
+        for script in &self.tables {
+            tables.push(answer::read(connection, &script.query).await?);
+        }
+        Ok(tables)
+    }
+
+    fn differences(&self, twins: &[Twin], found: &[Answer]) -> Vec<Difference> {
+        let of_table = |at: usize| {
+            let (expected, unstable) = answer::agreed(twins.iter().map(|twin| &twin.in_the_end[at]))?;
+            let (Answer::Rows(before), Answer::Rows(found)) = (&twins[0].after_files[at], &found[at]) else {
+                return None;
+            };
+            Some(self.of_table(self.tables[at], [before, expected, found], unstable))
+        };
+        (0..self.tables.len()).filter_map(of_table).flatten().collect()
+    }
+
+    /// `rows`: of the twin before and after the new release's writes, and of the copy.
+    fn of_table(&self, script: &Script, rows: [&Rows; 3], mut ignored: BTreeSet<usize>) -> Vec<Difference> {
+        let new = self.upgrade.new_release();
+        let columns = &new.schema().tables[&script.relation].columns;
+        // Rows get their numbers in another order.
+        ignored.extend((0..columns.len()).filter(|at| takes_numbers(new.engine(), &columns[*at])));
+        let [before, expected, found] = rows.map(|rows| without_columns(rows, &ignored));
+        let (missing, extra) = (subtract(&expected, &found), subtract(&found, &expected));
+
+        // The new release has not touched the rows that the twin had all along.
+        let (written, replaced) = (subtract(&expected, &before), subtract(&before, &expected));
+        let missing_of_old = subtract(&missing, &written);
+        let missing_of_new = subtract(&missing, &missing_of_old);
+        let mut extra_of_old = subtract(&extra, &replaced);
+        let mut extra_of_new = subtract(&extra, &extra_of_old);
+        for row in missing_of_new.iter().skip(extra_of_new.len()) {
+            extra_of_new.extend(nearest(&extra_of_old, row).map(|at| extra_of_old.remove(at)));
+        }
+
+        let difference = |(release, missing, extra): (Release<'_>, Rows, Rows)| {
+            let [expected, found] = match missing.len() == extra.len() {
+                true => contrast(&script.columns, &missing, &extra),
+                false => {
+                    contrast(&script.columns, &expected, &[subtract(&expected, &missing), extra.clone()].concat())
+                }
+            };
+            let differing = differing_columns(&missing, &extra).into_iter().map(|at| script.columns[at].clone());
+            let redefined = redefined::columns_among(new, &script.relation, differing);
+            (missing != extra).then(|| Difference {
+                release: release.name,
+                effect: Effect::WriteLost,
+                object: script.relation.clone(),
+                statement: script.relation.clone(),
+                expected,
+                found,
+                is_of_rollback: false,
+                after_step: None,
+                redefined: [redefined, redefined::code_of_table(new, &script.relation)].concat(),
+            })
+        };
+        let releases = [(new.other(), missing_of_old, extra_of_old), (new, missing_of_new, extra_of_new)];
+        releases.into_iter().filter_map(difference).collect()
+    }
+}
+
+/// True when the move ends the preparation.
+fn is_arrival(last: Move<'_>, meeting_point: usize) -> bool {
+    last.position == meeting_point && !last.is_revert
+}
+
+/// The position of the row that differs from `row` in the fewest columns.
+fn nearest(rows: &Rows, row: &[Option<String>]) -> Option<usize> {
+    (0..rows.len()).min_by_key(|at| rows[*at].iter().zip(row).filter(|(one, other)| one != other).count())
+}
+
+async fn replay(connection: &Connection, writes: &[String]) -> Result<Result<(), String>, Error> {
+    for write in writes {
+        if let Err(message) = answer::rejection(connection.batch(write).await)? {
+            return Ok(Err(message));
+        }
+    }
+    Ok(Ok(()))
+}
