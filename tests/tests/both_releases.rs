@@ -229,6 +229,18 @@ async fn a_duplicate_of_a_random_value_is_no_difference() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_key_that_a_trigger_has_numbered_is_no_difference() {
+    let ground = &Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
+    // Each rejected row takes a number, so `totals` has other keys in the first twin than in any later copy.
+    let before = "CREATE TABLE posts (id int PRIMARY KEY, mail text NOT NULL CHECK (mail LIKE '%@%'));
+        CREATE TABLE totals (id serial PRIMARY KEY, post int NOT NULL, votes bigint NOT NULL DEFAULT 0);
+        CREATE FUNCTION count_it() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO totals (post) VALUES (NEW.id); RETURN NEW; END $$;
+        CREATE TRIGGER counts BEFORE INSERT ON posts FOR EACH ROW EXECUTE FUNCTION count_it();";
+    const FILES: [&str; 2] = ["ALTER TABLE posts ADD a int", "CREATE INDEX ON totals (votes)"];
+    assert_eq!(compare(ground, "numbered", &Case { before, files: &FILES, steps: &FILES }).await.differences, []);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn only_inserts_that_need_the_applications_rows_are_left_out() {
     let before = "CREATE TABLE roles (id int PRIMARY KEY, name varchar(9)); INSERT INTO roles VALUES (1, 'admin');
         CREATE TABLE rights (id int PRIMARY KEY, role_id int NOT NULL, FOREIGN KEY (role_id) REFERENCES roles (id));";

@@ -211,7 +211,7 @@ async fn known_harms_are_stopped_or_asked_on_mariadb_or_mysql() {
     is_not_unasked(ground, "renamed", [family, renamed], orphan, Some("key_gap")).await;
 
     let widened = "ALTER TABLE c DROP FOREIGN KEY fk; ALTER TABLE p MODIFY id bigint NOT NULL; ALTER TABLE c MODIFY a bigint;
-        ALTER TABLE c ADD CONSTRAINT fk FOREIGN KEY (a) REFERENCES p (id) ON DELETE CASCADE;";
+        ALTER TABLE c ADD CONSTRAINT fk2 FOREIGN KEY (a) REFERENCES p (id) ON DELETE CASCADE;";
     is_not_unasked(ground, "widened", [family, widened], orphan, Some("key_gap")).await;
 
     let nullable = ["CREATE TABLE t (id int PRIMARY KEY, k text NOT NULL);", "ALTER TABLE t CHANGE k j text;"];

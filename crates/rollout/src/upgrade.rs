@@ -234,7 +234,7 @@ mod tests {
         let schema = "CREATE TABLE p (id int PRIMARY KEY);
             CREATE TABLE c (id int PRIMARY KEY, a int, CONSTRAINT k FOREIGN KEY (a) REFERENCES p (id))";
         let sql = "ALTER TABLE c DROP FOREIGN KEY k;\nALTER TABLE p MODIFY id bigint NOT NULL;
-            ALTER TABLE c MODIFY a bigint;\nALTER TABLE c ADD CONSTRAINT k FOREIGN KEY (a) REFERENCES p (id)";
+            ALTER TABLE c MODIFY a bigint;\nALTER TABLE c ADD CONSTRAINT k2 FOREIGN KEY (a) REFERENCES p (id)";
         let context = PlanContext::offline(Some(Engine::Mysql), None, Some(("schema.sql", schema))).unwrap();
         let plan = context.plan(&[sample::file("0001_a.sql", sql)], Grouping::Upgrade).unwrap().remove(0);
         assert!(Upgrade::of(plan).undecided(&[]).contains(&"key_gap"));

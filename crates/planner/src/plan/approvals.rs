@@ -21,12 +21,16 @@ pub(super) fn find_reasons(engine: Engine, steps: &mut [Draft], drafted: &Drafte
 
 fn is_reason(engine: Engine, hazard: &Hazard, step: &Step) -> bool {
     match hazard {
-        Hazard::CopyIsIrreversible { .. } | Hazard::ObjectLost { .. } => step.phase == Phase::Contract,
+        Hazard::CopyIsIrreversible { .. } | Hazard::ObjectLost { .. } | Hazard::WritesAfterCopyLost { .. } => {
+            step.phase == Phase::Contract
+        }
         // On SQLite, these are never asked.
         Hazard::RowsLost { .. } | Hazard::ValuesLost { .. } => {
             step.phase == Phase::Contract && engine != Engine::Sqlite
         }
-        Hazard::TypeChangesAtSwap { .. } | Hazard::BothTypes { .. } => !step.blocks_rollback(),
+        Hazard::TypeChangesAtSwap { .. } | Hazard::BothTypes { .. } | Hazard::WidensLater { .. } => {
+            !step.blocks_rollback()
+        }
         _ => false,
     }
 }

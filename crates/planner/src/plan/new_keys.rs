@@ -110,7 +110,7 @@ fn is_random_uuid(engine: Engine, expression: &str) -> bool {
     let is_call = |pair: &[Token]| is_listed(FUNCTIONS, &pair[0].value.to_lowercase()) && pair[1].is_symbol("(");
     let is_known = |token: &Token| {
         let word = token.value.to_lowercase();
-        ["(", ")", ".", "::"].iter().any(|symbol| token.is_symbol(symbol))
+        ["(", ")", ".", ":"].iter().any(|symbol| token.is_symbol(symbol))
             || is_listed(FUNCTIONS, &word)
             || is_listed(WRAPPERS, &word)
     };

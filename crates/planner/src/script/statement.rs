@@ -12,6 +12,9 @@ use lockstep_sql::token::{Reader, tokens};
 use lockstep_sql::{mysql, postgres, sqlite, unquoted};
 use std::sync::Arc;
 
+/// The column of an `as` directive, and its expressions to and fro.
+pub(crate) type Conversion<'a> = (&'a str, &'a str, &'a str);
+
 /// A statement of a file.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Statement {
@@ -120,8 +123,8 @@ impl Statement {
         if let Kind::Sqlite(parsed) = &self.kind { Some(parsed) } else { None }
     }
 
-    /// Of each `as` directive: the column, and the expressions to and fro.
-    pub(crate) fn conversions(&self) -> impl Iterator<Item = (&str, &str, &str)> {
+    /// Its `as` directives.
+    pub(crate) fn conversions(&self) -> impl Iterator<Item = Conversion<'_>> {
         self.directives.iter().filter_map(|directive| match directive {
             Directive::As { column, using, back } => Some((&**column, &**using, &**back)),
             _ => None,
@@ -130,10 +133,10 @@ impl Statement {
 
     /// The `as` directive of a column whose type it changes. A directive belongs to the column that it is named after, or else to the
     /// one that its conversion reads. If that is not clear, the directives follow the order of the clauses.
-    pub(crate) fn conversion_of(&self, column: &str) -> Option<(&str, &str, &str)> {
+    pub(crate) fn conversion_of(&self, column: &str) -> Option<Conversion<'_>> {
         let (mut columns, mut directives) = (self.retyped_columns(), Vec::from_iter(self.conversions()));
         while !columns.is_empty() && !directives.is_empty() {
-            let pair = |fits: &dyn Fn((&str, &str, &str), &[&str; 2]) -> bool| {
+            let pair = |fits: &dyn Fn(Conversion<'_>, &[&str; 2]) -> bool| {
                 directives.iter().enumerate().find_map(|(at, directive)| {
                     let fitting =
                         Vec::from_iter((0..columns.len()).filter(|own| fits(*directive, &columns[*own])));

@@ -44,13 +44,15 @@ fn checked(engine: Engine, write: &str) -> String {
     if engine == Engine::Postgres { format!("{write}; SET CONSTRAINTS ALL IMMEDIATE") } else { write.to_owned() }
 }
 
-/// Writes, and rolls back.
+/// Writes, and rolls back unless the write `is_kept`.
 pub(super) async fn attempt(
     connection: &Connection,
     engine: Engine,
     write: &str,
+    is_kept: bool,
 ) -> Result<Result<(), String>, Error> {
-    rejection(connection.batch(&format!("BEGIN; {}; ROLLBACK", checked(engine, write))).await)
+    let end = if is_kept { "COMMIT" } else { "ROLLBACK" };
+    rejection(connection.batch(&format!("BEGIN; {}; {end}", checked(engine, write))).await)
 }
 
 pub(super) fn select(engine: Engine, relation: &str, columns: &[String]) -> String {
@@ -94,17 +96,19 @@ pub(super) async fn send(
     Ok(answer)
 }
 
-/// The rows of the first twin, and the columns in which the others differ from it. `None`: not all have answered with as many rows.
+/// The rows of the first twin, and the columns in which the others differ from it. `None`: they disagree on more than those columns,
+/// for example because a key that a trigger has numbered means another row.
 pub(super) fn agreed<'a>(mut answers: impl Iterator<Item = &'a Answer>) -> Option<(&'a Rows, BTreeSet<usize>)> {
     let Answer::Rows(first) = answers.next()? else { return None };
-    let mut unstable = BTreeSet::new();
-    for answer in answers {
-        match answer {
-            Answer::Rows(rows) if rows.len() == first.len() => unstable.extend(differing_columns(first, rows)),
-            _ => return None,
-        }
-    }
-    Some((first, unstable))
+    let others = answers.map(|answer| match answer {
+        Answer::Rows(rows) if rows.len() == first.len() => Some(rows),
+        _ => None,
+    });
+    let others: Vec<&Rows> = others.collect::<Option<_>>()?;
+    let unstable = BTreeSet::from_iter(others.iter().flat_map(|rows| differing_columns(first, rows)));
+    let agrees =
+        |rows: &&Rows| subtract(&without_columns(first, &unstable), &without_columns(rows, &unstable)).is_empty();
+    others.iter().all(agrees).then_some((first, unstable))
 }
 
 /// The values of one column, in order.

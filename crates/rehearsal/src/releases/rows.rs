@@ -105,12 +105,8 @@ impl<'a> Generator<'a> {
             row.setup.extend(missing);
         }
         let candidates = self.candidates(name, table, variant, &row);
-        let found = self.search(name, &candidates, row.setup).await?;
-        if let Some(row) = found.as_ref().filter(|_| is_stored) {
-            let sql = insert(self.release, name, &row.values);
-            self.connection.batch(&sql).await?;
-            self.stored.push(sql);
-        }
+        let found = self.search(name, &candidates, row.setup, is_stored).await?;
+        self.stored.extend(found.iter().filter(|_| is_stored).map(|row| insert(self.release, name, &row.values)));
         self.rows.insert(key, found.clone());
         Ok(found)
     }
@@ -143,6 +139,7 @@ impl<'a> Generator<'a> {
         name: &str,
         candidates: &Candidates<'_>,
         setup: Vec<String>,
+        is_stored: bool,
     ) -> Result<Option<Row>, Error> {
         let key = |column: &Column| (name.to_owned(), column.name.clone());
         for number in 0..ATTEMPTS_MAX {
@@ -152,7 +149,7 @@ impl<'a> Generator<'a> {
             };
             let values = candidates.iter().filter_map(chosen).collect();
             let sql = [&setup[..], &[insert(self.release, name, &values)]].concat().join("; ");
-            let Err(message) = attempt(self.connection, self.release.engine(), &sql).await? else {
+            let Err(message) = attempt(self.connection, self.release.engine(), &sql, is_stored).await? else {
                 return Ok(Some(Row { values, setup }));
             };
 

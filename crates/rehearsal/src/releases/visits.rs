@@ -62,8 +62,8 @@ impl<'a> Visits<'a> {
         if let Err(reason) = visits.there_and_back(copy, record, statements, comparison).await? {
             comparison.not_tried.push(reason);
         } else {
-            let preparation = upgrade.numbers_rows().then(|| 0..route.meeting_point.saturating_sub(1));
-            for steps in preparation.into_iter().chain([route.turn..route.end]).filter(|steps| !steps.is_empty()) {
+            let preparation = if upgrade.numbers_rows() { 0..route.meeting_point.saturating_sub(1) } else { 0..0 };
+            for steps in [preparation, route.turn..route.end].into_iter().filter(|steps| !steps.is_empty()) {
                 let reason = visits.apart(stage, record, steps).await?.err();
                 comparison
                     .not_tried
