@@ -175,6 +175,18 @@ async fn lost_writes_are_found_on_postgres() {
         finish: &["UPDATE t SET a = a::varchar(9)"],
     };
     cut.is_found(ground, "cut", (Release::New, Effect::WriteLost, "found a = '111111111'")).await;
+
+    let defaults = Faulty {
+        before: "CREATE TABLE t (id int PRIMARY KEY, a int);",
+        files: "ALTER TABLE t ADD b int DEFAULT 1 ;; ALTER TABLE t ALTER b DROP DEFAULT",
+        prepare: &[
+            "ALTER TABLE t ADD b int DEFAULT 1 ;; ALTER TABLE t ALTER b DROP DEFAULT",
+            "UPDATE t SET a = a",
+        ],
+        finish: &[],
+    };
+    let outcome = ground.rehearse(&stand(ground, "defaults", defaults.before).await, defaults.change()).await;
+    assert_eq!(outcome.unwrap().comparison.unwrap().differences, [], "a late row may get the final default");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -63,6 +63,7 @@ const ALLOWED: [(&str, &str, &[&str]); 52] = [
             "add_column_not_null_empty",
             "add_column_primary_key",
             "add_column_serial",
+            "add_column_to_published_table_without_key",
             "add_column_volatile",
             "add_column_without_key",
             "add_not_null_constraint",

@@ -69,12 +69,21 @@ impl Copy {
         sample: Option<Sample<'_>>,
     ) -> Result<(Self, BTreeMap<String, u64>), Error> {
         let made = stage.copy(sample).await?;
-        let (engine, dsn) = (stage.engine(), made.dsn);
-        let database = lockstep_database::connect(engine, &dsn)?;
+        let copy = Self::connect(stage.engine(), made.dsn).await?;
         let owner = Owner { cluster_id: CLUSTER_ID.to_owned(), node_id: None, node_name: "rehearsal".to_owned() };
-        database.claim(&owner).await?;
+        copy.database.claim(&owner).await?;
+        Ok((copy, made.rows))
+    }
+
+    /// As [`Copy::of`], but quicker. It can execute no step.
+    pub(crate) async fn without_ledger(stage: &mut Stage) -> Result<Self, Error> {
+        Self::connect(stage.engine(), stage.copy(None).await?.dsn).await
+    }
+
+    async fn connect(engine: Engine, dsn: String) -> Result<Self, Error> {
+        let database = lockstep_database::connect(engine, &dsn)?;
         let connection = plain::connect_confined(engine, &dsn).await?;
-        Ok((Self { database, dsn, connection, version: 0, base: Version(0), met_syntax_error: false }, made.rows))
+        Ok(Self { database, dsn, connection, version: 0, base: Version(0), met_syntax_error: false })
     }
 
     pub(crate) fn database(&self) -> &dyn Database {

@@ -96,7 +96,11 @@ fn of_directive(directive: &Directive, difference: &Difference) -> Reach {
             reach(is_excused && !is_regression(difference), Reach::Own)
         }
         Directive::Backfill { .. } => reach(is_of_values, Reach::Own),
-        Directive::Revert { .. } => reach(is_of_values && difference.is_of_rollback, Reach::Own),
+        // Writes that stay until the end go through a rollback too.
+        Directive::Revert { .. } => reach(
+            (is_of_values && difference.is_of_rollback) || difference.effect == Effect::WriteLost,
+            Reach::Own,
+        ),
         Directive::As { .. } => reach(is_of_values || difference.effect == Effect::Fails, Reach::Own),
         _ => Reach::Nowhere,
     }

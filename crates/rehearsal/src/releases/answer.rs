@@ -142,11 +142,14 @@ pub(super) fn subtract(rows: &Rows, other: &Rows) -> Rows {
     rest
 }
 
+pub(super) fn row_count(count: usize) -> String {
+    format!("{count} row{}", if count == 1 { "" } else { "s" })
+}
+
 /// Two sets of rows as a person reads them: their numbers, or else the values of the first column that differs.
 pub(super) fn contrast(columns: &[String], expected: &Rows, found: &Rows) -> [String; 2] {
     if expected.len() != found.len() {
-        return [expected, found]
-            .map(|rows| format!("{} row{}", rows.len(), if rows.len() == 1 { "" } else { "s" }));
+        return [expected.len(), found.len()].map(row_count);
     }
     let (expected, found) = (subtract(expected, found), subtract(found, expected));
     let position = differing_columns(&expected, &found).first().copied().unwrap_or_default();

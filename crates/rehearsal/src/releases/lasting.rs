@@ -3,7 +3,7 @@
 //!
 //! The twin comes after the copy, and gets only the writes that the copy has accepted. The visits judge those that it rejects.
 
-use super::answer::{self, Answer, Rows, contrast, differing_columns, subtract, without_columns};
+use super::answer::{self, Answer, Rows, contrast, differing_columns, row_count, subtract, without_columns};
 use super::route::{Move, Route};
 use super::rows::takes_numbers;
 use super::twin::{Record, Script, run_files};
@@ -144,7 +144,7 @@ impl Trial<'_> {
         writes: &Writes,
         not_before: Option<Instant>,
     ) -> Result<Result<Twin, String>, Error> {
-        let mut twin = self.record.copy(stage).await?;
+        let mut twin = self.record.twin(stage).await?;
         sleep_until(not_before.unwrap_or_else(Instant::now)).await;
         if let Err(message) = replay(twin.connection(), &writes.old).await? {
             return Ok(Err(message));
@@ -197,12 +197,21 @@ impl Trial<'_> {
             extra_of_new.extend(nearest(&extra_of_old, row).map(|at| extra_of_old.remove(at)));
         }
 
-        let difference = |(release, missing, extra): (Release<'_>, Rows, Rows)| {
+        // A new column that is the same in all rows holds nothing that the old release wrote. Its later rows rightly get the final default.
+        let is_constant = |at: &usize| {
+            let mut old_columns = new.counterpart(&script.relation).into_iter().flat_map(|table| &table.columns);
+            old_columns.all(|old| old.name != columns[*at].name)
+                && before.iter().all(|row| row[*at] == before[0][*at])
+        };
+        let constant = BTreeSet::from_iter((0..columns.len()).filter(is_constant));
+        let [missing_of_old, extra_of_old] =
+            [missing_of_old, extra_of_old].map(|rows| without_columns(&rows, &constant));
+        let of_old = [subtract(&missing_of_old, &extra_of_old), subtract(&extra_of_old, &missing_of_old)];
+
+        let difference = |(release, [missing, extra]): (Release<'_>, [Rows; 2])| {
             let [expected, found] = match missing.len() == extra.len() {
                 true => contrast(&script.columns, &missing, &extra),
-                false => {
-                    contrast(&script.columns, &expected, &[subtract(&expected, &missing), extra.clone()].concat())
-                }
+                false => [expected.len(), expected.len() + extra.len() - missing.len()].map(row_count),
             };
             let differing = differing_columns(&missing, &extra).into_iter().map(|at| script.columns[at].clone());
             let redefined = redefined::columns_among(new, &script.relation, differing);
@@ -218,7 +227,7 @@ impl Trial<'_> {
                 redefined: [redefined, redefined::code_of_table(new, &script.relation)].concat(),
             })
         };
-        let releases = [(new.other(), missing_of_old, extra_of_old), (new, missing_of_new, extra_of_new)];
+        let releases = [(new.other(), of_old), (new, [missing_of_new, extra_of_new])];
         releases.into_iter().filter_map(difference).collect()
     }
 }

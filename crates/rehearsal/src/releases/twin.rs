@@ -91,7 +91,7 @@ pub(super) async fn record(stage: &mut Stage, upgrade: &Upgrade<'_>) -> Result<R
         if round == ROUNDS_MAX {
             excluded.extend(upgrade.old().schema().tables.keys().cloned());
         }
-        let (mut copy, mut record) = (Copy::of(stage).await?, Record::default());
+        let (mut copy, mut record) = (Copy::without_ledger(stage).await?, Record::default());
         let mut generator = Generator::new(upgrade.old(), copy.connection(), &excluded);
         for table in upgrade.old().written_tables() {
             for variant in [Variant::Matching, Variant::Ordinary, Variant::Sparse] {
@@ -121,7 +121,15 @@ impl Record {
 
     /// The next copy, with the stored rows.
     pub(super) async fn copy(&self, stage: &mut Stage) -> Result<Copy, Error> {
-        let copy = Copy::of(stage).await?;
+        self.fill(Copy::of(stage).await?).await
+    }
+
+    /// The same for a twin, on which no step runs.
+    pub(super) async fn twin(&self, stage: &mut Stage) -> Result<Copy, Error> {
+        self.fill(Copy::without_ledger(stage).await?).await
+    }
+
+    async fn fill(&self, copy: Copy) -> Result<Copy, Error> {
         for insert in &self.stored {
             copy.connection().batch(insert).await?;
         }
@@ -147,7 +155,7 @@ impl Record {
                 continue;
             }
             // A copy of its own: the old release's inserts would move the sequences that the files use.
-            let mut copy = self.copy(stage).await?;
+            let mut copy = self.twin(stage).await?;
             let mut recorded = &mut self.old;
             if release == comparison::Release::New {
                 run_files(&mut copy, upgrade).await?;

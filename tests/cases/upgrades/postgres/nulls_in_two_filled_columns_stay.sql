@@ -1,5 +1,6 @@
 -- No trigger fills two columns. The finish waits for the old release's new row, and leaves the new release's NULLs alone.
 -- hazard: writes_after_copy_lost
+-- remedy: then
 CREATE TABLE person (id int PRIMARY KEY, name text);
 INSERT INTO person VALUES (1, 'a b');
 -- file
@@ -11,6 +12,5 @@ UPDATE person SET first = NULL, last = NULL WHERE id = 1;
 INSERT INTO person (id, name) VALUES (2, 'c d');
 -- waits for
 UPDATE person SET first = 'c', last = 'd' WHERE id = 2;
-DELETE FROM lockstep.lockstep_copied_person_1;
 -- nowhere
 SELECT 1 FROM person WHERE (first IS NULL) <> (id = 1);
