@@ -77,11 +77,7 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
         "both releases run"
     };
     let deploy = match (plan.has_gap(), &older[..]) {
-        (true, _) => format!(
-            "after a pause of {} ({}) while neither release runs",
-            count((before.len() - pause_at) as u64, "step"),
-            plan::duration(&before[pause_at..], &early_notes[pause_at..])
-        ),
+        (true, _) => pause(&before[pause_at..], &early_notes[pause_at..]),
         (false, []) => both.to_owned(),
         (false, older) => format!("{both}; the finish waits for {}", older.join(", ")),
     };
@@ -90,6 +86,14 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
         (Stretch::Deploy.to_string(), deploy),
         (Stretch::Finish.to_string(), of_steps(after, late_notes)),
     ]
+}
+
+/// A pause runs steps that would otherwise wait for the finish, so it can end the way back.
+fn pause(steps: &[Step], notes: &[Note]) -> String {
+    let (number, duration) = (count(steps.len() as u64, "step"), plan::duration(steps, notes));
+    let last_way_back = steps.iter().find(|step| step.blocks_rollback());
+    let warning = last_way_back.map(|step| format!("; no rollback is possible after its step `{}`", step.name));
+    format!("after a pause of {number} ({duration}) while neither release runs{}", warning.unwrap_or_default())
 }
 
 fn warnings(upgrade: &Upgrade) -> Vec<(String, String)> {

@@ -113,6 +113,9 @@ impl Access {
                 constrained_columns(engine, old, new).chain(columns_of_dropped_triggers(engine, before, old, new));
             access.constrained.extend(columns.map(|column| Object::part("column", name, &column.name)));
         }
+        // No schema has the names of NOT NULL constraints.
+        let named = after.not_null_names.iter().filter(|(name, _)| !before.not_null_names.contains_key(name));
+        access.constrained.extend(named.map(|((table, _), column)| Object::part("column", table, column)));
         if let Some(footprint) = &mut access.footprint {
             let read = Footprint::of(BTreeSet::new(), access.constrained.iter().cloned().collect());
             footprint.claims.extend(read.claims);

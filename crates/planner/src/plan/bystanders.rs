@@ -76,6 +76,7 @@ impl Bystanders {
         let tables = tables.map(|(name, table)| (name.clone(), table.clone())).collect();
         let mut rest = Catalog::of(Schema { tables, objects: catalog.schema.objects.clone() }, Default::default());
         rest.coming.clone_from(&catalog.coming);
+        rest.not_null_names.clone_from(&catalog.not_null_names);
         rest
     }
 }

@@ -9,6 +9,7 @@ use crate::script::Statement;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::step::Action;
+use lockstep_sql::mysql::Statement::ChangeRows;
 use lockstep_sql::postgres::{self, quote_if_needed};
 use lockstep_sql::token::{Reader, tokens};
 use lockstep_sql::{Write, is_mysql};
@@ -86,7 +87,10 @@ fn updated(engine: Engine, statement: &Statement, catalog: &Catalog) -> Vec<(Str
         let found = catalog.schema.tables.iter().find(|(table, _)| one.is_of(engine, table));
         written.push((found.map_or(&one.table, |(name, _)| name).clone(), columns.clone()));
         if let Some((name, table)) = found {
-            let is_own = |column: &&String| table.columns.iter().any(|own| own.name.eq_ignore_ascii_case(column));
+            let is_own = |column: &&String| {
+                table.columns.iter().any(|own| own.name.eq_ignore_ascii_case(column))
+                    && !matches!(statement.mysql(), Some(ChangeRows(change)) if !change.may_assign(name, column))
+            };
             known.push((name.clone(), Vec::from_iter(columns.iter().filter(is_own).cloned())));
         }
     }

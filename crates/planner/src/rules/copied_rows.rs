@@ -142,7 +142,7 @@ impl CopiedRows<'_> {
         );
         assertion(
             format!(
-                "no row of {name} was deleted after it was copied{to} (delete such rows from the copy, then: DELETE FROM {helper})"
+                "no row of {name} was deleted after it was copied{to} (take back what such rows put there, then: DELETE FROM {helper})"
             ),
             format!(
                 "SELECT deleted_rows FROM (SELECT {deleted} AS deleted_rows) AS lockstep_count WHERE deleted_rows > 0"

@@ -91,7 +91,7 @@ pub(crate) fn placeholder(engine: Engine, column: &Column) -> Option<String> {
         _ if column.nullable || column.default.is_some() => None,
         Engine::Postgres => None,
         Engine::Sqlite => sqlite::placeholder(column).map(str::to_owned),
-        Engine::Mariadb | Engine::Mysql => mysql::implicit(engine, &column.data_type),
+        Engine::Mariadb | Engine::Mysql => mysql::placeholder(engine, column),
     }
 }
 

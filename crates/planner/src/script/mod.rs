@@ -153,6 +153,19 @@ mod tests {
     }
 
     #[test]
+    fn a_conversion_without_a_type_change_of_its_own_is_refused() {
+        let directives = "-- lockstep: as x using a back x\n-- lockstep: as y using b back y\n";
+        for (engine, first, second) in [
+            (Engine::Postgres, "ALTER a TYPE text", "ALTER b TYPE text"),
+            (Engine::Mysql, "MODIFY a text", "MODIFY b text"),
+        ] {
+            assert!(parse(engine, &format!("{directives}ALTER TABLE t {first}, {second}")).is_ok());
+            let apart = format!("{directives}ALTER TABLE t {first}; ALTER TABLE t {second}");
+            check(engine, &apart, "line 1: the statement has 2 `as` directives");
+        }
+    }
+
+    #[test]
     fn a_directive_cannot_reach_into_its_statement() {
         let read =
             |value| parse(Engine::Sqlite, &format!("-- lockstep: backfill a = {value}\nALTER TABLE t ADD a"));

@@ -71,10 +71,11 @@ impl Statement {
         let problems = directives.iter().filter_map(|directive| column_not_named(directive, &piece.sql));
         let expressions = directives.iter().flat_map(Directive::expressions);
         let mut problems = problems.chain(expressions.filter_map(|text| not_one_expression(engine, text)));
+        let error = |problem| Error { line: directive_line(&piece.comments).unwrap_or(piece.line), problem };
         if let Some(problem) = problems.next() {
-            return Err(Error { line: directive_line(&piece.comments).unwrap_or(piece.line), problem });
+            return Err(error(problem));
         }
-        Ok(Self {
+        let statement = Self {
             kind: parse(engine, &piece.sql),
             sql: piece.sql.to_string(),
             line: piece.line.into(),
@@ -87,6 +88,17 @@ impl Statement {
             deletes_late: false,
             cascades: false,
             part: None,
+        };
+        statement.surplus_conversion().map_or(Ok(statement), |problem| Err(error(problem)))
+    }
+
+    /// With more `as` directives than type changes, a column could get the conversion that was meant for another.
+    fn surplus_conversion(&self) -> Option<String> {
+        let (directives, columns) = (self.conversions().count(), self.retyped_columns().len());
+        (directives > columns.max(1)).then(|| {
+            format!(
+                "the statement has {directives} `as` directives, but fewer type changes: put each above its own"
+            )
         })
     }
 

@@ -293,16 +293,16 @@ impl Hazard {
             Self::RoundedUntilFinish { column, .. } => {
                 of("until the finish, new values are rounded to the old type of", column)
             }
-            Self::RowsLost { table } => of("the finish drops all rows of", table),
+            Self::RowsLost { table } => of("the upgrade drops all rows of", table),
             Self::TriggerFiresForAll { table } => of("the running release's writes fire a new trigger on", table),
             Self::UpdateOfColumnInUse { column } => {
                 of("an UPDATE changes values in use, and misses later writes, in", column)
             }
             Self::UpdatesNotFollowed { column } => of("the old release's later writes do not reach", column),
-            Self::ValuesLost { column } => of("the finish drops the values of", column),
+            Self::ValuesLost { column } => of("the upgrade drops the values of", column),
             Self::ViolationsFail { name } => of("the running release's writes fail if they violate", name),
             Self::WritesAfterCopyLost { what, .. } => {
-                of("the finish waits for your decision if the copy has missed a write to", what)
+                of("a step waits for your decision if the copy has missed a write to", what)
             }
 
             Self::BothTypes { column, from, to } => {

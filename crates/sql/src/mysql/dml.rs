@@ -92,11 +92,30 @@ pub enum Tables {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Assignments {
     pub columns: Vec<String>,
+    /// For each column, the table or alias before it.
+    pub qualifiers: Vec<Option<String>>,
     /// As written.
     pub text: String,
 }
 
 impl RowChange {
+    /// False if a join only reads this column, because each assignment of its name is to another table.
+    #[must_use]
+    pub fn may_assign(&self, table: &str, column: &str) -> bool {
+        let (Some(set), Tables::Other { names, .. }) = (&self.assignments, &self.tables) else { return true };
+        let is = |name: &String, wanted: &str| name.eq_ignore_ascii_case(wanted);
+        // These stand between a table and its alias.
+        if names.iter().any(|name| is(name, "partition") || is(name, "system_time")) {
+            return true;
+        }
+        let names = Vec::from_iter(names.iter().filter(|name| !is(name, "as")));
+        let means_table = |qualifier: &String| {
+            is(qualifier, table) || names.windows(2).any(|pair| is(pair[0], table) && is(pair[1], qualifier))
+        };
+        let mut assigned = set.columns.iter().zip(&set.qualifiers);
+        assigned.any(|(name, qualifier)| is(name, column) && qualifier.as_ref().is_none_or(means_table))
+    }
+
     /// Reads what follows `UPDATE`.
     pub(super) fn read_update(engine: Engine, reader: &mut Reader<'_>) -> Result<Self, Error> {
         let has_variable = has_variable(*reader);
@@ -167,13 +186,13 @@ impl Tables {
 impl Assignments {
     fn of(set: Reader<'_>) -> Option<Self> {
         let column = |mut assignment: Reader<'_>| {
-            let mut name = assignment.name()?;
+            let (mut name, mut qualifier) = (assignment.name()?, None);
             while assignment.symbol(".") {
-                name = assignment.name()?;
+                qualifier = Some(std::mem::replace(&mut name, assignment.name()?));
             }
-            Some(name)
+            Some((name, qualifier))
         };
-        let columns: Vec<String> = set.items().into_iter().map(column).collect::<Option<_>>()?;
-        (!columns.is_empty()).then(|| Self { columns, text: set.text() })
+        let (columns, qualifiers): (Vec<_>, _) = set.items().into_iter().map(column).collect::<Option<_>>()?;
+        (!columns.is_empty()).then(|| Self { columns, qualifiers, text: set.text() })
     }
 }

@@ -23,7 +23,7 @@ pub(crate) mod schema;
 mod sync;
 mod table;
 
-pub(super) use column::types::implicit;
+pub(super) use column::placeholder;
 
 use crate::catalog::Catalog;
 use crate::draft::Drafts;

@@ -124,7 +124,7 @@ fn without_column(rule: &RuleContext<'_>, found: &TableInfo, key: &Key, column: 
 fn optional(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Draft {
     let shown = found.display_name(&column.name);
     let why = "Clients that no longer write the column must be able to leave it out.";
-    if let Some(value) = types::implicit(rule.target.engine, &column.data_type) {
+    if let Some(value) = column::placeholder(rule.target.engine, column) {
         let clauses = [Some(&*value), None].map(|default| column::defaulting(&column.name, default));
         return rule.instant(found, format!("default {shown}"), Phase::Expand, clauses).why(why);
     }

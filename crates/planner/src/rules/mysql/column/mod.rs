@@ -130,6 +130,11 @@ pub(crate) fn is_json(column: &Column) -> bool {
             .is_some_and(|check| check == format!("(json_valid({}))", quote(&column.name)))
 }
 
+/// A default for a required column that a release does not know.
+pub(crate) fn placeholder(engine: Engine, column: &Column) -> Option<String> {
+    if is_json(column) { Some("'null'".to_owned()) } else { types::implicit(engine, &column.data_type) }
+}
+
 /// The present time as MySQL prints it.
 pub(crate) const MYSQL_NOW: &str = "CURRENT_TIMESTAMP";
 

@@ -3,7 +3,7 @@
 use crate::catalog::postgres::Checking;
 use crate::draft::{Drafts, one_by_one, together};
 use crate::name::quote;
-use crate::rules::postgres::constraint::{add_constraint, foreign_key};
+use crate::rules::postgres::constraint::{add_constraint, foreign_key, not_null_constraint};
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, literal};
 use crate::rules::postgres::sync;
 use crate::rules::rule::{Planned, nothing, on};
@@ -14,8 +14,8 @@ use lockstep_sql::postgres::{self as sql, Deferral, TableAction};
 
 pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) -> Planned {
     rule.rename_index_or_constraint(found, from, to);
-    if let Some(column) = rule.catalog.not_null_names.remove(&(found.name.key(), from.to_owned())) {
-        rule.catalog.not_null_names.insert((found.name.key(), to.to_owned()), column);
+    if not_null_constraint::may_be(rule, found, from) {
+        not_null_constraint::note_rename(rule, found, from, to);
     }
 
     let (forward, revert) = (found.name.rename_constraint(from, to), found.name.rename_constraint(to, from));

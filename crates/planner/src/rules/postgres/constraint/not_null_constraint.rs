@@ -31,6 +31,14 @@ fn column_of(rule: &RuleContext<'_>, found: &TableInfo, name: &str) -> Option<St
     named.cloned().or_else(|| by_default_name(found, name))
 }
 
+/// Notes the new name in the catalog, if the constraint's column is known.
+pub(crate) fn note_rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) {
+    if let Some(column) = column_of(rule, found, from) {
+        rule.catalog.not_null_names.remove(&(found.name.key(), from.to_owned()));
+        rule.catalog.not_null_names.insert((found.name.key(), to.to_owned()), column);
+    }
+}
+
 fn by_default_name(found: &TableInfo, name: &str) -> Option<String> {
     let has_it = |column: &&Column| {
         !column.nullable && found.name.default_name(&column.name, "not_null", |_| false) == name
