@@ -14,7 +14,6 @@ pub(crate) const TEST_FEATURES: [&str; 2] = ["--features", "lockstep-cli/failpoi
 /// Makes the `.crate` files without building them.
 pub(crate) const PACKAGE: [&str; 5] = ["package", "--workspace", "--locked", "--no-verify", "--no-metadata"];
 
-/// Checks licences and bans. Advisories need the network, and change without a commit.
 const CARGO_DENY: &str = "cargo-deny=0.19";
 
 pub(crate) fn verify() -> Result<()> {
@@ -25,13 +24,16 @@ pub(crate) fn verify() -> Result<()> {
 pub(crate) fn check() -> Result<()> {
     // The other checks mostly wait for downloads.
     side_by_side(check_rust, || {
-        phase("check licences", || {
-            let deny = tools::from_conda_forge("deny", &[CARGO_DENY])?.join("cargo-deny");
-            run(&mut command(deny, &["--locked", "check", "licenses", "bans", "sources"], &[]))
-        })?;
+        phase("check licences", || cargo_deny(&["licenses", "bans", "sources"]))?;
         phase("check scripts", lint::check)?;
         phase("check deploy/", deploy::check)
     })
+}
+
+/// Checks the dependencies against these sections of `deny.toml`.
+pub(crate) fn cargo_deny(sections: &[&str]) -> Result<()> {
+    let deny = tools::from_conda_forge("deny", &[CARGO_DENY])?.join("cargo-deny");
+    run(&mut command(deny, &["--locked", "check"], sections))
 }
 
 fn check_rust() -> Result<()> {
@@ -76,6 +78,8 @@ pub(crate) fn quick() -> Result<()> {
         "rules",
         "--test",
         "planner",
+        "--test",
+        "plans",
         "--",
         "--skip=cluster_tests",
         "--skip=simulation",

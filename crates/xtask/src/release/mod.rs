@@ -9,7 +9,7 @@ mod clients;
 mod packages;
 mod source;
 
-use crate::chore::{command, run};
+use crate::chore::{cargo_deny, command, run};
 use agent::Agent;
 use anyhow::{Context, Result, bail, ensure};
 use source::Source;
@@ -38,6 +38,11 @@ pub(crate) fn release(profile: &str, dry_run: bool) -> Result<()> {
     let changelog = fs::read_to_string(root().join("CHANGELOG.md"))?;
     if !changelog.contains(&format!("\n## {VERSION}\n")) && !dry_run {
         bail!("CHANGELOG.md has no section \"## {VERSION}\": rename \"## Unreleased\"");
+    }
+    // Not in the gate: advisories need the network, and change without a commit.
+    match cargo_deny(&["advisories"]) {
+        Err(error) if dry_run => eprintln!("warning: a release would stop here: {error}"),
+        outcome => outcome?,
     }
     let scratch = tempfile::Builder::new().prefix("lockstep-release-").tempdir()?;
     let (scratch, files) = (scratch.path(), empty_folder("release-files")?);
