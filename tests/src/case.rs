@@ -1,8 +1,7 @@
 //! What applications may expect of a change: cases that went wrong with this tool or another one, as people reported them.
 //!
-//! A case is a file: one sentence, the schema and rows before, the change, and what clients do. Each part after the first begins with a line:
+//! Each is a [`Case`] with one change. Its other parts say what clients do:
 //!
-//! * `-- change`
 //! * `-- meanwhile`: clients write while the old column is still there. `-- kept`: while it is only kept for a rollback. `-- afterwards`: when the
 //!   change has settled. No statement may fail.
 //! * `-- old release`: clients write before the first step that waits for older releases to leave.
@@ -13,62 +12,32 @@
 //! `-- blocked later: TEXT` of a later one, by what clients wrote meanwhile, `-- fails anyway: TEXT` of its guard if it runs all the same,
 //! `-- no way back: TEXT` of a rollback, after which clients write as before, `-- hazard: TEXT` of the plan, `-- keeps: TEXT` of the definition of a table. After a change that does not say `-- one way`, a rollback brings back
 //! the schema, and the rows where clients wrote none. `-- ignored: PATTERN` hides objects from the planner, as `drift.ignore` does.
-//! `-- since: VERSION` says that older servers cannot do what the case is about.
 //!
 //! The owner of the tables runs the first part. Clients have the application's role, which only reads and writes rows. In any of these parts,
 //! a line `-- owner: STATEMENTS` or `-- administrator: STATEMENTS` is run by that role instead.
 
-use crate::golden::{ADMINISTRATOR, Golden, Ground, Stand};
+use crate::golden::{ADMINISTRATOR, Ground, Stand};
 use crate::solo::Solo;
-use crate::suite::{Outcome, all_hold, picked, run_at_once};
 use anyhow::{Context as _, Result, ensure};
-use lockstep_core::Engine;
+use lockstep_cases::Case;
 use lockstep_core::drift::Ignored;
 use lockstep_core::step::{ClientRequirement, Phase, Step};
 use lockstep_database::plain::Connection;
 use lockstep_database::{Error, Limits};
-use lockstep_planner::{Catalog, Target};
-use std::path::Path;
+use lockstep_planner::Catalog;
 use std::sync::Arc;
 
 const OWNER: &str = "-- owner: ";
 
-const PARTS: [&str; 8] = ["change", "old release", "meanwhile", "kept", "afterwards", "always", "nowhere", "back"];
+struct Clients<'a>(&'a Case);
 
-fn part<'a>(text: &'a str, name: &str) -> Option<&'a str> {
-    let line = |name: &str| format!("\n-- {name}\n");
-    let (_, rest) = text.split_once(&line(name))?;
-    let end = PARTS.iter().filter_map(|other| rest.find(&line(other))).min();
-    Some(&rest[..end.unwrap_or(rest.len())])
-}
-
-/// One case, read.
-pub struct Case {
-    golden: Golden,
-    text: String,
-}
-
-impl Case {
-    fn all(engine: Engine) -> Result<Vec<Self>> {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("cases").join(engine.name());
-        let mut cases = Vec::new();
-        for entry in std::fs::read_dir(&folder).with_context(|| folder.display().to_string())? {
-            let file = entry?.path();
-            let name = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-            let text = std::fs::read_to_string(&file)?;
-            let (before, _) = text.split_once("\n-- change\n").with_context(|| format!("{name}: no change"))?;
-            let change = part(&text, "change").unwrap_or_default();
-            cases.push(Self { golden: Golden::of(&name, before, change).limited_by(&text)?, text });
-        }
-        Ok(cases)
-    }
-
-    fn expected<'a>(&'a self, what: &'a str) -> impl Iterator<Item = &'a str> {
-        self.text.lines().filter_map(move |line| line.strip_prefix("-- ")?.strip_prefix(what)?.strip_prefix(": "))
+impl Clients<'_> {
+    fn expected(&self, name: &str) -> impl Iterator<Item = &str> {
+        self.0.expected(name).into_iter()
     }
 
     async fn find_nothing(&self, stand: &Stand, name: &str) -> Result<()> {
-        let queries = part(&self.text, name).unwrap_or_default().split(";\n");
+        let queries = self.0.part(name).unwrap_or_default().split(";\n");
         for query in queries.filter(|query| !query.trim().is_empty()) {
             let rows = stand.connection.query(query, &[]).await.with_context(|| query.to_owned())?;
             ensure!(rows.is_empty(), "{query}: {rows:?}");
@@ -95,7 +64,7 @@ impl Case {
         for step in steps.iter().take_while(|step| step.phase != Phase::Contract) {
             stand.execute(&step.name, &step.forward).await?;
         }
-        run(&stand, application, part(&self.text, "meanwhile").unwrap_or_default()).await.context("meanwhile")?;
+        run_part(&stand, application, self.0.part("meanwhile").unwrap_or_default()).await.context("meanwhile")?;
         let step = self.blocked_later(steps)?;
         for blocked in self.expected("blocked later") {
             is_blocked(&stand, step, blocked).await?;
@@ -108,18 +77,18 @@ impl Case {
     }
 
     async fn run(&self, ground: &Ground) -> Result<()> {
-        let golden = &self.golden;
-        let stand = ground.stand(&format!("{}_case", golden.name())).await?;
-        run(&stand, &stand.owner().await?, &golden.before).await.context("the part before the change")?;
+        let case = self.0;
+        let stand = ground.stand(&format!("{}_case", case.name)).await?;
+        run_part(&stand, &stand.owner().await?, &case.before).await.context("the part before the change")?;
         let application = stand.application().await?;
-        let write = async |text| run(&stand, &application, text).await;
+        let write = async |text| run_part(&stand, &application, text).await;
         let before = stand.look().await?;
         let ignored = Ignored { patterns: self.expected("ignored").map(str::to_owned).collect() };
         let (schema, facts) = stand.database.schema_with_facts().await?;
-        let mut catalog = Catalog::of(ignored.strip(schema), golden.sizes.clone()).with_facts(facts);
+        let mut catalog = Catalog::of(ignored.strip(schema), case.sizes.clone()).with_facts(facts);
         catalog.silences_triggers = stand.database.sizes(None).await?.silences_triggers;
         catalog.acts_for_owner = stand.database.sizes(None).await?.acts_for_owner;
-        let plan = golden.plan(ground.target, &mut catalog);
+        let plan = case.plan_with(ground.target, &mut catalog);
         if let Some(refused) = self.expected("refused").next() {
             let error = plan.err().context("it is planned")?.to_string();
             ensure!(error.contains(refused), "refused for another reason: {error}");
@@ -149,18 +118,18 @@ impl Case {
         let node = Solo::start(Arc::clone(&stand.database)).await?;
         let desk = node.desk();
         let name = plan.change.name.clone();
-        if let Some(meanwhile) = part(&self.text, "meanwhile") {
+        if let Some(meanwhile) = self.0.part("meanwhile") {
             desk.apply_up_to_contract(plan.change.clone()).await?;
             write(meanwhile).await.context("meanwhile")?;
             if let Some(blocked) = self.expected("blocked later").next() {
                 return is_blocked(&stand, self.blocked_later(&plan.change.steps)?, blocked).await;
             }
             desk.settle(&name).await?;
-        } else if let Some(old_release) = part(&self.text, "old release") {
+        } else if let Some(old_release) = self.0.part("old release") {
             desk.apply_up_to(plan.change.clone(), |step| step.requires == ClientRequirement::Understands).await?;
             write(old_release).await.context("as the old release")?;
             desk.settle(&name).await?;
-        } else if let Some(kept) = part(&self.text, "kept") {
+        } else if let Some(kept) = self.0.part("kept") {
             desk.apply_up_to_last_approval(plan.change.clone()).await?;
             write(kept).await.context("while the old column is kept")?;
             if let Some(reason) = self.expected("no way back").next() {
@@ -169,7 +138,7 @@ impl Case {
                 return write(kept).await.context("after a rollback that did not begin");
             }
             desk.settle(&name).await?;
-        } else if let Some(always) = part(&self.text, "always") {
+        } else if let Some(always) = self.0.part("always") {
             desk.apply_step_by_step(plan.change.clone(), async || write(always).await).await?;
             write(always).await.context("in the end")?;
         } else {
@@ -179,15 +148,15 @@ impl Case {
         for expected in self.expected("keeps") {
             ensure!(format!("{after:?}").contains(expected), "it does not keep `{expected}`: {after:#?}");
         }
-        write(part(&self.text, "afterwards").unwrap_or_default()).await.context("afterwards")?;
+        write(self.0.part("afterwards").unwrap_or_default()).await.context("afterwards")?;
         self.find_nothing(&stand, "nowhere").await?;
-        if self.text.contains("\n-- one way\n") {
+        if case.text.contains("\n-- one way\n") {
             return Ok(());
         }
         if let Some(reason) = self.expected("no way back").next() {
             let error = desk.roll_back(&name).await.err().context("it is rolled back")?;
             ensure!(format!("{error:#}").contains(reason), "not rolled back for another reason: {error:#}");
-            let afterwards = part(&self.text, "afterwards").unwrap_or_default();
+            let afterwards = self.0.part("afterwards").unwrap_or_default();
             return write(afterwards).await.context("after a rollback that did not begin");
         }
         let lasting = plan.change.steps.iter().filter(|step| step.revert.is_none());
@@ -199,35 +168,14 @@ impl Case {
         self.find_nothing(&stand, "back").await.context("rolled back")?;
         let is_quiet = ["old release", "meanwhile", "kept", "afterwards", "always"]
             .iter()
-            .all(|name| part(&self.text, name).is_none());
+            .all(|name| self.0.part(name).is_none());
         ensure!(!is_quiet || back.1 == before.1, "rows after going back: {:#?}\nbefore: {:#?}", back.1, before.1);
         Ok(())
     }
 }
 
-/// Runs all cases of an engine; `LOCKSTEP_GOLDEN` picks those whose name contains it.
-///
-/// # Panics
-///
-/// When one does not hold; all that do not are named.
-pub async fn run_all(target: Target) {
-    let ground = Ground::ready(target).await;
-    let wanted = picked().unwrap_or_default();
-    let cases = Case::all(target.engine).unwrap_or_else(|error| panic!("{error:#}"));
-    let one = async |case: Case| {
-        let ended = ground.tidily(async |ground| case.run(ground).await).await;
-        ended.map(|()| Outcome::Checked).context(case.golden.name)
-    };
-    let cases =
-        cases.into_iter().filter(|case| case.golden.name().contains(&wanted) && case.golden.is_for(ground.target));
-    // These rights belong to the whole server.
-    let is_alone = |case: &Case| [" ON PARAMETER ", " ON *.* "].iter().any(|right| case.text.contains(right));
-    let (alone, together): (Vec<_>, Vec<_>) = cases.partition(is_alone);
-    let mut outcomes = run_at_once(together, one);
-    for case in alone {
-        outcomes.push(one(case).await);
-    }
-    all_hold(outcomes);
+pub(crate) async fn run(case: &Case, ground: &Ground) -> Result<()> {
+    Clients(case).run(ground).await
 }
 
 async fn is_blocked(stand: &Stand, step: &Step, by: &str) -> Result<()> {
@@ -237,7 +185,7 @@ async fn is_blocked(stand: &Stand, step: &Step, by: &str) -> Result<()> {
 }
 
 /// Runs a part on a connection, except for the lines that name another role.
-async fn run(stand: &Stand, connection: &Connection, text: &str) -> Result<()> {
+async fn run_part(stand: &Stand, connection: &Connection, text: &str) -> Result<()> {
     let is_for_another = |line: &str| line.starts_with(ADMINISTRATOR) || line.starts_with(OWNER);
     let lines: Vec<&str> = text.split_inclusive('\n').collect();
     for lines in lines.chunk_by(|one, next| !is_for_another(one) && !is_for_another(next)) {

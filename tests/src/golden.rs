@@ -1,18 +1,17 @@
 //! Runs the planner's goldens on real databases: forward, back, forward again.
 //!
-//! A golden has the schema and rows that are there before, a line `-- change`, and the change. Where directives give the change
-//! another meaning than its plain statements have, a line `-- plain` and the statements that mean the same follow. A line
-//! `-- differs: TEXT` says that a difference between the two schemas that contains TEXT is known; the comment lines after it say
-//! why. A line `-- blocked: TEXT` says what preflight says of the first step: nothing is executed then. All run as the roles of
-//! docs/grants.md; lines `-- administrator: STATEMENT` prepare the database first.
-//! Lines `-- rows: TABLE NUMBER` say how many rows a table is believed to have. A line `-- since: VERSION` says that older servers
-//! cannot do what it is about: there it is not run. So does `-- only: mariadb` of MySQL, which runs MariaDB's goldens beside its own.
+//! A golden is a [`Case`] with one change. Where directives give the change another meaning than its plain statements have, the part
+//! `-- plain` has statements that mean the same. Its other lines:
+//!
+//! * `-- differs: TEXT`: a difference between the two schemas that contains TEXT is known. The comment lines after it say why.
+//! * `-- blocked: TEXT`: what preflight says of the first step. Nothing is executed then.
 
 use crate::grants::{self, APPLICATION, OWNER};
 pub use crate::ground::Ground;
-use crate::suite::{Outcome, each, each_of, picked};
+use crate::suite::{each_golden, picked};
 use crate::{golden_executor, golden_locks};
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
+use lockstep_cases::{Case, Reading};
 use lockstep_core::footprint::Scope;
 use lockstep_core::progress::Progress;
 use lockstep_core::rehearsal;
@@ -21,25 +20,22 @@ use lockstep_core::step::{Action, Assertion, Step};
 use lockstep_core::{Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection, Value};
 use lockstep_database::{Control, Database, Job, Kind, Limits, Owner, Patience, Subscribers};
-use lockstep_planner::catalog::Size;
-use lockstep_planner::{Catalog, Plan, Target, name, plan, replay, script};
+use lockstep_planner::{Catalog, Plan, Target, name, script};
 use lockstep_proto::limits::REHEARSAL_TIMEOUT;
 use lockstep_rehearsal::Options;
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::ops::Deref;
 use std::sync::Arc;
 use tokio::sync::watch;
 
 /// What `-- differs:` says when a rollback cannot bring back values: a directive says how they are made up.
-pub(crate) const FORGETS: &str = "rows after going back";
+const FORGETS: &str = "rows after going back";
 
 /// On a server of its own, without rows.
 pub const REHEARSAL: Options<'static> =
     Options { node: "golden", shadow: None, sample_rows: 0, duration_max: REHEARSAL_TIMEOUT };
 
 pub(crate) const ADMINISTRATOR: &str = "-- administrator: ";
-
-const ONLY_MARIADB: &str = "-- only: mariadb";
 
 /// Rows of every table, each as its columns' values in the order of their names.
 pub(crate) type Rows = BTreeMap<String, BTreeSet<String>>;
@@ -97,104 +93,42 @@ pub struct Expected {
     pub(crate) wanted: (Schema, Rows),
 }
 
-/// One golden, read.
-pub struct Golden {
-    pub(crate) name: String,
-    pub(crate) before: String,
-    pub(crate) change: String,
-    pub(crate) plain: Option<String>,
-    pub(crate) differs: Vec<String>,
-    since: u32,
-    /// MySQL cannot do what it is about.
-    is_only_of_mariadb: bool,
-    /// What stands in the way of the first step on every node.
-    pub(crate) blocked: Option<String>,
-    /// What the plan believes of the size of tables.
-    pub(crate) sizes: BTreeMap<String, Size>,
+/// A case that runs as a golden.
+pub struct Golden(pub(crate) Case);
+
+impl Deref for Golden {
+    type Target = Case;
+
+    fn deref(&self) -> &Case {
+        &self.0
+    }
 }
 
 impl Golden {
-    /// All goldens of an engine, in order. MySQL has those of MariaDB, too, if it has none of the same name.
-    ///
-    /// # Errors
-    ///
-    /// Files that cannot be read or have no line `-- change`.
-    pub fn all(engine: Engine) -> Result<Vec<Self>> {
-        let mut goldens = Self::in_folder_of(engine)?;
-        if engine == Engine::Mysql {
-            let others = Self::in_folder_of(Engine::Mariadb)?.into_iter();
-            let is_other =
-                |other: &Self| !other.is_only_of_mariadb && goldens.iter().all(|own| own.name != other.name);
-            let others: Vec<Self> = others.filter(is_other).collect();
-            goldens.extend(others);
-        }
-        Ok(goldens)
-    }
-
-    fn in_folder_of(engine: Engine) -> Result<Vec<Self>> {
-        let folder =
-            Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/planner/tests/goldens").join(engine.name());
-        let mut files: Vec<PathBuf> = Vec::new();
-        for entry in std::fs::read_dir(&folder)? {
-            files.push(entry?.path());
-        }
-        files.retain(|path| path.extension().is_some_and(|extension| extension == "sql"));
-        files.sort();
-        ensure!(!files.is_empty(), "no goldens in {}", folder.display());
-        files.iter().map(|file| Self::read(file)).collect()
-    }
-
     /// One that stands in no file. Its change means what its plain statements mean.
     #[must_use]
     pub fn of(name: &str, before: &str, change: &str) -> Self {
-        Self {
-            name: name.to_owned(),
-            before: before.to_owned(),
-            change: change.to_owned(),
-            plain: None,
-            differs: Vec::new(),
-            since: 0,
-            is_only_of_mariadb: false,
-            blocked: None,
-            sizes: BTreeMap::new(),
-        }
-    }
-
-    fn read(file: &Path) -> Result<Self> {
-        let name = file.file_stem().unwrap_or_default().to_string_lossy().into_owned();
-        let text = std::fs::read_to_string(file)?;
-        let (before, change) =
-            text.split_once("\n-- change\n").with_context(|| format!("{name}: no line `-- change`"))?;
-        let (change, plain) = match change.split_once("\n-- plain\n") {
-            Some((change, plain)) => (change, Some(plain.to_owned())),
-            None => (change, None),
-        };
-        let differs =
-            text.lines().filter_map(|line| line.strip_prefix("-- differs: ")).map(str::to_owned).collect();
-        let blocked = text.lines().find_map(|line| line.strip_prefix("-- blocked: ")).map(str::to_owned);
-        let is_only_of_mariadb = text.lines().any(|line| line == ONLY_MARIADB);
-        let golden = Self::of(&name, before, change).limited_by(&text)?;
-        Ok(Self { blocked, is_only_of_mariadb, plain, differs, sizes: sizes(&text), ..golden })
-    }
-
-    /// Takes the oldest server version from a line `-- since:` of the text.
-    pub(crate) fn limited_by(self, text: &str) -> Result<Self> {
-        let since = text.lines().find_map(|line| line.strip_prefix("-- since: "));
-        let since =
-            since.map_or(Ok(0), str::parse).with_context(|| format!("{}: a version is a number", self.name))?;
-        Ok(Self { since, ..self })
+        Self(Case::new(lockstep_cases::Kind::Golden, name, before, vec![change.to_owned()]))
     }
 
     /// One golden.
     ///
     /// # Errors
     ///
-    /// As [`Golden::all`], or when there is none of this name.
+    /// As [`Case::all`], or when there is none of this name.
     pub fn named(engine: Engine, name: &str) -> Result<Self> {
-        Self::all(engine)?
-            .into_iter()
-            .find(|golden| golden.name == name)
-            .with_context(|| format!("no golden {name}"))
+        let mut goldens = Case::all(lockstep_cases::Kind::Golden, engine)?.into_iter();
+        goldens.find(|golden| golden.name == name).map(Self).with_context(|| format!("no golden {name}"))
+    }
+
+    /// What stands in the way of the first step on every node.
+    pub(crate) fn blocked(&self) -> Option<&str> {
+        self.expected("blocked").pop()
+    }
+
+    /// Statements that mean what the change means.
+    pub(crate) fn plain(&self) -> &str {
+        self.part("plain").unwrap_or(self.change())
     }
 
     /// A database as it is before the change, and the plan for it.
@@ -206,7 +140,7 @@ impl Golden {
         let stand = ground.stand(database).await?;
         stand.prepare(&self.before).await.context("the part before the change")?;
         stand.claim().await?;
-        let plan = self.plan(ground.target, &mut self.introspected(&stand).await?)?;
+        let plan = self.plan_with(ground.target, &mut self.introspected(&stand).await?)?;
         Ok((stand, plan))
     }
 
@@ -216,60 +150,45 @@ impl Golden {
         Ok(Catalog::of(schema, self.sizes.clone()).with_facts(facts))
     }
 
-    /// True when the server can do what it is about.
-    #[must_use]
-    pub fn is_for(&self, target: Target) -> bool {
-        self.since <= target.version
+    /// Runs it with [`Self::run`]. Where statements commit by themselves or tables are created again, it also goes through gate and
+    /// reconciler.
+    pub(crate) async fn run_through(&self, ground: &Ground) -> Result<Reading> {
+        let (reading, expected) = self.run(ground).await?;
+        if let Some(expected) = expected.filter(|_| ground.target.engine != Engine::Postgres) {
+            golden_executor::run(self, ground, expected).await.context("through the executor")?;
+        }
+        Ok(reading)
     }
 
-    /// What it is called.
-    #[must_use]
-    pub fn name(&self) -> &str {
-        &self.name
-    }
-
-    pub(crate) fn plan(
-        &self,
-        target: Target,
-        catalog: &mut Catalog,
-    ) -> Result<Plan, lockstep_planner::plan::Error> {
-        plan(target, "change.sql", &self.name, &self.change, catalog)
-    }
-
-    /// Runs it. A refusal is checked to be one with the real catalog, too. `None`: it is refused or blocked, as it should be.
+    /// Runs it, and returns what it was planned from. `None`: it is refused or blocked.
     ///
     /// # Errors
     ///
     /// What did not hold.
-    pub async fn run(&self, ground: &Ground) -> Result<Option<Expected>> {
-        let target = ground.target;
-        let mut catalog = Catalog::of(Schema::default(), self.sizes.clone());
-        replay(target, "before.sql", &self.before, &mut catalog)?;
-        let by_text = self.plan(target, &mut catalog);
-
-        let mut stand = ground.stand(&format!("{}_stepwise", self.name)).await?;
+    pub async fn run(&self, ground: &Ground) -> Result<(Reading, Option<Expected>)> {
+        let stand = ground.stand(&format!("{}_stepwise", self.name)).await?;
         stand.prepare(&self.before).await.context("the part before the change")?;
         stand.claim().await?;
-        let before = stand.look().await?;
 
-        let without_facts = self.plan(target, &mut Catalog::of(before.0.clone(), self.sizes.clone()));
-        let by_look = self.plan(target, &mut self.introspected(&stand).await?);
-        agree(&by_text, &by_look)?;
-        agree(&without_facts, &by_look).context("by the text of introspected definitions, without facts")?;
-        let Ok(plan) = by_look else { return Ok(None) };
+        let reading = stand.reading(ground.target).await?;
+        let planned = self.plan(&reading);
+        self.check_other_catalogs(&reading, &planned)?;
+        let Ok(plan) = planned else { return Ok((reading, None)) };
 
-        if let Some(blocked) = &self.blocked {
+        if let Some(blocked) = self.blocked() {
             let obstacles = stand.database.preflight(&plan.change.steps[0], &Limits::default()).await;
             ensure!(format!("{obstacles:?}").contains(blocked), "not blocked by `{blocked}`: {obstacles:?}");
-            return Ok(None);
+            return Ok((reading, None));
         }
+        Ok((reading, Some(self.run_beside_twin(ground, stand, plan).await?)))
+    }
 
+    async fn run_beside_twin(&self, ground: &Ground, mut stand: Stand, plan: Plan) -> Result<Expected> {
+        let (target, before) = (ground.target, stand.look().await?);
         let twin = ground.stand(&format!("{}_plain", self.name)).await?;
         twin.prepare(&self.before).await?;
         twin.as_agent().await?;
-        run_script(&twin.connection, target.engine, self.plain.as_deref().unwrap_or(&self.change))
-            .await
-            .context("the plain change")?;
+        run_script(&twin.connection, target.engine, self.plain()).await.context("the plain change")?;
         let wanted = twin.look().await?;
 
         if target.engine == Engine::Postgres {
@@ -285,11 +204,11 @@ impl Golden {
         ensure!(after.1 == wanted.1, "rows after the change: {:#?}\nplain: {:#?}", after.1, wanted.1);
         if let Some(turn) = plan.change.steps.iter().position(|step| step.revert.is_none()) {
             self.turn(ground, plan.clone(), turn).await.context("back before what nothing undoes")?;
-            return Ok(Some(Expected { plan, wanted }));
+            return Ok(Expected { plan, wanted });
         }
         stand.back(&plan, &before, &seen).await?;
         let mut back = stand.look().await?;
-        if self.change.contains("COMMENT ON") {
+        if self.change().contains("COMMENT ON") {
             // As the plan says: what it was before is not known.
             back.1.insert("comments".to_owned(), before.1["comments"].clone());
         }
@@ -302,18 +221,13 @@ impl Golden {
         let again = stand.forward(&plan).await.context("forward again")?.pop().unwrap_or(back);
         ensure!(again.0.diff(&after.0).is_empty(), "forward again: {:#?}", again.0.diff(&after.0));
         ensure!(again.1 == after.1, "rows forward again: {:#?}\nfirst: {:#?}", again.1, after.1);
-        Ok(Some(Expected { plan, wanted }))
+        Ok(Expected { plan, wanted })
     }
 
-    /// Has it run on an empty copy. A change that is refused or blocked has nothing to rehearse.
-    async fn rehearse(&self, ground: &Ground) -> Result<Outcome> {
-        let (stand, plan) = match self.stand(ground, &format!("{}_rehearsed", self.name)).await {
-            Ok(_) if self.blocked.is_some() => return Ok(Outcome::Skipped),
-            Ok(prepared) => prepared,
-            Err(error) if error.is::<plan::Error>() => return Ok(Outcome::Skipped),
-            Err(error) => return Err(error),
-        };
-        let statements = match &self.plain {
+    /// Has it run on an empty copy.
+    async fn rehearse(&self, ground: &Ground) -> Result<()> {
+        let (stand, plan) = self.stand(ground, &format!("{}_rehearsed", self.name)).await?;
+        let statements = match self.part("plain") {
             Some(plain) if plan.statements.iter().all(|statement| statement.follow_ups.is_empty()) => {
                 script::parse(ground.target.engine, plain)?.statements.into_iter().map(|one| one.sql).collect()
             }
@@ -326,8 +240,8 @@ impl Golden {
             meeting_point: None,
         };
         let found = lockstep_rehearsal::rehearse(&*stand.database, &[change], REHEARSAL).await?.findings;
-        ensure!(found.is_empty() || !self.differs.is_empty(), "{found:#?}");
-        Ok(Outcome::Checked)
+        ensure!(found.is_empty() || !self.expected("differs").is_empty(), "{found:#?}");
+        Ok(())
     }
 
     /// Forward up to a step, and back: the schema is what it was after each.
@@ -343,63 +257,19 @@ impl Golden {
 
     /// Going back makes values up.
     pub(crate) fn forgets(&self) -> bool {
-        self.differs.iter().any(|known| known == FORGETS)
+        self.expected("differs").contains(&FORGETS)
     }
 
     pub(crate) fn compare(&self, after: &Schema, wanted: &Schema) -> Result<()> {
-        let differences = after.diff(wanted);
-        let is_known = |line: &&String| self.differs.iter().any(|known| line.contains(known.as_str()));
-        let known: Vec<_> = self.differs.iter().filter(|known| *known != FORGETS).collect();
+        let (differences, mut known) = (after.diff(wanted), self.expected("differs"));
+        known.retain(|known| *known != FORGETS);
+        let is_known = |line: &&String| known.iter().any(|known| line.contains(known));
         let unknown: Vec<_> = differences.iter().filter(|line| !is_known(line)).collect();
         ensure!(unknown.is_empty(), "the schema differs from what the plain change gives: {unknown:#?}");
-        let stale = known.into_iter().find(|known| !differences.iter().any(|line| line.contains(known.as_str())));
+        let stale = known.into_iter().find(|known| !differences.iter().any(|line| line.contains(known)));
         ensure!(stale.is_none(), "this difference is not there: {stale:?}");
         Ok(())
     }
-}
-
-/// What the lines `-- rows: TABLE NUMBER` say.
-pub(crate) fn sizes(text: &str) -> BTreeMap<String, Size> {
-    let size = |line: &str| {
-        let (table, rows) = line.strip_prefix("-- rows: ")?.rsplit_once(' ')?;
-        Some((table.to_owned(), Size { rows: rows.parse().ok()?, bytes: None }))
-    };
-    text.lines().filter_map(size).collect()
-}
-
-/// Both are the same refusal, or plans with the same steps.
-fn agree(by_text: &Result<Plan, plan::Error>, by_look: &Result<Plan, plan::Error>) -> Result<()> {
-    match (by_text, by_look) {
-        (Ok(by_text), Ok(by_look)) => same_steps(by_text, by_look),
-        (Err(one), Err(other)) if one.to_string() == other.to_string() => Ok(()),
-        (one, other) => bail!("by text: {one:#?}\nby introspection: {other:#?}"),
-    }
-}
-
-/// Texts that the server prints in its own way may differ; what is done, and in which order, may not.
-fn same_steps(one: &Plan, other: &Plan) -> Result<()> {
-    let shape = |plan: &Plan| -> Vec<String> {
-        let count = |action: &Action| match action {
-            Action::Statements { statements, transactional } => format!("{} {transactional}", statements.len()),
-            other => format!("{other:?}"),
-        };
-        let step = |step: &Step| {
-            format!(
-                "{} {} | {} | {:?} | {:?} | {} | {:?}",
-                step.phase,
-                step.name,
-                count(&step.forward),
-                step.revert.as_ref().map(count),
-                step.requires,
-                step.needs_approval,
-                step.preconditions.iter().map(|assertion| &assertion.name).collect::<Vec<_>>()
-            )
-        };
-        plan.change.steps.iter().map(step).collect()
-    };
-    let (one, other) = (shape(one), shape(other));
-    ensure!(one == other, "planned by text: {one:#?}\nplanned by introspection: {other:#?}");
-    Ok(())
 }
 
 /// Checks what must hold before a step. What the swap of a copy asks of the server is waited for, as an agent does: older transactions must
@@ -505,6 +375,12 @@ impl Stand {
     #[must_use]
     pub fn shared(&self) -> Arc<dyn Database> {
         Arc::clone(&self.database)
+    }
+
+    /// What the planner learns from it.
+    pub(crate) async fn reading(&self, Target { engine, version }: Target) -> Result<Reading> {
+        let (schema, facts) = self.database.schema_with_facts().await?;
+        Ok(Reading { engine, version, schema, facts, recordings: Vec::new() })
     }
 
     /// Makes the ledger.
@@ -641,52 +517,16 @@ impl Stand {
     }
 }
 
-/// Runs all goldens of an engine, planned for the version of its server; `LOCKSTEP_GOLDEN` picks those whose name contains it. Where
-/// statements commit by themselves or tables are created again, each also goes through gate and reconciler.
-///
-/// # Panics
-///
-/// When one does not hold; all that do not are named.
-pub async fn run_all(target: Target) {
-    each(target, run_through).await;
-}
-
-/// As [`run_all`], without the goldens that MySQL takes from MariaDB.
-///
-/// # Panics
-///
-/// As [`run_all`].
-pub async fn run_own(target: Target) {
-    each_of(Golden::in_folder_of(target.engine), target, run_through).await;
-}
-
-async fn run_through(golden: &Golden, ground: &Ground) -> Result<Outcome> {
-    let Some(expected) = golden.run(ground).await? else { return Ok(Outcome::Skipped) };
-    if ground.target.engine != Engine::Postgres {
-        golden_executor::run(golden, ground, expected).await.context("through the executor")?;
-    }
-    Ok(Outcome::Checked)
-}
-
 /// Rehearses the goldens of these names, or those that `LOCKSTEP_GOLDEN` picks.
 ///
 /// # Panics
 ///
 /// When a named golden is missing or has no plan, or a rehearsal finds something that is not known.
 pub async fn rehearse_all(target: Target, names: &[&str]) {
-    for name in names {
-        Golden::named(target.engine, name).unwrap_or_else(|error| panic!("{error:#}"));
-    }
-    each(target, async |golden: &Golden, ground: &Ground| {
-        let is_named = names.contains(&golden.name());
-        if !is_named && picked().is_none() {
-            return Ok(Outcome::Skipped);
-        }
-        let outcome = golden.rehearse(ground).await?;
-        ensure!(!is_named || outcome == Outcome::Checked, "it is refused or blocked, so nothing was rehearsed");
-        Ok(outcome)
-    })
-    .await;
+    let mut missing = BTreeSet::from_iter(names.iter().copied());
+    let is_wanted = |golden: &Golden, _: &Plan| missing.remove(golden.name.as_str()) || picked().is_some();
+    each_golden(target, is_wanted, Golden::rehearse).await;
+    assert!(missing.is_empty() || picked().is_some(), "missing, refused or blocked: {missing:?}");
 }
 
 /// What a step changes outside of its scope would count as drift.

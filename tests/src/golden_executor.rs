@@ -1,7 +1,7 @@
 //! Runs the planner's goldens the whole way: submitted, prepared, confirmed, executed, settled; rolled back; and once more under
 //! another name.
 
-use crate::golden::{Expected, FORGETS, Golden, Ground};
+use crate::golden::{Expected, Golden, Ground};
 use crate::solo::Solo;
 use anyhow::{Context as _, Result, ensure};
 use std::sync::Arc;
@@ -22,7 +22,7 @@ pub(crate) async fn run(golden: &Golden, ground: &Ground, Expected { plan, wante
     solo.roll_back(&plan.change.name).await.context("rolled back")?;
     let back = stand.look().await?;
     ensure!(back.0.diff(&before.0).is_empty(), "rolled back: {:#?}", back.0.diff(&before.0));
-    ensure!(back.1 == before.1 || golden.differs.iter().any(|known| known == FORGETS), "rows: {:#?}", back.1);
+    ensure!(back.1 == before.1 || golden.forgets(), "rows: {:#?}", back.1);
     let again = lockstep_core::change::Spec { name: format!("{}_again", plan.change.name), ..plan.change };
     solo.apply(again).await.context("once more")?;
     let again = stand.look().await?;

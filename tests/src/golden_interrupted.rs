@@ -1,13 +1,14 @@
 //! A step of auto-committing statements can stop before any of them. Its revert must restore the schema from each such point.
 
 use crate::golden::{Golden, Ground, Stand};
-use crate::suite::{Outcome, each};
+use crate::suite::each_golden;
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::step::Action;
-use lockstep_core::{Engine, Schema, Step};
+use lockstep_core::{Engine, Step};
 use lockstep_database::Kind;
-use lockstep_planner::{Catalog, Target, replay};
-use std::collections::BTreeSet;
+use lockstep_planner::{Plan, Target};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Mutex;
 
 /// Stands for a cancel or a failure.
 fn failing(instead_of: &str) -> &'static str {
@@ -49,24 +50,25 @@ pub async fn detach(ground: &Ground) -> Result<()> {
 ///
 /// When a revert fails or leaves another schema; all goldens are named in which one does.
 pub async fn run_all(target: Target) {
-    let shapes = std::sync::Mutex::new(BTreeSet::new());
-    each(target, async |golden: &Golden, ground: &Ground| {
-        let mut catalog = Catalog::of(Schema::default(), golden.sizes.clone());
-        replay(ground.target, "before.sql", &golden.before, &mut catalog)?;
-        let (Ok(plan), None) = (golden.plan(ground.target, &mut catalog), &golden.blocked) else {
-            return Ok(Outcome::Skipped);
-        };
-        let is_new = |step| shape(step).is_some_and(|shape| shapes.lock().expect("nobody panics").insert(shape));
-        let chosen: Vec<bool> = plan.change.steps.iter().map(is_new).collect();
-        let Some(last) = chosen.iter().rposition(|is_chosen| *is_chosen) else { return Ok(Outcome::Skipped) };
-        let (mut stand, plan) = golden.stand(ground, &format!("{}_half", golden.name())).await?;
-        for (step, is_chosen) in plan.change.steps.iter().zip(&chosen[..=last]) {
+    let (mut shapes, chosen_steps) = (BTreeSet::new(), Mutex::new(BTreeMap::new()));
+    let has_new_shape = |golden: &Golden, plan: &Plan| {
+        let is_new = |step| shape(step).is_some_and(|shape| shapes.insert(shape));
+        let mut chosen: Vec<bool> = plan.change.steps.iter().map(is_new).collect();
+        let Some(last) = chosen.iter().rposition(|is_chosen| *is_chosen) else { return false };
+        chosen.truncate(last + 1);
+        chosen_steps.lock().expect("nobody panics").insert(golden.name.clone(), chosen);
+        true
+    };
+    each_golden(target, has_new_shape, async |golden: &Golden, ground: &Ground| {
+        let chosen = chosen_steps.lock().expect("nobody panics")[&golden.name].clone();
+        let (mut stand, plan) = golden.stand(ground, &format!("{}_half", golden.name)).await?;
+        for (step, is_chosen) in plan.change.steps.iter().zip(&chosen) {
             if let Some(revert) = step.revert.as_ref().filter(|_| *is_chosen) {
                 interrupt(&mut stand, &step.forward, revert).await.with_context(|| step.name.clone())?;
             }
             stand.execute(&step.name, &step.forward).await?;
         }
-        Ok(Outcome::Checked)
+        Ok(())
     })
     .await;
 }

@@ -38,14 +38,14 @@ const HELD: &str = "SELECT pid::text, split_part(application_name, ' ', 2), spli
 ///
 /// What did not hold.
 pub async fn run(golden: &Golden, ground: &Ground) -> Result<BTreeSet<String>> {
-    let database = format!("{}_killed", golden.name());
+    let database = format!("{}_killed", golden.name);
     let stand = ground.stand(&database).await?;
     stand.prepare(&golden.before).await.context("the part before the change")?;
     let before = stand.look().await?;
-    let plan = golden.plan(ground.target, &mut Catalog::of(before.0.clone(), golden.sizes.clone()))?;
-    let twin = ground.stand(&format!("{}_killed_plain", golden.name())).await?;
+    let plan = golden.plan_with(ground.target, &mut Catalog::of(before.0.clone(), golden.sizes.clone()))?;
+    let twin = ground.stand(&format!("{}_killed_plain", golden.name)).await?;
     twin.prepare(&golden.before).await?;
-    run_script(&twin.connection, twin.engine, golden.plain.as_deref().unwrap_or(&golden.change)).await?;
+    run_script(&twin.connection, twin.engine, golden.plain()).await?;
     let wanted = twin.look().await?;
 
     let mut node = Solo::start(Arc::clone(&stand.database)).await?;

@@ -1,12 +1,12 @@
 //! Runs PostgreSQL's goldens on a publisher. After each step and each revert, its subscriber must equal it.
 
 use crate::golden::{Golden, Ground, Stand};
-use crate::suite::{Outcome, each};
+use crate::suite::each_golden;
 use crate::wait;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use lockstep_core::{Engine, Step, Version};
 use lockstep_database::{DataSource, Limits, Options, Owner, Subscribers};
-use lockstep_planner::Target;
+use lockstep_planner::{Plan, Target};
 
 const TARGET: Target = Target { engine: Engine::Postgres, version: 15 };
 
@@ -37,7 +37,12 @@ const TOUCH_ROWS: &str = "SET session_replication_role = replica; DO $$ DECLARE 
 /// When one does not hold; all that do not are named.
 pub async fn run_all() {
     let subscribers = Ground::ready(TARGET).await;
-    each(TARGET, async |golden, publishers| run_tidily(golden, publishers, &subscribers, None).await).await;
+    each_golden(
+        TARGET,
+        |_, _| true,
+        async |golden, publishers| run_tidily(golden, publishers, &subscribers, None).await,
+    )
+    .await;
 }
 
 /// Runs the goldens that have a foreign key. The subscriber has only the first table, and then only the second.
@@ -47,25 +52,15 @@ pub async fn run_all() {
 /// As [`run_all`].
 pub async fn run_partial() {
     let subscribers = Ground::ready(TARGET).await;
-    each(TARGET, async |golden, publishers| {
-        if !golden.before.contains("REFERENCES") {
-            return Ok(Outcome::Skipped);
-        }
+    let has_foreign_key = |golden: &Golden, _: &Plan| golden.before.contains("REFERENCES");
+    each_golden(TARGET, has_foreign_key, async |golden, publishers| {
         run_tidily(golden, publishers, &subscribers, Some(0)).await.context("the first table")?;
         run_tidily(golden, publishers, &subscribers, Some(1)).await.context("the second table")
     })
     .await;
 }
 
-async fn run_tidily(
-    golden: &Golden,
-    publishers: &Ground,
-    subscribers: &Ground,
-    only: Option<u32>,
-) -> Result<Outcome> {
-    if golden.blocked.is_some() {
-        return Ok(Outcome::Skipped);
-    }
+async fn run_tidily(golden: &Golden, publishers: &Ground, subscribers: &Ground, only: Option<u32>) -> Result<()> {
     let with_publisher = async |publishers: &Ground| {
         subscribers.tidily(async |subscribers| run_one(golden, publishers, subscribers, only).await).await
     };
@@ -73,23 +68,16 @@ async fn run_tidily(
 }
 
 /// `only` is the position of a partial subscriber's table.
-async fn run_one(
-    golden: &Golden,
-    publishers: &Ground,
-    subscribers: &Ground,
-    only: Option<u32>,
-) -> Result<Outcome> {
+async fn run_one(golden: &Golden, publishers: &Ground, subscribers: &Ground, only: Option<u32>) -> Result<()> {
     let prepared = async |ground: &Ground| {
-        let stand = ground.stand(golden.name()).await?;
+        let stand = ground.stand(&golden.name).await?;
         stand.prepare(&golden.before).await?;
         stand.administer(IDENTIFY_ROWS).await?;
         stand.claim().await.map(|()| stand)
     };
     let publisher = Stand { subscribers: Subscribers::SomeInactive, ..prepared(publishers).await? };
-    let Ok(plan) = golden.plan(publishers.target, &mut golden.introspected(&publisher).await?) else {
-        return Ok(Outcome::Skipped);
-    };
-    let mut pair = Pair::subscribe(golden.name(), publisher, prepared(subscribers).await?, only).await?;
+    let plan = golden.plan_with(publishers.target, &mut golden.introspected(&publisher).await?)?;
+    let mut pair = Pair::subscribe(&golden.name, publisher, prepared(subscribers).await?, only).await?;
 
     let reverts = plan.change.steps.iter().rev().map_while(|step| {
         Some(Step::new(format!("revert {}", step.name), step.phase, step.revert.clone()?, None))
@@ -98,9 +86,9 @@ async fn run_one(
         for step in plan.change.steps.iter().cloned().chain(reverts) {
             pair.run(&step).await.context(step.name)?;
         }
-        Ok(Outcome::Checked)
+        Ok(())
     };
-    let outcome: Result<Outcome> = ran.await;
+    let outcome: Result<()> = ran.await;
     pair.subscriber.administer("DROP SUBSCRIPTION shop").await?;
     outcome.with_context(|| subscribers.replication_errors())
 }

@@ -23,7 +23,8 @@ const POSTGRES_ROLES: &str = "CREATE ROLE inspector LOGIN BYPASSRLS IN ROLE lock
 /// Where databases are made.
 #[derive(Clone, Debug)]
 pub struct Ground {
-    pub(crate) target: Target,
+    /// The engine, and the version that plans are made for.
+    pub target: Target,
     // In this order: the server ends before its directory goes.
     server: Option<Arc<LocalServer>>,
     /// For rehearsals, one at a time. It is started for the first one.

@@ -4,7 +4,7 @@
 //! it waits for and fails with what it saw instead.
 
 pub mod agent;
-pub mod case;
+mod case;
 pub mod cluster;
 pub mod disk;
 pub mod fleet;

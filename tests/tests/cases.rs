@@ -1,31 +1,34 @@
-//! What applications may expect of a change. See `lockstep_tests::case`.
+//! What applications may expect of a change. See `tests/src/case.rs`.
 
+use lockstep_cases::Kind;
 use lockstep_core::Engine;
 use lockstep_planner::Target;
 use lockstep_rehearsal::local_mysql::chosen;
-use lockstep_tests::case::run_all;
+use lockstep_tests::suite::check_all;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn postgres() {
-    run_all(Target { engine: Engine::Postgres, version: 15 }).await;
+    check_all(Kind::Clients, Target { engine: Engine::Postgres, version: 15 }).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sqlite() {
-    run_all(Target { engine: Engine::Sqlite, version: 3 }).await;
+    check_all(Kind::Clients, Target { engine: Engine::Sqlite, version: 3 }).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn mariadb_or_mysql() {
-    run_all(Target { engine: chosen(), version: 0 }).await;
+    check_all(Kind::Clients, Target { engine: chosen(), version: 0 }).await;
 }
 
 /// See `lockstep_tests::whole_upgrade`.
 mod upgrades {
+    use lockstep_cases::Kind;
     use lockstep_core::Engine;
     use lockstep_planner::Target;
     use lockstep_rehearsal::local_mysql::chosen;
-    use lockstep_tests::whole_upgrade::{bookkeeping, cases, random, rehearsed};
+    use lockstep_tests::suite::check_all;
+    use lockstep_tests::whole_upgrade::{bookkeeping, random, rehearsed};
 
     #[tokio::test(flavor = "multi_thread")]
     async fn tables_of_migration_tools() {
@@ -36,17 +39,17 @@ mod upgrades {
 
     #[tokio::test(flavor = "multi_thread")]
     async fn postgres() {
-        cases::run_all(Target { engine: Engine::Postgres, version: 15 }).await;
+        check_all(Kind::Upgrade, Target { engine: Engine::Postgres, version: 15 }).await;
     }
 
     #[tokio::test(flavor = "multi_thread")]
     async fn sqlite() {
-        cases::run_all(Target { engine: Engine::Sqlite, version: 3 }).await;
+        check_all(Kind::Upgrade, Target { engine: Engine::Sqlite, version: 3 }).await;
     }
 
     #[tokio::test(flavor = "multi_thread")]
     async fn mariadb_or_mysql() {
-        cases::run_all(Target { engine: chosen(), version: 0 }).await;
+        check_all(Kind::Upgrade, Target { engine: chosen(), version: 0 }).await;
     }
 
     #[tokio::test(flavor = "multi_thread")]

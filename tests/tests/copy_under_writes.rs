@@ -159,7 +159,7 @@ async fn among_writes(
 async fn play(ground: &Ground, golden: &str) -> Result<()> {
     // MySQL's own of this name is about another table.
     let golden = Golden::named(Engine::Mariadb, golden)?;
-    let database = format!("{}_writes", golden.name());
+    let database = format!("{}_writes", golden.name);
     let (mut stand, mut plan) = golden.stand(ground, &database).await?;
     for step in &mut plan.change.steps {
         for action in [Some(&mut step.forward), step.revert.as_mut()].into_iter().flatten() {

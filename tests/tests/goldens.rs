@@ -1,34 +1,29 @@
 //! Every golden of the planner that plans is run on the real engine. See `lockstep_tests::golden`.
 //! `cargo xtask compatibility` runs them on each release of the servers.
 
+use lockstep_cases::Kind;
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};
 use lockstep_database::Limits;
 use lockstep_database::plain::{Connection, Value};
 use lockstep_planner::Target;
 use lockstep_rehearsal::local_mysql::chosen;
-use lockstep_tests::golden::{Golden, Ground, run_all, run_own};
+use lockstep_tests::golden::{Golden, Ground};
+use lockstep_tests::suite::check_all;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn postgres() {
-    run_all(Target { engine: Engine::Postgres, version: 15 }).await;
+    check_all(Kind::Golden, Target { engine: Engine::Postgres, version: 15 }).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn sqlite() {
-    run_all(Target { engine: Engine::Sqlite, version: 3 }).await;
+    check_all(Kind::Golden, Target { engine: Engine::Sqlite, version: 3 }).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn mariadb_or_mysql() {
-    run_all(Target { engine: chosen(), version: 0 }).await;
-}
-
-/// Only the goldens that MySQL does not share with MariaDB.
-#[tokio::test(flavor = "multi_thread")]
-#[ignore = "needs MySQL: `cargo xtask test` runs it"]
-async fn mysql() {
-    run_own(Target { engine: Engine::Mysql, version: 0 }).await;
+    check_all(Kind::Golden, Target { engine: chosen(), version: 0 }).await;
 }
 
 /// A statement that stands in no transaction of the ledger may have been done when an agent comes back, and is said once more.

@@ -8,7 +8,7 @@ use anyhow::Context as _;
 use hostile_changes::{Changes, MARIADB, NAMES, POSTGRES, SQLITE, names};
 use lockstep_rehearsal::local_mysql::chosen;
 use lockstep_tests::golden::{Golden, Ground};
-use lockstep_tests::suite::{Outcome, all_hold, run_at_once};
+use lockstep_tests::suite::{all_hold, run_at_once};
 
 /// Quotes, comments, semicolons, keywords, marks of formats and of dollar quotes, and names of 63 bytes.
 const HOSTILE: [&str; NAMES] = [
@@ -62,8 +62,8 @@ async fn check(changes: Changes, hostile: [&str; NAMES]) {
         names.rotate_left(number % NAMES);
         let (before, change) = (changes.before(&names), changes.change(text, &names));
         let golden = Golden::of(&format!("hostile_{number}"), &before, &change);
-        golden.run(&ground).await.and_then(|expected| expected.context("it is refused")).context(*text)?;
-        Ok(Outcome::Checked)
+        golden.run(&ground).await.and_then(|(_, expected)| expected.context("it is refused")).context(*text)?;
+        Ok(())
     };
     // What stands in a directive means something else than the plain statement.
     let plain = changes.all.iter().enumerate().filter(|(_, change)| !change.contains("lockstep:"));

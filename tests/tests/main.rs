@@ -37,6 +37,7 @@ mod recognition;
 mod rehearsal;
 mod released;
 mod releases;
+mod sample;
 mod stories;
 mod two_am;
 mod two_clients;

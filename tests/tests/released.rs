@@ -8,6 +8,7 @@ use lockstep_rehearsal::local_mysql;
 use lockstep_tests::shard::Shards;
 use serde_json::Value;
 use std::collections::BTreeSet;
+use std::ops::RangeBounds;
 use std::time::Duration;
 
 #[test]
@@ -38,48 +39,72 @@ fn no_file_of_a_fixture_is_changed_or_removed() {
     }
 }
 
-macro_rules! on_engine {
-    ($name:ident, $engine:expr) => {
+/// The gate runs the tests of the newest format, and opens the older ones on SQLite.
+macro_rules! of_formats {
+    ($name:ident, $formats:expr) => {
         mod $name {
+            use super::*;
+
             #[tokio::test]
-            async fn a_cluster_opens_as_it_was_and_goes_on() {
-                super::with_each_fixture($engine, super::cluster_goes_on).await;
+            async fn a_cluster_opens_as_it_was_and_goes_on_with_sqlite() {
+                with_fixtures($formats, Engine::Sqlite, cluster_goes_on).await;
             }
 
             #[tokio::test]
-            async fn each_object_keeps_its_fingerprint() {
-                super::with_each_fixture($engine, super::fingerprints::check).await;
+            async fn a_cluster_opens_as_it_was_and_goes_on_with_postgres() {
+                with_fixtures($formats, Engine::Postgres, cluster_goes_on).await;
+            }
+
+            #[tokio::test]
+            async fn a_cluster_opens_as_it_was_and_goes_on_with_mariadb_or_mysql() {
+                with_fixtures($formats, local_mysql::chosen(), cluster_goes_on).await;
+            }
+
+            #[tokio::test]
+            async fn a_cluster_opens_ten_years_later() {
+                with_fixtures($formats, Engine::Sqlite, cluster_opens_ten_years_later).await;
+            }
+
+            #[tokio::test]
+            async fn a_backup_is_restored_and_goes_on() {
+                with_fixtures($formats, Engine::Sqlite, backup_goes_on).await;
             }
         }
     };
 }
 
-on_engine!(sqlite, super::Engine::Sqlite);
-on_engine!(postgres, super::Engine::Postgres);
-on_engine!(mariadb_or_mysql, super::local_mysql::chosen());
+of_formats!(newest, FORMAT..);
+of_formats!(older, ..FORMAT);
 
-/// The certificates of the agents have expired long since.
 #[tokio::test]
-async fn a_cluster_opens_ten_years_later() {
-    const TEN_YEARS: Duration = Duration::from_secs(10 * 365 * 24 * 60 * 60);
-    with_each_fixture(Engine::Sqlite, async |fixture, shards| {
-        let cluster = Reopened::from_data_directories(fixture, shards, Some(TEN_YEARS)).await;
-        cluster.check_history().await;
-        cluster.check_tokens().await;
-    })
-    .await;
+async fn each_object_keeps_its_fingerprint_on_sqlite() {
+    with_fixtures(.., Engine::Sqlite, fingerprints::check).await;
 }
 
 #[tokio::test]
-async fn a_backup_is_restored_and_goes_on() {
-    with_each_fixture(Engine::Sqlite, async |fixture, shards| {
-        let cluster = Reopened::from_backup(fixture, shards).await;
-        cluster.check_history().await;
-        cluster.check_tokens().await;
-        cluster.replace_other_agents().await;
-        cluster.finish_rename().await;
-    })
-    .await;
+async fn each_object_keeps_its_fingerprint_on_postgres() {
+    with_fixtures(.., Engine::Postgres, fingerprints::check).await;
+}
+
+#[tokio::test]
+async fn each_object_keeps_its_fingerprint_on_mariadb_or_mysql() {
+    with_fixtures(.., local_mysql::chosen(), fingerprints::check).await;
+}
+
+/// The certificates of the agents have expired long since.
+async fn cluster_opens_ten_years_later(fixture: &Fixture, shards: &Shards) {
+    const TEN_YEARS: Duration = Duration::from_secs(10 * 365 * 24 * 60 * 60);
+    let cluster = Reopened::from_data_directories(fixture, shards, Some(TEN_YEARS)).await;
+    cluster.check_history().await;
+    cluster.check_tokens().await;
+}
+
+async fn backup_goes_on(fixture: &Fixture, shards: &Shards) {
+    let cluster = Reopened::from_backup(fixture, shards).await;
+    cluster.check_history().await;
+    cluster.check_tokens().await;
+    cluster.replace_other_agents().await;
+    cluster.finish_rename().await;
 }
 
 async fn cluster_goes_on(fixture: &Fixture, shards: &Shards) {
@@ -94,11 +119,13 @@ async fn cluster_goes_on(fixture: &Fixture, shards: &Shards) {
     cluster.roll_back_plan_file().await;
 }
 
-/// Runs a test on the fixture of each format. They share one server.
-async fn with_each_fixture(engine: Engine, test: impl AsyncFn(&Fixture, &Shards)) {
+/// Runs a test on the fixture of each of these formats. They share one server.
+async fn with_fixtures(formats: impl RangeBounds<u32>, engine: Engine, test: impl AsyncFn(&Fixture, &Shards)) {
+    let folders = Vec::from_iter(fixtures::formats().into_iter().filter(|(format, _)| formats.contains(format)));
+    assert!(!folders.is_empty(), "these formats have no fixture");
     let directory = tempfile::tempdir().expect("there is room for temporary files");
     let shards = Shards::start(engine, directory.path());
-    for (format, folder) in fixtures::formats() {
+    for (format, folder) in folders {
         println!("format-{format} on {engine}");
         test(&Fixture { format, folder: folder.join(engine.name()) }, &shards).await;
     }

@@ -3,12 +3,10 @@
 mod every_clause;
 mod folders;
 mod footprint;
-mod golden;
 mod hostile;
 mod hostile_changes;
 mod offline;
-mod plans;
-mod rule_book;
 mod speed;
 mod squawk;
+mod statements;
 mod versions;

@@ -3,7 +3,7 @@
 //!
 //! What is a matter of style is switched off, a rule at a time; what is safe where it stands is allowed, a finding at a time.
 
-use crate::golden::{goldens, planned};
+use lockstep_cases::{Case, Kind};
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Phase, Step};
 use lockstep_planner::Target;
@@ -299,8 +299,8 @@ fn of_goldens(version: u32) -> Vec<Finding> {
     let target = Target { engine: Engine::Postgres, version };
     let (in_transaction, alone) =
         (folder(&format!("{version}-in-transaction")), folder(&format!("{version}-alone")));
-    for (stem, text) in goldens(Engine::Postgres).1 {
-        let Ok(plan) = planned(target, &stem, &text) else { continue };
+    for golden in Case::in_folder(Kind::Golden, Engine::Postgres).unwrap() {
+        let (stem, Ok(plan)) = (&golden.name, golden.plan_from_text(target)) else { continue };
         for (number, step) in plan.change.steps.iter().enumerate() {
             let Some((text, transactional)) = script(step) else { continue };
             let folder = if transactional { &in_transaction } else { &alone };

@@ -6,6 +6,7 @@ mod compatibility;
 mod deploy;
 mod lint;
 mod mutants;
+mod plans;
 mod release;
 mod rule;
 mod servers;
@@ -45,6 +46,11 @@ enum Chore {
         /// Passed on to `cargo nextest run`, e.g. `--no-capture` or `--stress-count 200`
         #[arg(last = true)]
         rest: Vec<String>,
+    },
+    /// Runs the goldens and upgrade cases whose plans have changed on real servers, and writes the snapshots of those that pass
+    Plans {
+        /// Takes the cases whose names contain this, changed or not
+        name: Option<String>,
     },
     /// Builds docs/ as a book, in target/book
     Book,
@@ -138,6 +144,7 @@ fn run(chore: Chore) -> anyhow::Result<()> {
         Chore::Test { name: Some(name), rest, .. } => test::test(&Selection::Named(name), &rest),
         Chore::Test { all: true, rest, .. } => test::test(&Selection::All, &rest),
         Chore::Test { rest, .. } => test::test(&Selection::Gate, &rest),
+        Chore::Plans { name } => plans::update(name.as_deref()),
         Chore::Book => book::build(),
         Chore::Deploy => deploy::check(),
         Chore::Compatibility { releases } => compatibility::compatibility(&releases),

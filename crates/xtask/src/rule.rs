@@ -27,6 +27,7 @@ pub(crate) fn create(root: &Path, engine: &str, about: &str, name: &str) -> anyh
     println!(
         "   give it the statement's type from crates/sql/src/{engine}; add a variant or a field there if none fits"
     );
+    println!("4. run `cargo xtask plans`, and read the plan beside the golden");
     Ok(())
 }
 

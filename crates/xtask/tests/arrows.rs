@@ -11,6 +11,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("lockstep-core", &[]),
     ("lockstep-sql", &["lockstep-core"]),
     ("lockstep-planner", &["lockstep-core", "lockstep-sql"]),
+    ("lockstep-cases", &["lockstep-core", "lockstep-planner"]),
     ("lockstep-database", &["lockstep-core", "lockstep-sql"]),
     ("lockstep-executor", &["lockstep-core", "lockstep-database"]),
     ("lockstep-rehearsal", &["lockstep-core", "lockstep-database", "lockstep-sql"]),
@@ -67,6 +68,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     (
         "lockstep-tests",
         &[
+            "lockstep-cases",
             "lockstep-client",
             "lockstep-core",
             "lockstep-database",

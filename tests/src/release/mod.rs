@@ -23,10 +23,10 @@ mod witness;
 mod work;
 
 use crate::golden::{Golden, Ground};
-use crate::suite::{Outcome, each};
+use crate::suite::each_golden;
 use anyhow::{Context as _, Result};
 use lockstep_core::Engine;
-use lockstep_planner::Target;
+use lockstep_planner::{Plan, Target};
 use scene::Scene;
 use std::ops::Range;
 use tokio::sync::OnceCell;
@@ -46,15 +46,15 @@ pub async fn play_all(target: Target, seeds: Range<u64>) {
         Err(_) => seeds,
     };
     let has_rights = OnceCell::new();
-    each(target, async |golden: &Golden, ground: &Ground| {
+    // SQLite allows no witness on a virtual table. The cases `full_text_*` write to those.
+    let takes_witness = |golden: &Golden, _: &Plan| !golden.before.contains("CREATE VIRTUAL TABLE");
+    each_golden(target, takes_witness, async |golden: &Golden, ground: &Ground| {
         has_rights.get_or_try_init(|| allow_silencing(ground)).await?;
         for seed in seeds.clone() {
-            let Some(scene) = Scene::begin(golden, ground, ground.target, seed).await? else {
-                return Ok(Outcome::Skipped);
-            };
+            let scene = Scene::begin(golden, ground, ground.target, seed).await?;
             scene.play().await.with_context(|| format!("LOCKSTEP_SEED={seed}"))?;
         }
-        Ok(Outcome::Checked)
+        Ok(())
     })
     .await;
 }

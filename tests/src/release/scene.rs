@@ -50,14 +50,8 @@ pub(super) struct Scene {
 }
 
 impl Scene {
-    /// `None`: there is no plan, or it cannot be played.
-    pub(super) async fn begin(
-        golden: &Golden,
-        ground: &Ground,
-        target: Target,
-        seed: u64,
-    ) -> Result<Option<Self>> {
-        let Some((mut plan, forms, witness)) = read(golden, ground, target, seed).await? else { return Ok(None) };
+    pub(super) async fn begin(golden: &Golden, ground: &Ground, target: Target, seed: u64) -> Result<Self> {
+        let (mut plan, forms, witness) = read(golden, ground, target, seed).await?;
         proof::stands_before_use(&plan.change.steps)?;
         for step in &mut plan.change.steps {
             // Other writes come between any two rows.
@@ -72,7 +66,7 @@ impl Scene {
         let loses_values = golden.forgets();
         let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
         let needs_values = hazards.any(|hazard| matches!(hazard, Hazard::RollbackNeedsValues { .. }));
-        Ok(Some(Self { plan, forms, ahead, behind, loses_values, needs_values, fits: Vec::new() }))
+        Ok(Self { plan, forms, ahead, behind, loses_values, needs_values, fits: Vec::new() })
     }
 
     fn at_work(&self, point: usize) -> AtWork {
@@ -166,38 +160,26 @@ async fn read(
     ground: &Ground,
     target: Target,
     seed: u64,
-) -> Result<Option<(Plan, (Form, Form, Form), Witness)>> {
-    if golden.blocked.is_some() {
-        return Ok(None);
-    }
+) -> Result<(Plan, (Form, Form, Form), Witness)> {
     let stand = ground.stand(&format!("{}_plain_{seed}", golden.name)).await?;
     prepare(&stand, golden).await?;
-    let bare = stand.database.schema().await?;
-    if bare.tables.values().any(|table| table.options.contains_key("virtual")) {
-        // SQLite allows no witness on a virtual table. The cases `full_text_*` write to those.
-        return Ok(None);
-    }
-    let script = witness::script(target.engine, &golden.name, &bare);
-    if golden.plan(target, &mut Catalog::of(bare, golden.sizes.clone())).is_err() {
-        return Ok(None);
-    }
+    let script = witness::script(target.engine, &golden.name, &stand.database.schema().await?);
     stand.owner().await?.batch(&script).await.context("the witness")?;
     let mut catalog = Catalog::of(stand.database.schema().await?, golden.sizes.clone());
     catalog.silences_triggers = stand.database.sizes(None).await?.silences_triggers;
     catalog.acts_for_owner = stand.database.sizes(None).await?.acts_for_owner;
     let before = witness::without_log(catalog.schema.clone());
-    let plan = golden.plan(target, &mut catalog).context("refused with the witness")?;
+    let plan = golden.plan_with(target, &mut catalog).context("refused with the witness")?;
     let mut around = Around {
         engine: target.engine,
         before: &before,
         after: &before,
-        change: &golden.change,
+        change: golden.change(),
         empty: Vec::new(),
     };
     around.empty.extend(golden.sizes.iter().filter(|(_, size)| size.rows == 0).map(|(table, _)| table.clone()));
     let old_rows = rows(&stand, around.forms().0).await?;
-    let plain = golden.plain.as_deref().unwrap_or(&golden.change);
-    run_script(&stand.connection, target.engine, plain).await.context("the plain change")?;
+    run_script(&stand.connection, target.engine, golden.plain()).await.context("the plain change")?;
     let mut after = witness::without_log(stand.database.schema().await?);
     witness::put_back(golden, &before, &mut after);
     around.after = &after;
@@ -205,7 +187,7 @@ async fn read(
     let new_rows = rows(&stand, new.clone()).await?;
     convert(&mut old, &mut new, &old_rows, &new_rows);
     let witness = Witness::new(script, golden, &plan, (&old, &new), &stand, after).await?;
-    Ok(Some((plan, (old, new, common), witness)))
+    Ok((plan, (old, new, common), witness))
 }
 
 /// Makes the tables of a golden. The application may use every schema: docs/grants.md leaves that to whoever makes one.

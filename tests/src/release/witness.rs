@@ -124,7 +124,7 @@ pub(super) fn without_log(mut schema: Schema) -> Schema {
 
 /// Where SQLite has no plain statement for a change, a golden rebuilds the table instead. That loses triggers which the change must keep.
 pub(super) fn put_back(golden: &Golden, before: &Schema, after: &mut Schema) {
-    if golden.plain.is_none() || golden.change.contains("DROP TABLE") {
+    if golden.part("plain").is_none() || golden.change().contains("DROP TABLE") {
         return;
     }
     for (name, table) in &mut after.tables {
@@ -176,12 +176,12 @@ impl Witness {
             }
             _ => false,
         };
-        let is_fired_by_steps = hazards.any(names_witness) || golden.change.contains("-- lockstep: opaque");
+        let is_fired_by_steps = hazards.any(names_witness) || golden.change().contains("-- lockstep: opaque");
         let is_updated = |name: &String| {
             let in_trigger = |text: &str| {
                 text.split("CREATE TRIGGER").skip(1).any(|rest| rest.contains(&format!("UPDATE {name} SET")))
             };
-            in_trigger(&golden.before) || in_trigger(&golden.change)
+            in_trigger(&golden.before) || in_trigger(golden.change())
         };
         let (counted, guarded, rewritten) = (keep(&has_triggers), keep(&has_policies), keep(&is_updated));
         Ok(Self {

@@ -6,7 +6,7 @@
 
 use super::{back, forward, meeting_point};
 use crate::golden::Ground;
-use crate::suite::{Outcome, all_hold, run_at_once};
+use crate::suite::{all_hold, run_at_once};
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
 use lockstep_database::Limits;
@@ -72,11 +72,7 @@ pub async fn run_all(target: Target) {
         .expect("the cases exist");
     let one = async |entry: std::io::Result<std::fs::DirEntry>| {
         let path = entry?.path();
-        ground
-            .tidily(async |ground| check(ground, &path).await)
-            .await
-            .map(|()| Outcome::Checked)
-            .context(path.display().to_string())
+        ground.tidily(async |ground| check(ground, &path).await).await.context(path.display().to_string())
     };
     all_hold(run_at_once(files, one));
 }

@@ -4,31 +4,31 @@
 //! rollback restores schema and rows. In the end they are the twin's.
 
 pub mod bookkeeping;
-pub mod cases;
+pub(crate) mod cases;
 mod probes;
 pub mod random;
 pub mod rehearsed;
 
 use crate::golden::{Ground, REHEARSAL, Stand, check_before, run_script};
-use crate::suite::Outcome;
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
+use lockstep_cases::{Case, Reading};
 use lockstep_core::rehearsal::Change;
 use lockstep_core::step::{ClientRequirement, Step};
 use lockstep_core::upgrade::steps_before_deployment;
 use lockstep_database::Limits;
-use lockstep_planner::catalog::Size;
-use lockstep_planner::source::{self, File};
-use lockstep_planner::{Catalog, Code, Hazard, Plan, plan_upgrade, script};
+use lockstep_planner::{Hazard, Plan, script};
 use probes::Probes;
-use std::collections::BTreeMap;
+use std::ops::Deref;
 
-/// A schema with its rows, and the files of the next release.
-struct Upgrade {
-    name: String,
-    before: String,
-    files: Vec<String>,
-    /// What the plan believes of the size of tables.
-    sizes: BTreeMap<String, Size>,
+/// A case that runs as an upgrade.
+struct Upgrade(Case);
+
+impl Deref for Upgrade {
+    type Target = Case;
+
+    fn deref(&self) -> &Case {
+        &self.0
+    }
 }
 
 impl Upgrade {
@@ -39,23 +39,13 @@ impl Upgrade {
         Ok(stand)
     }
 
-    async fn plan(&self, ground: &Ground, stand: &Stand) -> Result<Plan> {
-        let file = |(text, number): (&String, usize)| {
-            let path = format!("{number}_file.sql");
-            File { shown: path.clone(), path, text: text.clone() }
-        };
-        let mut changes = source::folder("migrations", self.files.iter().zip(1..).map(file).collect())?;
-        let (schema, facts) = stand.database.schema_with_facts().await?;
-        let mut catalog = Catalog::of(schema, self.sizes.clone()).with_facts(facts);
-        if let Some(code) = Code::find(ground.target, &changes, &catalog) {
-            code.resolve(
-                &mut changes,
-                lockstep_rehearsal::record(&*stand.database, code.script(), REHEARSAL).await?,
-            );
+    /// What the planner learns from `stand`, with the statements that the files' code executes.
+    async fn reading(&self, ground: &Ground, stand: &Stand) -> Result<Reading> {
+        let mut reading = stand.reading(ground.target).await?;
+        if let Some(code) = self.code(&reading) {
+            reading.recordings = lockstep_rehearsal::record(&*stand.database, code.script(), REHEARSAL).await?;
         }
-        // Other upgrades of the same task have transactions open meanwhile.
-        let (target, name) = (ground.target, self.name.clone());
-        Ok(tokio::task::spawn_blocking(move || plan_upgrade(target, &name, &changes, &mut catalog)).await??)
+        Ok(reading)
     }
 
     /// Runs the plan on `stand`, and compares it with `twin`, which has run the files.
@@ -95,35 +85,37 @@ impl Upgrade {
     }
 
     /// Fails if the rehearsal finds a difference for one of the releases that the plan does not announce.
-    async fn rehearse(&self, ground: &Ground, stand: &Stand, plan: &Plan) -> Result<Outcome> {
-        if !plan.gaps.is_empty() {
-            return Ok(Outcome::Skipped);
-        }
+    async fn rehearse(&self, ground: &Ground, stand: &Stand, plan: &Plan) -> Result<()> {
         let (name, steps) = (self.name.clone(), plan.change.steps.clone());
         let meeting_point = Some(steps_before_deployment(&steps));
         let change = Change { name, steps, statements: plan.plain_statements(), meeting_point };
-        // The plain files may need rows, or rights that no copy gives.
         let comparison = match ground.rehearse(stand, change).await {
-            Err(error) if error.is::<lockstep_rehearsal::Impossible>() => None,
+            Err(error) if error.is::<lockstep_rehearsal::Impossible>() => Err(error.to_string()),
             Ok(outcome) if self.name.starts_with(rehearsed::GOLDEN) || outcome.findings.is_empty() => {
-                outcome.comparison
+                outcome.comparison.ok_or_else(|| format!("nothing was compared: {:?}", outcome.findings))
             }
-            outcome => anyhow::bail!("{:?}", outcome?.findings),
+            outcome => bail!("{:?}", outcome?.findings),
         };
-        let Some(comparison) = comparison else { return Ok(Outcome::Skipped) };
+        // The plain files may need rows, or rights that no copy gives.
+        let comparison = match (comparison, self.expected("not rehearsed").pop()) {
+            (Ok(comparison), None) => comparison,
+            (Err(reason), Some(expected)) if reason.contains(expected) => return Ok(()),
+            (Err(reason), _) => bail!("not rehearsed: {reason}"),
+            (Ok(_), Some(_)) => bail!("it is rehearsed: remove its line `-- not rehearsed:`"),
+        };
         comparison.not_tried.iter().for_each(|what| println!("{}: not tried: {what}", self.name));
         let unannounced = comparison.differences.iter().filter(|difference| !plan.announces(difference));
         let unannounced = Vec::from_iter(unannounced.map(|one| format!("{:?} {one}", one.effect)));
         let hazards = Vec::from_iter(plan.statements.iter().flat_map(|one| &one.hazards).map(Hazard::code));
         ensure!(unannounced.is_empty(), "{}\nnot announced by {hazards:?}", unannounced.join("\n"));
-        Ok(Outcome::Checked)
+        Ok(())
     }
 
     /// A database that has run the files as they are.
     async fn twin(&self, ground: &Ground) -> Result<Stand> {
-        let twin = self.stand(ground, "plain").await?;
+        let twin = self.stand(ground, "twin").await?;
         twin.as_agent().await?;
-        for statement in self.before.lines().filter_map(|line| line.strip_prefix("-- twin: ")) {
+        for statement in self.expected("twin") {
             twin.connection.batch(statement).await?;
         }
         for file in &self.files {

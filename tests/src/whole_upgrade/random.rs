@@ -2,15 +2,16 @@
 
 use super::{Probes, Upgrade, forward, meeting_point, outline};
 use crate::golden::{Ground, Stand, run_script};
-use crate::suite::{Outcome, all_hold, run_at_once};
+use crate::suite::{all_hold, run_at_once};
 use anyhow::{Context as _, Result};
+use lockstep_cases::{Case, Kind};
 use lockstep_core::{Engine, Schema};
 use lockstep_planner::{Plan, Target};
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
-use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::atomic::{AtomicU64, Ordering};
 
 const BEFORE: &str = "
 CREATE TABLE users (id int NOT NULL PRIMARY KEY, a int NOT NULL, b int DEFAULT 7, c int NOT NULL DEFAULT 8);
@@ -101,10 +102,10 @@ async fn with_writes_between_steps(mut stand: Stand, twin: &Stand, plan: &Plan) 
     Ok(())
 }
 
-async fn run(ground: &Ground, seed: u64) -> Result<Outcome> {
+/// True if the upgrade has a meeting point, and was rehearsed.
+async fn run(ground: &Ground, seed: u64) -> Result<bool> {
     let mut random = StdRng::seed_from_u64(seed);
-    let (name, before) = (format!("random_{seed}"), BEFORE.to_owned());
-    let mut upgrade = Upgrade { name, before, files: Vec::new(), sizes: BTreeMap::new() };
+    let mut upgrade = Upgrade(Case::new(Kind::Upgrade, &format!("random_{seed}"), BEFORE, Vec::new()));
     let twin = upgrade.twin(ground).await?;
     let mut breaks_view = false;
     // Long ones seldom have a meeting point.
@@ -117,40 +118,54 @@ async fn run(ground: &Ground, seed: u64) -> Result<Outcome> {
             file += &format!("{statement};\n");
         }
         breaks_view |= view_fails(&twin).await;
-        upgrade.files.extend(Some(file).filter(|file| !file.is_empty()));
+        upgrade.0.files.extend(Some(file).filter(|file| !file.is_empty()));
     }
     if twin.engine == Engine::Postgres {
         // A statement that has failed leaves the role set.
         twin.connection.batch("RESET ROLE").await?;
     }
 
+    if upgrade.files.is_empty() {
+        return Ok(false);
+    }
+
     let stand = upgrade.stand(ground, "planned").await?;
-    let plan = match upgrade.plan(ground, &stand).await {
-        Err(_) if upgrade.files.is_empty() || breaks_view => return Ok(Outcome::Skipped),
+    let plan = match upgrade.plan(&upgrade.reading(ground, &stand).await?) {
+        Err(_) if breaks_view => return Ok(false),
         plan => plan.with_context(|| format!("LOCKSTEP_SEED={seed}\n{}", upgrade.files.concat()))?,
     };
     let story = || format!("LOCKSTEP_SEED={seed}\n{}{}", upgrade.files.concat(), outline(&plan));
-    let outcome = upgrade.rehearse(ground, &stand, &plan).await.with_context(story)?;
+    if plan.gaps.is_empty() {
+        upgrade.rehearse(ground, &stand, &plan).await.with_context(story)?;
+    }
     upgrade.check(stand, &twin, &plan).await.with_context(story)?;
     if plan.gaps.is_empty() {
         with_writes_between_steps(upgrade.stand(ground, "written").await?, &twin, &plan)
             .await
             .with_context(story)?;
     }
-    Ok(outcome)
+    Ok(plan.gaps.is_empty())
 }
 
 /// Runs an upgrade for each seed. `LOCKSTEP_SEED` is the first seed instead, and `LOCKSTEP_SEEDS` their number.
 ///
 /// # Panics
 ///
-/// When one does not hold, or when none has a meeting point.
+/// When one does not hold, or when fewer than a third have a meeting point.
 pub async fn run_all(target: Target, seeds: Range<u64>) {
     let number = |name| std::env::var(name).ok().map(|text| text.parse::<u64>().expect("a seed is a number"));
     let count = number("LOCKSTEP_SEEDS").or(number("LOCKSTEP_SEED").map(|_| 1)).unwrap_or(seeds.end - seeds.start);
     let first = number("LOCKSTEP_SEED").unwrap_or(seeds.start);
 
     let ground = Ground::ready(target).await;
-    let one = async |seed| ground.tidily(async |ground| run(ground, seed).await).await;
+    let rehearsed = AtomicU64::new(0);
+    let one = async |seed| {
+        let is_rehearsed = ground.tidily(async |ground| run(ground, seed).await).await?;
+        rehearsed.fetch_add(is_rehearsed.into(), Ordering::Relaxed);
+        Ok(())
+    };
     all_hold(run_at_once(first..first + count, one));
+    let rehearsed = rehearsed.into_inner();
+    println!("{rehearsed} rehearsed");
+    assert!(rehearsed * 3 >= count, "only {rehearsed} of {count} upgrades have a meeting point");
 }

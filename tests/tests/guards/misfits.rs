@@ -34,9 +34,9 @@ async fn until_told(desk: &Desk, change: &str, what: &str, is_told: impl Fn(&str
 
 /// A client commits `misfit` while the step `waiting` waits for its lock. The change waits and names the row, until that is corrected.
 async fn commit_during_lock_wait(ground: &Ground, golden: Golden, waiting: &str, misfit: &str, column: &str) {
-    let (stand, plan) = golden.stand(ground, golden.name()).await.unwrap();
+    let (stand, plan) = golden.stand(ground, &golden.name).await.unwrap();
     let (node, client) = (Solo::start(stand.shared()).await.unwrap(), stand.application().await.unwrap());
-    let (desk, change) = (node.desk(), golden.name());
+    let (desk, change) = (node.desk(), &golden.name);
     desk.apply_up_to(plan.change, |step| step.name.starts_with(waiting)).await.unwrap();
     client.batch(&format!("BEGIN; INSERT INTO parts (id, size) VALUES (77, {misfit})")).await.unwrap();
 
@@ -72,7 +72,7 @@ async fn postgres_waits_for_a_misfit_that_is_committed_during_the_lock_wait() {
 async fn mariadb_or_mysql_keeps_a_default_that_is_written_while_the_old_column_is_dropped() {
     let ground = ground(chosen()).await;
     let golden = Golden::of("default", MYSQL_PARTS, &MYSQL_RENAMED.replace("tinyint", "tinyint DEFAULT 5"));
-    let (mut stand, plan) = golden.stand(&ground, golden.name()).await.unwrap();
+    let (mut stand, plan) = golden.stand(&ground, &golden.name).await.unwrap();
     execute(&mut stand, &plan.change.steps[..position(&plan.change.steps, "drop")]).await;
     stand.agent().await.unwrap().batch("ALTER TABLE parts DROP COLUMN size").await.unwrap();
 
@@ -116,7 +116,7 @@ async fn mariadb_or_mysql_loses_no_write_of_a_hidden_column() {
 /// No search could tell such a misfit from a NULL that the new release wrote, so its write fails.
 async fn misfit_equals_back_of_null(engine: Engine, golden: Golden, misfit: &str) {
     let ground = ground(engine).await;
-    let (mut stand, plan) = golden.stand(&ground, golden.name()).await.unwrap();
+    let (mut stand, plan) = golden.stand(&ground, &golden.name).await.unwrap();
     execute(&mut stand, &plan.change.steps[..position(&plan.change.steps, "hide")]).await;
     let client = stand.application().await.unwrap();
     for write in ["INSERT INTO parts (id, size) VALUES (2, {})", "UPDATE parts SET size = {} WHERE id = 1"] {

@@ -9,7 +9,7 @@ mod mutation;
 mod reach;
 mod vocabulary;
 
-use crate::golden::{before_change, goldens, parts};
+use lockstep_cases::{Case, Kind};
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};
 use lockstep_planner::plan::Message;
@@ -125,13 +125,14 @@ fn variants(plan: &Plan, statement: &Statement) -> Vec<(String, Mutation)> {
 
 fn check(engine: Engine, version: u32) {
     let mut findings = Findings::default();
-    let goldens = goldens(engine).1;
-    for (stem, text) in &goldens {
-        let (target, catalog) = before_change(Target { engine, version }, stem, text);
-        findings.add_golden(target, stem, parts(stem, text).1, &catalog);
+    let goldens = Case::in_folder(Kind::Golden, engine).unwrap();
+    for golden in &goldens {
+        let (target, catalog) = golden.catalog_from_text(Target { engine, version });
+        findings.add_golden(target, &golden.name, golden.change(), &catalog);
     }
     if engine == Engine::Postgres {
-        let (target, catalog) = before_change(Target { engine, version }, "reach", reach::SCHEMA);
+        let schema = Case::parse(Kind::Golden, "reach", reach::SCHEMA.to_owned()).unwrap();
+        let (target, catalog) = schema.catalog_from_text(Target { engine, version });
         reach::CHANGES.iter().for_each(|change| findings.add_golden(target, "reach", change, &catalog));
     }
     let Findings { lost, planned, tried } = findings;

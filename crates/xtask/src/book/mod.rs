@@ -7,7 +7,7 @@ mod links;
 #[cfg(test)]
 mod tests;
 
-use crate::chore::run;
+use crate::chore::{command, run};
 use crate::release::root;
 use anyhow::{Context as _, Result};
 use std::collections::BTreeSet;
@@ -27,6 +27,8 @@ pub(crate) fn build() -> Result<()> {
     // Nothing of an earlier build stays.
     let _ = fs::remove_dir_all(&source);
     copy_with_appendix(&root, &source)?;
+    let add_rules = ["run", "--quiet", "--package", "lockstep-cases", "--bin", "rule-book", "--"];
+    run(command("cargo", &add_rules, &[]).arg(source.join("rules")))?;
     run(Command::new(mdbook(&root)?).arg("build").arg(&source).arg("--dest-dir").arg(&book))?;
     println!("{}", book.join("index.html").display());
     Ok(())

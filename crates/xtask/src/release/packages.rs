@@ -7,7 +7,7 @@ use std::fs;
 use std::path::PathBuf;
 
 /// Packaged and built like the others, but of no use outside the checkout.
-const UNPUBLISHED: [&str; 2] = ["lockstep-tests", "xtask"];
+const UNPUBLISHED: [&str; 3] = ["lockstep-cases", "lockstep-tests", "xtask"];
 
 /// Returns the program that was built from the unpacked packages.
 pub(super) fn make_and_build(release: &Release<'_>) -> Result<PathBuf> {
@@ -21,8 +21,8 @@ pub(super) fn make_and_build(release: &Release<'_>) -> Result<PathBuf> {
         let Some(name) = file.strip_suffix(&format!("-{VERSION}.crate")) else { continue };
         // Packages have a fixed date, with which cargo would take an earlier build for current.
         run(command_in(&unpacked, "tar").args(["--extract", "--touch", "--file"]).arg(packages.join(&file)))?;
+        manifest += &format!("{name} = {{ path = \"{name}-{VERSION}\" }}\n");
         if !UNPUBLISHED.contains(&name) {
-            manifest += &format!("{name} = {{ path = \"{name}-{VERSION}\" }}\n");
             fs::copy(packages.join(&file), release.files.join(&file))?;
         }
     }

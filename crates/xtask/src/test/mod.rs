@@ -3,7 +3,7 @@
 mod nextest;
 mod programs;
 
-pub(crate) use nextest::Nextest;
+pub(crate) use nextest::{Nextest, folder_in_memory};
 pub(crate) use programs::Programs;
 
 use crate::chore::{TEST_FEATURES, command, run, side_by_side};
@@ -95,6 +95,6 @@ pub(crate) fn debezium() -> Result<()> {
 }
 
 /// The folder of MySQL's programs.
-fn mysql() -> Result<PathBuf> {
+pub(crate) fn mysql() -> Result<PathBuf> {
     tools::from_conda_forge("server-mysql", &["mysql-server=8.4"])
 }

@@ -88,7 +88,7 @@ fn read_times(report: &Path) -> Result<Vec<(String, Duration)>> {
 }
 
 /// Agents sync each write, and goldens create thousands of databases. `None`: `TMPDIR` is set, or the memory does not suit.
-fn folder_in_memory() -> Option<TempDir> {
+pub(crate) fn folder_in_memory() -> Option<TempDir> {
     let memory = statvfs(MEMORY).ok().filter(|_| std::env::var_os("TMPDIR").is_none())?;
     if memory.f_bavail * memory.f_frsize < FREE_MEMORY_BYTES_MIN
         || memory.f_flag.contains(StatVfsMountFlags::NOEXEC)
