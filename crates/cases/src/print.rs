@@ -66,16 +66,17 @@ fn statement(statement: &Explained) -> Vec<String> {
 
 fn step(step: &Step, note: &Note) -> Vec<String> {
     let printed = ["name", "phase", "forward", "revert", "preconditions", "targets"];
+    let properties = [listed("lines", note.lines.iter().map(place)), listed("with", other_fields(step, &printed))];
+    let costs = [listed("targets", step.targets.iter().cloned()), listed("impact", impact(&note.impact))];
+    let joined = |lists: [Option<String>; 2]| Vec::from_iter(lists.into_iter().flatten()).join("; ");
+
     let mut details = vec![format!("why: {}", note.why)];
-    details.extend(listed("lines", note.lines.iter().map(place)));
-    details.extend(listed("with", other_fields(step, &printed)));
-    details.extend(listed("targets", step.targets.iter().cloned()));
-    details.extend(listed("impact", impact(&note.impact)));
+    details.extend(Some(joined(costs)).filter(|costs| !costs.is_empty()));
     details.extend(step.preconditions.iter().map(|one| assertion("only if", one)));
     details.extend(action("do", &step.forward));
     details.extend(step.revert.as_ref().map_or_else(|| vec!["no revert".to_owned()], |one| action("undo", one)));
 
-    let title = format!("{}: {}", step.phase, step.name);
+    let title = format!("{}: {} ({})", step.phase, step.name, joined(properties));
     [title].into_iter().chain(details.iter().map(|line| format!("  {line}"))).collect()
 }
 
@@ -116,7 +117,7 @@ fn claim(Claim { object, writes, removes, .. }: &Claim) -> String {
         (false, false) => "reads",
     };
     let table = object.table.as_ref().map(|table| format!(" of {table}")).unwrap_or_default();
-    format!("{verb} {} {}{table}", object.kind, object.name)
+    format!("{verb} {} {}", object.kind, object.name).trim_end().to_owned() + &table
 }
 
 /// `2`, or `1:2` in the first file of an upgrade.

@@ -68,6 +68,7 @@ const ALLOWED: [(&str, &str, &[&str]); 52] = [
             "add_column_without_key",
             "add_not_null_constraint",
             "add_not_null_constraint_refused",
+            "rename_not_null_of_default_name",
             "add_primary_key",
             "alter_type_with_default",
             "add_key_partitioned",
@@ -167,6 +168,7 @@ const ALLOWED: [(&str, &str, &[&str]); 52] = [
         NO_CLIENT,
         &[
             "add_not_null_constraint",
+            "rename_not_null_of_default_name",
             "alter_domain",
             "alter_table_of_other_relations",
             "foreign_key_kept_while_renamed",
