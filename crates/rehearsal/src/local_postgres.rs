@@ -7,7 +7,7 @@
 #[cfg(feature = "testing")]
 mod testing;
 
-use crate::local_server::{Account, Launch, Running, free_port};
+use crate::local_server::{Account, Launch, Recipe, Running, free_port, system};
 pub use crate::local_server::{Error, Settings};
 use lockstep_database::blueprint::ADMINISTRATOR;
 use lockstep_database::postgres_programs;
@@ -130,20 +130,24 @@ fn administrator(settings: &Settings) -> &'static str {
 }
 
 fn initialise(programs: &Path, account: &Account, directory: &Path, settings: &Settings) -> Result<(), Error> {
-    let data = directory.join("data");
-    let mut initdb = account.command(&programs.join("initdb"));
-    initdb.args(["--encoding=UTF8", "--no-sync", "--username", administrator(settings)]);
-    match &settings.password {
-        None => initdb.arg("--auth=trust"),
-        Some(password) => {
-            let file = directory.join("password");
-            account.write(&file, password)?;
-            // It does not leave this machine. Proving it without showing it takes a program that is not optimised a second each time.
-            initdb.arg("--auth=password").arg("--pwfile").arg(file)
-        }
-    };
-    initdb.arg("-D").arg(&data);
-    account.run(initdb, "initdb", &data)
+    let (server, data, user) = (programs.join("postgres"), directory.join("data"), administrator(settings));
+    // A password does not leave this machine. Proving it without showing it takes a program that is not optimised a second each time.
+    let method = if settings.password.is_some() { "--auth-host=password" } else { "--auth-host=trust" };
+    let options = ["--encoding=UTF8", "--no-sync", "--username", user, "--auth-local=reject", method];
+    Recipe { server: &server, options: &options }.make(account, directory, || {
+        let mut initdb = account.command(&programs.join("initdb"));
+        initdb.args(options).arg("-D").arg(&data);
+        account.run(initdb, "initdb", &data)
+    })?;
+
+    let Some(password) = &settings.password else { return Ok(()) };
+    let file = directory.join("first.sql");
+    account.write(&file, &format!("ALTER ROLE {user} PASSWORD '{password}'\n"))?;
+    // In this mode, the server does not listen.
+    let mut alone = account.command(&server);
+    alone.args(["--single", "-F", "-c", "exit_on_error=on", "-D"]).arg(&data).arg("postgres");
+    alone.stdin(std::fs::File::open(&file).map_err(|source| system("read", &file, source))?);
+    account.run(alone, "postgres --single", &data)
 }
 
 fn launch(

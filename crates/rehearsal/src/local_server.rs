@@ -1,10 +1,12 @@
 //! Real servers of any engine on loopback, and what they have in common: whom their programs run as, who stops them, how a
 //! start fails.
 
+mod kept;
 mod ports;
 #[cfg(feature = "testing")]
 mod testing;
 
+pub(crate) use self::kept::Recipe;
 pub use self::ports::free_port;
 use crate::local_mysql::LocalMysql;
 use crate::local_postgres::LocalPostgres;
@@ -262,7 +264,7 @@ impl Account {
     /// We ourselves, or the server's user when we are root.
     pub(crate) fn of(server: &'static str, user: &'static str, settings: &Settings) -> Result<Self, Error> {
         let niceness = settings.niceness;
-        if !is_root() {
+        if own_user_id() != 0 {
             return Ok(Self { user, ids: None, niceness });
         }
         let accounts = std::fs::read_to_string("/etc/passwd").unwrap_or_default();
@@ -333,10 +335,8 @@ impl Account {
     }
 }
 
-fn is_root() -> bool {
-    use std::os::unix::fs::MetadataExt as _;
-    // Who owns our own process says who we are.
-    std::fs::metadata("/proc/self").is_ok_and(|process| process.uid() == 0)
+fn own_user_id() -> u32 {
+    rustix::process::geteuid().as_raw()
 }
 
 pub(crate) fn system(what: &str, path: &Path, source: std::io::Error) -> Error {

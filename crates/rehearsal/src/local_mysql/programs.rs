@@ -1,6 +1,6 @@
 //! The programs of MariaDB and MySQL, and what each of them wants to be told.
 
-use crate::local_server::{Account, Error, Settings};
+use crate::local_server::{Account, Error, Recipe, Settings};
 use lockstep_core::Engine;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -95,12 +95,21 @@ impl Programs {
             }
             Self::Mysql { mysqld } => (mysqld, &["--initialize-insecure", "--secure-file-priv=NULL"]),
         };
-        let mut command = account.command(program);
-        // It comes first, or it is not understood.
-        command.arg("--no-defaults").arg(option("datadir", directory.join("data"))).args(options);
-        command.arg("--innodb-flush-method=nosync").args(self.unsynced_definitions()).env("TMPDIR", directory);
-        let name = program.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        account.run(command, &name, directory)
+        let options = [options, &[self.redo_log()]].concat();
+        Recipe { server: self.server(), options: &options }.make(account, directory, || {
+            let mut command = account.command(program);
+            // It comes first, or it is not understood.
+            command.arg("--no-defaults").arg(option("datadir", directory.join("data"))).args(&options);
+            command.arg("--innodb-flush-method=nosync").args(self.unsynced_definitions()).env("TMPDIR", directory);
+            account.run(command, &program.file_name().unwrap_or_default().to_string_lossy(), directory)
+        })
+    }
+
+    fn redo_log(&self) -> &'static str {
+        match self {
+            Self::Mariadb { .. } => "--innodb-log-file-size=32M",
+            Self::Mysql { .. } => "--innodb-redo-log-capacity=64M",
+        }
     }
 
     /// What the server runs at each start, before it answers anybody: `more` comes last.
@@ -132,6 +141,7 @@ impl Programs {
             option("tmpdir", directory),
             option("port", port.to_string()),
             option("max-connections", settings.connections_max.to_string()),
+            self.redo_log().into(),
         ];
         arguments.extend(ALWAYS.iter().chain(self.own()).map(OsString::from));
         if !settings.fsync {
@@ -156,14 +166,12 @@ impl Programs {
         match self {
             Self::Mariadb { .. } => &[
                 "--collation-server=utf8mb4_general_ci",
-                "--innodb-log-file-size=32M",
                 // Otherwise DATA DIRECTORY lets a rehearsed statement create files anywhere.
                 "--skip-symbolic-links",
                 // The default ends recursive queries silently after a thousand rounds.
                 "--max-recursive-iterations=100000000",
             ],
             Self::Mysql { .. } => &[
-                "--innodb-redo-log-capacity=64M",
                 // The default refuses recursive queries after a thousand rounds.
                 "--cte-max-recursion-depth=100000000",
                 // It listens on a port of its own, which another server may have.
