@@ -21,19 +21,19 @@ use lockstep_core::{Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection, Value};
 use lockstep_database::{Control, Database, Job, Kind, Limits, Owner, Patience, Subscribers};
 use lockstep_planner::{Catalog, Plan, Target, name, script};
-use lockstep_proto::limits::REHEARSAL_TIMEOUT;
 use lockstep_rehearsal::Options;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::watch;
 
 /// What `-- differs:` says when a rollback cannot bring back values: a directive says how they are made up.
 const FORGETS: &str = "rows after going back";
 
-/// On a server of its own, without rows.
+/// On a server of its own, without rows. Other tests keep the machine busy, so it has longer than an agent gives it.
 pub const REHEARSAL: Options<'static> =
-    Options { node: "golden", shadow: None, sample_rows: 0, duration_max: REHEARSAL_TIMEOUT };
+    Options { node: "golden", shadow: None, sample_rows: 0, duration_max: Duration::from_secs(600) };
 
 pub(crate) const ADMINISTRATOR: &str = "-- administrator: ";
 

@@ -423,7 +423,9 @@ async fn a_job_runs_in_the_pause_and_misses_no_write() {
         "ALTER TABLE users ADD old_name text;\n-- lockstep: job keep_names touches users\n\
          ALTER TABLE users DROP name;\nALTER TABLE users ADD name blob;",
     );
-    let said = shop.run("release prepare 2 --with-pause", 8, "no rollback is possible after its step");
+    let said = shop.run("release prepare 2 --with-pause", 8, "");
+    let unwrapped = Vec::from_iter(said.split_whitespace()).join(" ");
+    assert!(unwrapped.contains("no rollback is possible after its step `drop users.name`"), "{said}");
     let flag = said.lines().find_map(|line| line.split_once("to accept it, add: ")).unwrap().1;
     let said = shop.run(&format!("release prepare 2 --with-pause {flag}"), 4, "");
     assert!(!said.contains("waits for job"), "{said}");

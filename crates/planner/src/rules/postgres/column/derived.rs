@@ -191,7 +191,7 @@ fn trigger<'a>(
                 && Name::from_key(table).is_some_and(|table| is_named(&table.name))
         }
     });
-    let dropped = Vec::from_iter(sources.into_iter().filter(|source| later.drops(&source.name)));
+    let dropped = Vec::from_iter(sources.iter().copied().filter(|source| later.drops(&source.name)));
     // The new release leaves a dropped column at its default, so any other value is the old release's.
     let shows_writer = |source: &&Column| {
         !move_sequence::is_numbered(source)
@@ -210,6 +210,7 @@ fn trigger<'a>(
         condition,
         fills_null,
         last_default,
+        sources,
         dropped_sources,
     })
 }

@@ -17,7 +17,9 @@ pub(super) struct FillTrigger<'a> {
     pub(super) fills_null: bool,
     /// The default that a later statement gives the column.
     pub(super) last_default: Option<String>,
-    /// The columns that the UPDATE reads and only the old release writes. Their defaults are constants.
+    /// The other columns that the UPDATE reads.
+    pub(super) sources: Vec<&'a Column>,
+    /// Those that only the old release writes. Their defaults are constants.
     pub(super) dropped_sources: Vec<&'a Column>,
 }
 
@@ -43,7 +45,7 @@ impl FillTrigger<'_> {
         };
         body += &format!(
             "    IF lockstep_follows{or_null} THEN\n{}      {new} := {assigned};\n    END IF;\n",
-            self.compute("NEW")
+            self.compute("")
         );
 
         let type_of = format!("{}.{name}%TYPE", found.sql());
@@ -78,10 +80,13 @@ impl FillTrigger<'_> {
             is_same(&new, "lockstep_unset"),
             is_same(&new, "lockstep_other"),
         );
+        let old_sources = joined(&self.sources, "", |source| {
+            format!("      lockstep_row.{} := {};\n", quote(&source.name), read("OLD", source))
+        });
         let on_update = format!(
             "{}      lockstep_other := lockstep_value;\n{}      lockstep_follows := {};\n",
-            self.compute("OLD"),
-            self.compute("NEW"),
+            self.compute(&old_sources),
+            self.compute(""),
             sync::differs("lockstep_value", "lockstep_other"),
         );
         format!(
@@ -91,13 +96,15 @@ impl FillTrigger<'_> {
         )
     }
 
-    /// Sets `lockstep_value` to what the UPDATE would leave in the row `NEW` or `OLD`.
-    fn compute(&self, row: &str) -> String {
+    /// Sets `lockstep_value` to what the UPDATE would leave in the row `NEW`, after these `assignments` to its copy.
+    ///
+    /// A copy of `OLD` must not be assigned to. If the row predates a column with a default, PostgreSQL frees that default and crashes.
+    fn compute(&self, assignments: &str) -> String {
         let name = quote(&self.column.name);
         let [value, condition] = [self.value, self.condition.unwrap_or("true")]
             .map(|sql| sync::over_row("lockstep_row", &self.found.name, sql));
         format!(
-            "      lockstep_row := {row};\n      lockstep_row.{name} := lockstep_unset;\n      lockstep_value := lockstep_unset;\n      \
+            "      lockstep_row := NEW;\n{assignments}      lockstep_row.{name} := lockstep_unset;\n      lockstep_value := lockstep_unset;\n      \
              IF {condition} THEN\n        lockstep_value := {value};\n      END IF;\n"
         )
     }
