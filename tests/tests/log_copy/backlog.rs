@@ -38,9 +38,12 @@ async fn interrupted(scene: &mut Scene) -> (Job, Vec<Step>) {
     holder.batch(&format!("BEGIN; SELECT id FROM {copy} WHERE id = 30000 FOR UPDATE")).await.unwrap();
     let (job, progress, control) =
         (scene.job(&steps[0], &steps[0].forward), watch::Sender::default(), Control::default());
+    let tables = scene.database.schema().await.unwrap().tables;
+    let checkpoints = tables.keys().find(|name| name.contains("lockstep_log")).unwrap();
+    let stored = format!("SELECT COUNT(*) FROM `{checkpoints}` WHERE checkpoint LIKE '%\"30000\"%'");
     let (outcome, ()) = tokio::join!(scene.database.execute(&job, &progress, &control), async {
-        let ranges = async || Some(progress.borrow().batches).filter(|ranges| *ranges == 2).ok_or("fewer");
-        wait::until("two ranges are compared", ranges).await;
+        let is_stored = async || (number(scene, &stored).await == 1).then_some(()).ok_or("not yet");
+        wait::until("the checkpoint has two ranges, and the locked row", is_stored).await;
         control.cancel.cancel();
     });
     assert!(matches!(outcome, Err(Error::Cancelled { .. })), "{outcome:?}");
