@@ -508,6 +508,7 @@ impl Stand {
             part: None,
             substeps: Vec::new(),
             subscribers: self.subscribers,
+            as_written: None,
             scope: Default::default(),
             patience: Patience::default(),
         };

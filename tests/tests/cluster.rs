@@ -139,6 +139,10 @@ stories! {
     migrations_of_another_tool_are_marked_and_not_run in migrations,
     secrets_stay_where_they_belong in secrets,
     one_agent_changes_several_databases in tenants,
+    a_file_as_written_runs_beside_the_old_release in as_written,
+    a_file_as_written_waits_for_all_nodes_and_goes_on_after_a_repair in as_written,
+    a_file_as_written_runs_once_although_its_agent_is_killed in as_written,
+    a_file_as_written_that_breaks_the_old_release_needs_a_pause in as_written,
 }
 
 stories_of_agents! {
@@ -151,6 +155,7 @@ stories_of_agents! {
     a_folder_of_flyway_runs_as_it_is in upgrades,
     a_folder_is_planned_as_a_whole_where_its_files_leave_no_overlap in upgrades,
     an_agent_plans_and_submits_a_release in upgrades,
+    a_file_as_written_is_no_way_around_other_refusals in as_written,
     two_pipelines_apply_one_folder in migrations,
     a_sampled_change_shows_predicted_beside_observed in migrations,
     a_folder_is_planned_again_when_a_colleague_comes_between in migrations,

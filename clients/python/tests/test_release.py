@@ -39,6 +39,14 @@ def test_a_plan_with_a_problem_is_not_submitted(cluster: Cluster, tmp_path: Path
     assert caught.value.reason == "PLAN_REFUSED"
 
 
+def test_a_file_that_cannot_be_planned_may_run_as_written(cluster: Cluster, tmp_path: Path) -> None:
+    (tmp_path / "0001_scratch.sql").write_text("CREATE TEMPORARY TABLE scratch (id integer);")
+    scratch = release(cluster, "scratch")
+    assert len(scratch.plan(tmp_path).problems) == 1
+    plan = scratch.plan(tmp_path, as_written=True)
+    assert (list(plan.problems), [decision.code for decision in plan.decisions]) == ([], ["as_written"])
+
+
 @pytest.mark.parametrize("target", ["../outside.sql", ".token"])
 def test_a_link_must_stay_within_the_folder(cluster: Cluster, tmp_path: Path, target: str) -> None:
     folder = tmp_path / "migrations"

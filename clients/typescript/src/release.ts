@@ -47,9 +47,13 @@ export class Release {
     this.#name = { app: options.app, version: options.version };
   }
 
-  /** Has an agent plan the files that the cluster does not have yet. Changes nothing. */
-  async plan(folder: string, { rehearse = true } = {}): Promise<Plan> {
-    const upgrade = { release: this.#name, files: readMigrations(folder), skipsRehearsal: !rehearse };
+  /**
+   * Has an agent plan the files that the cluster does not have yet. Changes nothing.
+   *
+   * With `asWritten`, a file that cannot be planned runs as it is written, which is the decision `as_written`.
+   */
+  async plan(folder: string, { rehearse = true, asWritten = false } = {}): Promise<Plan> {
+    const upgrade = { release: this.#name, files: readMigrations(folder), skipsRehearsal: !rehearse, asWritten };
     const answer = await this.#upgrades.call<Planned>(
       "PlanUpgrade",
       now() + RETRY_MS,

@@ -16,11 +16,18 @@ function alternatives(type: Type): string[] {
   return (type.isUnionType() ? type.getTypes() : [type]).map((member) => checker.typeToString(member));
 }
 
+/** Of an inline type of options, each option alone, so that a further one is an addition. */
+function parameterTypes(type: Type): string[] {
+  const options = checker.typeToString(type).startsWith("{") ? checker.getPropertiesOfType(type) : [];
+  if (options.length === 0 || options.some((option) => !(option.flags & SymbolFlags.Optional))) return alternatives(type);
+  return options.map((option) => `{ ${option.name}?: ${checker.typeToString(checker.getTypeOfSymbol(option))}; }`);
+}
+
 function* signatureFacts(path: string, signature: Signature): Generator<string> {
   yield `${path} returns ${checker.typeToString(signature.getReturnType())}`;
   for (const [position, parameter] of signature.getParameters().entries()) {
     const name = `parameter ${position + 1}`;
-    yield* alternatives(checker.getTypeOfSymbol(parameter)).map((type) => `${path} ${name}: ${type}`);
+    yield* parameterTypes(checker.getTypeOfSymbol(parameter)).map((type) => `${path} ${name}: ${type}`);
     const declaration = parameter.valueDeclaration?.resolve(project);
     if (declaration && isParameterDeclaration(declaration) && !checker.isOptionalParameter(declaration)) {
       yield `${path} ! requires ${name}`;

@@ -45,6 +45,15 @@ test("does not submit a plan with a problem", async () => {
   wrong.close();
 });
 
+test("lets a file that cannot be planned run as written", async () => {
+  const [folder, scratch] = [newFolder(), release("scratch")];
+  writeFileSync(join(folder, "0001_scratch.sql"), "CREATE TEMPORARY TABLE scratch (id integer);");
+  assert.equal((await scratch.plan(folder)).problems.length, 1);
+  const plan = await scratch.plan(folder, { asWritten: true });
+  assert.deepEqual([plan.problems, plan.decisions.map(({ code }) => code)], [[], ["as_written"]]);
+  scratch.close();
+});
+
 test("refuses links that leave the folder", async () => {
   for (const target of ["../outside.sql", ".token"]) {
     const folder = newFolder();

@@ -57,7 +57,7 @@ impl From<Error> for Failure {
 }
 
 impl From<Rejection> for Failure {
-    fn from(Rejection { problem, message, hints, refusals }: Rejection) -> Self {
+    fn from(Rejection { problem, message, hints, refusals, .. }: Rejection) -> Self {
         use lockstep_rollout::Problem;
         let exit = match problem {
             Problem::InvalidFiles | Problem::Refused => Exit::Usage,

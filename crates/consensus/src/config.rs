@@ -68,7 +68,7 @@ impl Default for Config {
 }
 
 /// Longest command that can be configured: an entry must fit into one stored value and one message.
-pub(crate) const COMMAND_BYTES_LIMIT: usize = 960 * 1024;
+pub(crate) const COMMAND_BYTES_LIMIT: usize = lockstep_core::change::COMMAND_BYTES_MAX;
 
 impl Config {
     /// Refuses settings that cannot work.

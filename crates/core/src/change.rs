@@ -514,6 +514,9 @@ impl StepRecord {
 /// How many steps a change may have.
 pub const STEPS_MAX: usize = 500;
 
+/// How large a command may be, as JSON. It becomes one entry of the log.
+pub const COMMAND_BYTES_MAX: usize = 960 * 1024;
+
 /// How long the name of a change may be, in bytes.
 pub const NAME_BYTES_MAX: usize = 200;
 
@@ -541,6 +544,12 @@ impl Spec {
             canary: None,
             waves: Vec::new(),
         }
+    }
+
+    /// True when it runs a file as written.
+    #[must_use]
+    pub fn has_file_as_written(&self) -> bool {
+        self.steps.iter().any(|step| step.is_as_written)
     }
 
     /// True when it takes something away that clients are told to leave first.

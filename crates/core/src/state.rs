@@ -1,5 +1,6 @@
 //! The replicated state and the one door through which it changes.
 
+use crate::as_written::Resumption;
 use crate::audit;
 use crate::canary::Trial;
 use crate::change::{Change, StepRecord};
@@ -76,6 +77,9 @@ pub struct State {
     /// Recorded runs of [jobs](crate::job) that a node's ledger may not show yet.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) job_runs: BTreeSet<(NodeId, Version)>,
+    /// For each file that runs as written, the newest decision for each node on which it has stopped. Needs format 18.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) resumptions: BTreeMap<Version, BTreeMap<NodeId, Resumption>>,
     /// See [`State::in_doubt`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) versions_in_doubt: BTreeMap<NodeId, BTreeSet<Version>>,

@@ -112,6 +112,10 @@ pub struct Step {
     /// Empty unless it is a [merged step](crate::substep). Needs PostgreSQL and format 17.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub substeps: Vec<Substep>,
+    /// True: its statements are a migration file's own. They run in one session, which they may set, and the file may commit.
+    /// Needs format 18.
+    #[serde(default, skip_serializing_if = "crate::change::is_false")]
+    pub is_as_written: bool,
 }
 
 /// What a step takes of one node's database, projected from what it took on a sample of that node's rows.
@@ -148,6 +152,7 @@ impl Step {
             stays_after_rollback: false,
             part: None,
             substeps: Vec::new(),
+            is_as_written: false,
             job: None,
             can_follow_release: false,
             is_housekeeping: false,
@@ -288,6 +293,11 @@ impl Step {
         let is_empty = actions.iter().all(|action| *action == Some(&Action::Nothing));
         if self.job.as_ref().is_some_and(|job| !crate::job::is_name(job) || !is_empty) {
             return Some(Flaw::Job);
+        }
+        if self.is_as_written
+            && (self.revert.is_some() || !self.forward.changes_schema() || !self.substeps.is_empty())
+        {
+            return Some(Flaw::AsWritten);
         }
         actions.iter().flatten().find_map(|action| action.problem())
     }

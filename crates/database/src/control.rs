@@ -1,5 +1,6 @@
 //! How a running job is told to wait, and to end.
 
+use crate::as_written::KeptSession;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -15,6 +16,8 @@ pub struct Control {
     pub hold: watch::Receiver<bool>,
     /// When its sender is dropped, it stays as it is.
     pub parallelism: watch::Receiver<Parallelism>,
+    /// The same for each attempt at a job.
+    pub kept_session: KeptSession,
 }
 
 /// How much of the server a backfill may use.
@@ -36,7 +39,12 @@ impl Control {
     /// A job that can be cancelled, and is never held.
     #[must_use]
     pub fn cancelled_by(cancel: CancellationToken) -> Self {
-        Self { cancel, hold: watch::channel(false).1, parallelism: watch::channel(Parallelism::default()).1 }
+        Self {
+            cancel,
+            hold: watch::channel(false).1,
+            parallelism: watch::channel(Parallelism::default()).1,
+            kept_session: KeptSession::default(),
+        }
     }
 
     /// Waits while the job is held. False: it was cancelled.

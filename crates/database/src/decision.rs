@@ -191,6 +191,7 @@ mod tests {
             part: None,
             substeps: Vec::new(),
             subscribers: Default::default(),
+            as_written: None,
             scope: Default::default(),
             patience: Patience::default(),
         }

@@ -305,6 +305,14 @@ pub enum Error {
         /// What to do.
         remedy: String,
     },
+    /// A file that runs as written cannot go on without an operator's decision.
+    #[error("{database}: {problem}")]
+    FileStopped {
+        /// Where.
+        database: String,
+        /// Which statements have run, and what is to be decided.
+        problem: String,
+    },
     /// The action itself is unusable.
     #[error("step `{step}` cannot be executed: {reason}")]
     InvalidAction {

@@ -1,6 +1,7 @@
 //! What an agent asks of its database: execute or revert one version.
 
 use crate::ledger::State;
+use lockstep_core::as_written::Resumption;
 use lockstep_core::footprint::Scope;
 use lockstep_core::step::Action;
 use lockstep_core::substep::Substep;
@@ -23,6 +24,8 @@ pub struct Job {
     pub action: Action,
     /// Of a merged step, with `action` as their forward action.
     pub substeps: Vec<Substep>,
+    /// Set for a step that [runs as written](lockstep_core::Step::is_as_written).
+    pub as_written: Option<AsWritten>,
     /// The decision under which it is done.
     pub fence: Fence,
     /// To or fro.
@@ -37,6 +40,25 @@ pub struct Job {
     pub scope: Scope,
     /// How long to wait for what.
     pub patience: Patience,
+}
+
+/// A file that runs as written on one node.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct AsWritten {
+    /// Where an operator has told the node to go on.
+    pub resumption: Option<Resumption>,
+}
+
+impl Job {
+    /// Those of its action.
+    pub(crate) fn statements(&self) -> &[String] {
+        if let Action::Statements { statements, .. } = &self.action { statements } else { &[] }
+    }
+
+    /// False also for a tenant that leaves the file to its host.
+    pub(crate) fn runs_as_written(&self) -> bool {
+        self.as_written.is_some() && !self.statements().is_empty()
+    }
 }
 
 /// The nodes that are logical subscribers of a database.

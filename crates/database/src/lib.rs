@@ -9,6 +9,7 @@
 //! Deliberately absent: any knowledge of the cluster's state (the executor compares versions and fingerprints), replication
 //! of data source names (they are read by the agent beside its database, and appear in no error, log or `Debug` text).
 
+mod as_written;
 mod batch_size;
 mod batches;
 pub mod blueprint;
@@ -51,6 +52,7 @@ mod tls;
 pub mod usage;
 mod volume;
 
+pub use as_written::KeptSession;
 pub use blueprint::Blueprint;
 pub use control::{Control, Parallelism};
 pub use copy_support::{CopyObstacle, CopyObstacles};
@@ -59,7 +61,7 @@ pub use dsn::{DataSource, DsnCommand, database_name, redirected};
 pub use error::{Error, Outcome};
 pub use grant::{Grant, Need};
 pub use health::Health;
-pub use job::{Job, Kind, Patience, Subscribers};
+pub use job::{AsWritten, Job, Kind, Patience, Subscribers};
 pub use ledger::{Ledger, Owner};
 pub use options::{HostSchemas, Options};
 pub use postgres::provider::provider_schemas_query;

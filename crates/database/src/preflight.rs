@@ -21,12 +21,15 @@ impl Default for Limits {
     }
 }
 
-/// The statements of a step, and those that would revert it: what cannot be done must show before anything is.
+/// The statements of a step, and those that would revert it: what cannot be done must show before anything is. A file that runs as
+/// written is not judged by its text.
 pub(crate) fn statements_of(step: &Step) -> impl Iterator<Item = &[String]> {
-    [Some(&step.forward), step.revert.as_ref()].into_iter().flatten().filter_map(|action| match action {
-        Action::Statements { statements, .. } => Some(statements.as_slice()),
-        _ => None,
-    })
+    [Some(&step.forward).filter(|_| !step.is_as_written), step.revert.as_ref()].into_iter().flatten().filter_map(
+        |action| match action {
+            Action::Statements { statements, .. } => Some(statements.as_slice()),
+            _ => None,
+        },
+    )
 }
 
 /// An obstacle made of the error of a look that failed.

@@ -68,6 +68,7 @@ fn nothing() -> lockstep_core::Step {
         is_point_of_no_return: false,
         substeps: Vec::new(),
         stays_after_rollback: false,
+        is_as_written: false,
         part: None,
         job: None,
         can_follow_release: false,

@@ -1,15 +1,19 @@
 //! Plans a change that was found among files, however it is written.
 
+use crate::as_written::{self, WrittenFile};
 use crate::bookkeeping::Bookkeeping;
 use crate::catalog::Catalog;
 use crate::code;
 use crate::plan::{self, Error, Plan, Target};
 use crate::plan_file;
-use crate::script::{Directive, Line, Script};
+use crate::script::{self, AsWritten, Directive, Line, Script};
 use crate::source::{self, Change, File, Language, annotations};
 use crate::tenant_schemas::Resolver;
 use lockstep_core::tenant_schema::Part;
 use std::sync::Arc;
+
+/// Why a file runs as written that has neither asked for it nor failed.
+const FOLLOWS_UNTRIED: &str = "without a rehearsal, the schema after an earlier file is not known";
 
 /// Plans a change. The catalog is moved on to what it will be after it; after a plan file whose steps were written by hand,
 /// nothing is known any more, because only their author knows what they make.
@@ -22,6 +26,9 @@ use std::sync::Arc;
 /// See [`Error`]; never retryable.
 pub fn plan_change(target: Target, change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
     let mut plan = match change.language {
+        Language::Sql if change.runs_as_written() => {
+            plan_upgrade(target, &change.name, std::slice::from_ref(change), catalog)
+        }
         Language::Sql => of_script(target, change, catalog),
         Language::Toml => of_plan_file(change, catalog),
     }?;
@@ -39,16 +46,7 @@ fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
         }
     }
     let remarks = vec!["its steps were written by hand: nothing is known of what they cost".to_owned()];
-    Ok(Plan {
-        change: spec,
-        notes: Vec::new(),
-        statements: Vec::new(),
-        gaps: Vec::new(),
-        left_out: Vec::new(),
-        remarks,
-        skips: Vec::new(),
-        subscriber_sql: None,
-    })
+    Ok(Plan { remarks, ..Plan::of(spec) })
 }
 
 /// Plans SQL files as one change, called `name`. No release runs between two of them, so what they create is built in its final shape,
@@ -60,7 +58,7 @@ fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
 pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mut Catalog) -> Result<Plan, Error> {
     refuse_unsupported(target, changes)?;
     let (mut all, mut remarks, mut bookkeeping) = (Script::default(), Vec::new(), Bookkeeping::default());
-    let mut resolver = Resolver::new(catalog);
+    let (mut resolver, mut written) = (Resolver::new(catalog), Vec::<WrittenFile<'_>>::new());
     for change in changes {
         let shown = &change.file.shown;
         if change.language == Language::Toml {
@@ -68,9 +66,15 @@ pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mu
                 "a plan file cannot be part of an upgrade: apply it by itself, with `lockstep change apply`";
             return Err(Error::invalid(shown, problem));
         }
-        let (mut script, own) = read(target, change)?;
+        let follows_untried = written.iter().any(|file| file.change.trial.is_none());
+        let (mut script, own) = read(target, change, follows_untried || change.runs_as_written())?;
         remarks.extend(own);
         resolver.resolve(&mut script.statements);
+        if let Some(AsWritten { mut touches }) = script.as_written {
+            resolver.resolve_touches(&mut touches);
+            let reason = change.unplannable.as_deref().or((!change.runs_as_written()).then_some(FOLLOWS_UNTRIED));
+            written.push(WrittenFile { change, reason, touches });
+        }
 
         let file: Arc<str> = shown.as_str().into();
         let lines = script.statements.iter_mut().map(|statement| &mut statement.line);
@@ -89,14 +93,27 @@ pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mu
         all.skips.extend(script.skips);
     }
     bookkeeping.take_from(target.engine, &mut all.statements, catalog);
-    let mut plan = plan::plan_script(target, name, name, &all, catalog)?;
+    let mut plan = match written.is_empty() {
+        true => plan::plan_script(target, name, name, &all, catalog)?,
+        false => as_written::plan(target, name, &all, &written, catalog)?,
+    };
     bookkeeping.complete(&mut plan, catalog);
     Ok(Plan { remarks, ..plan })
 }
 
+/// False when the file's text shows that it would be refused as written, too.
+#[must_use]
+pub fn can_run_as_written(target: Target, change: &Change, catalog: &Catalog) -> bool {
+    let has_no_refusal =
+        |script: Script| as_written::first_refusal(target.engine, &script.statements, catalog).is_none();
+    change.language == Language::Sql
+        && annotations::unsupported(target.engine, &change.file).is_none()
+        && script::parse_as_written(target.engine, &change.file.text).is_ok_and(has_no_refusal)
+}
+
 fn of_script(target: Target, change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
     refuse_unsupported(target, std::slice::from_ref(change))?;
-    let (mut script, remarks) = read(target, change)?;
+    let (mut script, remarks) = read(target, change, false)?;
     Resolver::new(catalog).resolve(&mut script.statements);
     // Written statements stay in place: separate changes keep their order only where their footprints meet.
     let mut bookkeeping = Bookkeeping::default();
@@ -121,10 +138,16 @@ fn refuse_unsupported(target: Target, changes: &[Change]) -> Result<(), Error> {
 }
 
 /// The statements of a change, and the remarks on its files.
-fn read(target: Target, change: &Change) -> Result<(Script, Vec<String>), Error> {
+fn read(target: Target, change: &Change, is_as_written: bool) -> Result<(Script, Vec<String>), Error> {
     let File { shown, text, .. } = &change.file;
-    let mut script = plan::read(target, shown, text)?;
-    script.statements = code::substituted(target.engine, change, script.statements);
+    let script = match is_as_written {
+        true => script::parse_as_written(target.engine, text),
+        false => script::parse(target.engine, text).map(|script| Script {
+            statements: code::substituted(target.engine, change, script.statements),
+            ..script
+        }),
+    };
+    let mut script = script.map_err(|error| Error::invalid(shown, error))?;
     let blank = if change.in_folder.is_checkpoint { "a checkpoint of the files before it" } else { "empty" };
     let mut remarks =
         Vec::from_iter(script.is_blank.then(|| format!("{shown} is {blank}, and counts as applied")));
@@ -135,7 +158,7 @@ fn read(target: Target, change: &Change) -> Result<(Script, Vec<String>), Error>
     remarks.extend_from_slice(&script.skips);
     match &change.down {
         None => {}
-        Some(down) if lacks_revert(&script) => {
+        Some(down) if !is_as_written && lacks_revert(&script) => {
             for revert in plan::read(target, &down.shown, &down.text)?.statements {
                 script.statements[0].directives.push(Directive::Revert { statement: revert.sql });
             }
@@ -143,7 +166,12 @@ fn read(target: Target, change: &Change) -> Result<(Script, Vec<String>), Error>
         }
         Some(down) => {
             let what = if down.shown == *shown { "the section that undoes the change" } else { &down.shown };
-            remarks.push(format!("{what} is not run: every step has a revert of its own"));
+            let why = if is_as_written {
+                "a file as written has no rollback"
+            } else {
+                "every step has a revert of its own"
+            };
+            remarks.push(format!("{what} is not run: {why}"));
         }
     }
     let name = &change.name;

@@ -13,6 +13,7 @@ use crate::source::{Change, Language};
 use crate::tenant_schemas::{Resolver, Session};
 use lockstep_core::Engine;
 use lockstep_core::rehearsal::{Recording, Script};
+use lockstep_sql::session::Control;
 use lockstep_sql::token::plain_words;
 use std::sync::Arc;
 
@@ -45,14 +46,14 @@ impl Code {
         let mut code = Self { engine: target.engine, script: Script::default(), places: Vec::new() };
         let mut earlier = Vec::new();
         let (mut resolver, mut session) = (Resolver::new(catalog), Session::default());
-        for (change, Change { file, .. }) in
-            changes.iter().take_while(|one| one.language == Language::Sql).enumerate()
-        {
-            let mut statements = plan::read(target, &file.shown, &file.text).ok()?.statements;
+        for (change, file) in changes.iter().take_while(|one| one.language == Language::Sql).enumerate() {
+            let mut statements = plan::read_change(target, file).ok()?.statements;
             resolver.resolve(&mut statements);
             for (at, statement) in statements.into_iter().enumerate() {
-                session.push(&statement.sql, statement.part.as_ref());
-                if rules::is_self_contained(&statement, &earlier, catalog) {
+                if Control::of(target.engine, &statement.sql).is_none() {
+                    session.push(&statement.sql, statement.part.as_ref());
+                }
+                if !file.runs_as_written() && rules::is_self_contained(&statement, &earlier, catalog) {
                     code.script.code.push(session.statements.len() - 1);
                     code.places.push(Place { change, statement: at, line: statement.line.number });
                 }

@@ -192,6 +192,18 @@ pub struct Impact {
     pub rows_estimate: Option<u64>,
 }
 
+impl Impact {
+    /// True when it goes through all rows of a table that is not known to be small.
+    pub(crate) fn is_heavy(&self) -> bool {
+        (self.scans || self.rewrites) && !self.is_small()
+    }
+
+    pub(crate) fn is_small(&self) -> bool {
+        const SMALL_ROWS_MAX: u64 = 50_000;
+        self.rows_estimate.is_some_and(|rows| rows <= SMALL_ROWS_MAX)
+    }
+}
+
 /// A step that a rule wants.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Draft {

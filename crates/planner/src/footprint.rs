@@ -113,7 +113,7 @@ pub(crate) fn of_names(engine: Engine, names: &[String]) -> Footprint {
 }
 
 /// PostgreSQL looks for a name without a schema in `public`.
-fn named(engine: Engine, names: &[String]) -> impl Iterator<Item = Object> + '_ {
+pub(crate) fn named(engine: Engine, names: &[String]) -> impl Iterator<Item = Object> + '_ {
     names.iter().map(move |name| match engine == Engine::Postgres && !name.contains('.') {
         true => Object::whole("object", &format!("public.{name}")),
         false => Object::whole("object", name),

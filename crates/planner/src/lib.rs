@@ -3,6 +3,7 @@
 //! Pure: text and a [`Catalog`] in, a [`Plan`] out. [`plan()`] takes plain DDL; a [`plan_file`] has the steps written by hand.
 //! Deliberately absent: reading files, and any knowledge of a running cluster.
 
+mod as_written;
 pub mod bookkeeping;
 pub mod catalog;
 mod change;
@@ -22,7 +23,7 @@ mod tenant_schemas;
 mod wording;
 
 pub use catalog::Catalog;
-pub use change::{plan_change, plan_upgrade};
+pub use change::{can_run_as_written, plan_change, plan_upgrade};
 pub use code::Code;
 pub use dropped_data::revert_drops_data;
 pub use plan::{Plan, Target, plan};

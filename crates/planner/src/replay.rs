@@ -2,13 +2,14 @@
 
 use crate::catalog::Catalog;
 use crate::plan::{self, Error, Target};
-use crate::script::Statement;
+use crate::script::{Script, Statement};
 use crate::source::File;
 use crate::tenant_schemas::Resolver;
 use crate::wording::Refused;
 use crate::{name, rules};
 use lockstep_core::schema::Table;
 use lockstep_sql::postgres::{self, ObjectChange, ObjectKind, Query, TableAction};
+use lockstep_sql::session::{Control, is_setting};
 use lockstep_sql::token::{Reader, opened};
 
 /// Moves the catalog on by a file that a database already has: a schema, such as a dump without its data, or an earlier change.
@@ -48,7 +49,9 @@ fn read(
     catalog: &mut Catalog,
     mut skipped: Option<&mut Vec<String>>,
 ) -> Result<(), Error> {
-    let mut statements = plan::read(target, file, text)?.statements;
+    let Script { mut statements, as_written, .. } = plan::read(target, file, text)?;
+    let is_of_session = |sql: &str| Control::of(target.engine, sql).is_some() || is_setting(target.engine, sql);
+    statements.retain(|statement| as_written.is_none() || !is_of_session(&statement.sql));
     Resolver::new(catalog).resolve(&mut statements);
     let mut rest = &statements[..];
     while let Some(statement) = rest.first() {

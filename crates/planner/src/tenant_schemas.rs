@@ -65,10 +65,7 @@ impl Resolver {
                 match directive {
                     Directive::Revert { statement } => *statement = self.qualified(statement, schema),
                     Directive::Touches { names } | Directive::Job { tables: names, .. } => {
-                        names
-                            .iter_mut()
-                            .filter(|name| !name.contains('.'))
-                            .for_each(|name| *name = format!("{schema}.{name}"));
+                        qualify_all(names, schema)
                     }
                     Directive::Backfill { expression, .. } => self.qualify_expression(expression, schema),
                     Directive::As { using, back, .. } => {
@@ -87,6 +84,13 @@ impl Resolver {
             }
             statement.part =
                 Some(if is_shared { Part::Shared } else { Part::Tenants { template: template.clone() } });
+        }
+    }
+
+    /// Gives their schema to the names in the `touches` of a file.
+    pub(crate) fn resolve_touches(&self, names: &mut [String]) {
+        if let Some(template) = &self.template {
+            qualify_all(names, template);
         }
     }
 
@@ -134,6 +138,10 @@ impl Resolver {
     }
 }
 
+fn qualify_all(names: &mut [String], schema: &str) {
+    names.iter_mut().filter(|name| !name.contains('.')).for_each(|name| *name = format!("{schema}.{name}"));
+}
+
 /// Code may name anything.
 fn is_code(statement: &Statement) -> bool {
     matches!(
@@ -162,7 +170,7 @@ fn names_template(sql: &str, template: &str) -> bool {
 }
 
 /// A text in dollar quotes counts as code.
-fn has_in_string(sql: &str, word: &str) -> bool {
+pub(crate) fn has_in_string(sql: &str, word: &str) -> bool {
     pieces(Postgres, sql).filter(|piece| piece.kind == Kind::Text && names_template(piece.text, word)).any(
         |piece| {
             let body = piece.text.strip_prefix('$').and_then(|text| text.split_once('$'));

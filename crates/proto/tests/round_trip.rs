@@ -90,6 +90,7 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
         is_point_of_no_return: true,
         substeps: vec![lockstep_core::substep::Substep { forward: 1, revert: 2, targets: vec![0] }],
         stays_after_rollback: true,
+        is_as_written: false,
         part: Some(Part::Tenants { template: "template".into() }),
         job: Some("fill_slugs".to_owned()),
         can_follow_release: true,

@@ -8,7 +8,9 @@ use lockstep_core::rehearsal::Problem;
 use lockstep_core::step::{Action, Step};
 use lockstep_core::{Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection};
-use lockstep_database::{Blueprint, Control, Database, Error, Job, Kind, Owner, Patience, Subscribers, Volume};
+use lockstep_database::{
+    AsWritten, Blueprint, Control, Database, Error, Job, Kind, Owner, Patience, Subscribers, Volume,
+};
 use lockstep_sql::quote;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -165,6 +167,7 @@ impl Copy {
             targets: Vec::new(),
             part: step.part.clone(),
             subscribers: Subscribers::None,
+            as_written: step.is_as_written.then(AsWritten::default),
             scope: Default::default(),
             patience: Patience::default(),
         };

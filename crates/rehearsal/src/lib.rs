@@ -14,10 +14,12 @@ mod releases;
 mod remaining;
 mod sample;
 mod stage;
+mod trial;
 
 pub use code::record;
 pub use remaining::{Broken, try_statements};
 pub use stage::Refusal;
+pub use trial::try_file;
 
 use copy::{Copy, Look};
 use lockstep_core::rehearsal::{Change, Finding, Outcome, Problem};
@@ -165,10 +167,7 @@ async fn run(
         let failure = found.iter().find(|problem| problem.is_failure()).cloned();
         findings.extend(found.into_iter().map(|problem| Finding { change: change.name.clone(), problem }));
         let Some(failure) = failure else { continue };
-        if !stage.left_out().is_empty() && !copy.met_syntax_error {
-            let (failure, left_out) = (failure.to_string(), stage.left_out().to_vec());
-            return Err(Impossible::Incomplete { failure, left_out });
-        }
+        blame_copy(stage, &copy, &failure)?;
         return Ok(Outcome { findings, ..Outcome::default() });
     }
     if options.sample_rows == 0 {
@@ -182,6 +181,14 @@ async fn run(
         }
     };
     Ok(Outcome { findings, predictions, comparison: None })
+}
+
+/// Fails if a step may have failed only because the copy lacks something.
+fn blame_copy(stage: &Stage, copy: &Copy, failure: &Problem) -> Result<(), Impossible> {
+    if stage.left_out().is_empty() || copy.met_syntax_error {
+        return Ok(());
+    }
+    Err(Impossible::Incomplete { failure: failure.to_string(), left_out: stage.left_out().to_vec() })
 }
 
 /// What a change's statements make of a copy.
@@ -200,11 +207,11 @@ async fn as_they_stand(stage: &mut Stage, changes: &mut [Change]) -> Result<Vec<
     let mut seen = Vec::with_capacity(changes.len());
     for change in changes.iter_mut().take_while(|change| !change.statements.is_empty()) {
         let (mut releases, mut left_out) = (None, BTreeSet::new());
-        if change.meeting_point.is_some() {
+        if change.meeting_point.is_some() || change.steps.iter().any(|step| step.is_as_written) {
             let old = Catalog::of(&copy).await?;
             let Some(seeds) = seed::run_others(&copy, &old.schema, &change.statements).await? else { break };
             left_out = seed::leave_out(stage.engine(), change, &seeds);
-            releases = Some([old, Catalog::of(&copy).await?]);
+            releases = change.meeting_point.and(Some([old, Catalog::of(&copy).await?]));
         } else if !copy.run(&change.statements).await {
             break;
         }

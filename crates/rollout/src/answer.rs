@@ -1,7 +1,8 @@
 //! An agent's answer to a client that sends the files of a release.
 
 use crate::obstacles::{
-    refuse_conflicts, refuse_differences, refuse_gap, refuse_unfit, refuse_unrehearsed, refuse_waiting,
+    refuse_conflicts, refuse_differences, refuse_gap, refuse_too_large, refuse_unfit, refuse_unrehearsed,
+    refuse_waiting,
 };
 use crate::{Plan, Planned, Problem, Refusal, Rehearsal, Rejection, Upgrade};
 use lockstep_core::Source;
@@ -24,6 +25,7 @@ pub fn changes(files: &[MigrationFile]) -> Result<Vec<Change>, Rejection> {
 pub fn options(request: &view::Upgrade) -> PlanOptions {
     PlanOptions {
         grouping: Grouping::Upgrade,
+        as_written: request.as_written,
         driver: request.driver,
         retention_ms: request.retention_ms,
         limits: request.limits.clone(),
@@ -36,6 +38,7 @@ pub fn options(request: &view::Upgrade) -> PlanOptions {
 /// Fails if a plan cannot be submitted now. Nobody is there to wait for other changes, or to accept differences.
 pub fn refuse_obstacles(plan: &Plan) -> Result<(), Rejection> {
     let plans = std::slice::from_ref(plan);
+    refuse_too_large(plan)?;
     refuse_unfit(plans)?;
     refuse_gap(plan)?;
     refuse_conflicts(plans, false)?;
@@ -91,7 +94,9 @@ fn shown(
 /// One for each refused statement, or else one for the whole.
 fn problems(rejection: Rejection) -> Vec<PlanProblem> {
     let is_refused = rejection.problem == Problem::Refused;
-    let FilePlans { problem, refusals, .. } = file_plans(Err(rejection));
+    let offer = rejection.hints.iter().find(|hint| *hint == wording::RUN_AS_WRITTEN).cloned();
+    let FilePlans { problem, mut refusals, .. } = file_plans(Err(rejection));
+    refusals.first_mut().into_iter().for_each(|first| first.hints.extend(offer.clone()));
     if is_refused { refusals } else { Vec::from_iter(problem) }
 }
 
@@ -128,8 +133,9 @@ pub fn read_file_plans(answer: FilePlans) -> serde_json::Result<Planned> {
         reason: message,
         remedy: hints.concat(),
     };
-    let refusals = answer.refusals.into_iter().map(refusal).collect();
-    Ok(Err(Rejection { problem: serde_json::from_value(code.into())?, message, hints, refusals }))
+    let refusals = Vec::from_iter(answer.refusals.into_iter().map(refusal));
+    let file = refusals.first().map(|first| first.file.clone());
+    Ok(Err(Rejection { problem: serde_json::from_value(code.into())?, message, hints, refusals, file }))
 }
 
 #[cfg(test)]

@@ -10,8 +10,9 @@ use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::rehearsal::Recording;
 use lockstep_core::step::ClientRequirement;
 use lockstep_core::upgrade::UpgradeFile;
+use lockstep_planner::plan::Error;
 use lockstep_planner::source::{Change, Language};
-use lockstep_planner::{Catalog, Code, Target};
+use lockstep_planner::{Catalog, Code, Target, can_run_as_written};
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{self, ChangeSummary, Grouping};
 use std::collections::BTreeSet;
@@ -199,6 +200,7 @@ impl PlanContext {
         (catalog.observed, catalog.coming) = (Some(Arc::new(common)), coming);
         catalog.has_own_indexes = cluster.has_own_indexes;
         catalog.rollback_needs_reverts = cluster.format < STAYING_STEPS_FORMAT;
+        catalog.has_subscribers = cluster.has_subscribers;
         catalog.merges_steps = cluster.merges_steps();
         catalog.can_defer_indexes = cluster.format >= DEFERRED_INDEXES_FORMAT;
         catalog.mysql = found.mysql;
@@ -259,7 +261,7 @@ impl PlanContext {
                 plans.iter_mut().take(1).for_each(|plan| plan.planned.remarks.extend_from_slice(&remarks));
                 Ok(plans)
             }
-            Err(rejection) => Err(remarks.into_iter().fold(rejection, Rejection::hint)),
+            Err(rejection) => Err(Rejection { hints: [remarks, rejection.hints].concat(), ..rejection }),
         }
     }
 
@@ -268,10 +270,11 @@ impl PlanContext {
         self.cluster.as_ref().map_or(&[], |cluster| &cluster.changes)
     }
 
-    /// Plans files as one change each, or as one upgrade.
+    /// Plans files as one change each, or as one upgrade. A file that runs as written makes them an upgrade.
     pub fn plan(&self, changes: &[Change], grouping: Grouping) -> Planned {
         let can_be_grouped = changes.len() > 1 && changes.iter().all(|change| change.language == Language::Sql);
         match grouping {
+            _ if changes.iter().any(Change::runs_as_written) => self.plan_upgrade(changes),
             Grouping::Upgrade => self.plan_upgrade(changes),
             Grouping::UpgradeIfNeeded if can_be_grouped => match self.plan_by_file(changes) {
                 Ok(plans) if !can_overlap(&plans) => self.plan_upgrade(changes),
@@ -308,7 +311,7 @@ impl PlanContext {
         let planned = plan(&mut self.catalog.clone()).map_err(|error| {
             Unfinished::of(self.changes())
                 .explain(&error, changes, self.catalog.clone(), plan)
-                .unwrap_or_else(|| self.refused(&error))
+                .unwrap_or_else(|| self.refused(target, &error, changes))
         })?;
 
         let files: Vec<_> =
@@ -326,7 +329,11 @@ impl PlanContext {
             basis: self.basis.clone(),
             engine_version: Some(target.version),
             cluster: self.check(&planned.change, &files, false),
-            reverts_by_hand: changes.iter().flat_map(reverts_of).collect(),
+            reverts_by_hand: changes
+                .iter()
+                .filter(|change| !change.runs_as_written())
+                .flat_map(reverts_of)
+                .collect(),
             files,
             ..Plan::of(shown, planned)
         }])
@@ -378,7 +385,7 @@ impl PlanContext {
             let changes = std::slice::from_ref(change);
             Unfinished::of(self.changes())
                 .explain(&error, changes, self.catalog.clone(), plan)
-                .unwrap_or_else(|| self.refused(&error))
+                .unwrap_or_else(|| self.refused(target, &error, changes))
         })?;
         if let Some(expected) = self.target.filter(|target| target.engine != planned.change.engine) {
             let (found, expected) = (planned.change.engine, expected.engine);
@@ -410,12 +417,17 @@ impl PlanContext {
         })
     }
 
-    fn refused(&self, error: &lockstep_planner::plan::Error) -> Rejection {
-        let rejection = Rejection::from(error);
+    fn refused(&self, target: Target, error: &Error, changes: &[Change]) -> Rejection {
+        let mut rejection = Rejection::from(error);
         if rejection.problem == Problem::Refused && self.basis == Basis::Nothing && self.cluster.is_none() {
-            return rejection.hint(wording::PLAN_AGAINST_SCHEMA_FILE);
+            rejection = rejection.hint(wording::PLAN_AGAINST_SCHEMA_FILE);
         }
-        rejection
+        // If an object is missing or in the way, the statement fails as written, too.
+        let would_fail = matches!(error, Error::Refused { refusal, .. } if refusal.finding.is_some());
+        let blamed = changes.iter().find(|change| Some(&change.file.shown) == rejection.file.as_ref());
+        let would_run =
+            |change: &Change| !change.runs_as_written() && can_run_as_written(target, change, &self.catalog);
+        if !would_fail && blamed.is_some_and(would_run) { rejection.offering_as_written() } else { rejection }
     }
 }
 

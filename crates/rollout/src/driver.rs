@@ -7,7 +7,10 @@
 use crate::known::Sorted;
 use crate::obstacles::refuse_unsubmittable;
 use crate::plan::add_rehearsal;
-use crate::{Basis, Cluster, Plan, PlanContext, Planned, Rehearsal, Rejection, Upgrade, needs_schema, risks};
+use crate::{
+    Basis, Cluster, Plan, PlanContext, Planned, Rehearsal, Rejection, Upgrade, as_written, needs_schema, risks,
+};
+use lockstep_core::as_written::Trial;
 use lockstep_core::change::Spec;
 use lockstep_core::rehearsal::{self, Outcome, Recording, Script};
 use lockstep_core::usage::{Finding, Question};
@@ -63,6 +66,14 @@ pub trait Host {
         sample_rows: u64,
     ) -> Result<Result<Outcome, String>, Self::Error>;
 
+    /// Tries a file that runs as written on a copy with generated rows. `change` ends with the file, and `steps` are the positions of the
+    /// steps that run it. The text says why there is no copy; the innermost error names a step that fails.
+    async fn try_file(
+        &self,
+        change: &rehearsal::Change,
+        steps: &[usize],
+    ) -> Result<Result<Result<Trial, rehearsal::Problem>, String>, Self::Error>;
+
     /// Hands the change of a plan to the cluster.
     async fn propose(&self, plan: &Plan, approves_preparation: bool) -> Result<Submission, Self::Error>;
 }
@@ -100,14 +111,28 @@ pub async fn plan<H: Host>(host: &H, files: Vec<Change>, options: &PlanOptions) 
         return Ok(Vec::new());
     }
 
-    let mut plans = plan_statements(host, pending, options).await?;
-    let questions = risks::questions(&plans, options.driver);
-    let findings = if questions.is_empty() { Vec::new() } else { host.look_up(&questions).await };
-    complete(&mut plans, options, questions.into_iter().zip(findings));
+    if may_run_as_written(&pending, options.as_written) {
+        return Ok(vec![Box::pin(as_written::plan(host, pending, options)).await?]);
+    }
+    let mut plans = plan_statements(host, pending, options).await??;
+    assess(host, &mut plans, options).await;
     if needs_rehearsal(&plans, options) {
         rehearse(host, &mut plans, options.sample_rows).await?;
     }
     Ok(plans)
+}
+
+/// True when [`plan`] may need a rehearsal to find the steps of these files.
+#[must_use]
+pub fn may_run_as_written(files: &[Change], is_allowed: bool) -> bool {
+    is_allowed || files.iter().any(Change::runs_as_written)
+}
+
+/// Has the nodes look for the causes of the plans' risks.
+pub(crate) async fn assess<H: Host>(host: &H, plans: &mut [Plan], options: &PlanOptions) {
+    let questions = risks::questions(plans, options.driver);
+    let findings = if questions.is_empty() { Vec::new() } else { host.look_up(&questions).await };
+    complete(plans, options, questions.into_iter().zip(findings));
 }
 
 /// The parts of [`plan`] that need no cluster.
@@ -118,25 +143,27 @@ pub fn plan_offline(context: &PlanContext, files: &[Change], options: &PlanOptio
 }
 
 /// If the files' code is in the way, it runs on a copy of the schema, and they are planned again.
-async fn plan_statements<H: Host>(
+pub(crate) async fn plan_statements<H: Host>(
     host: &H,
     files: Vec<Change>,
     options: &PlanOptions,
-) -> Result<Vec<Plan>, H::Error> {
+) -> Result<Planned, H::Error> {
     let (mut cluster, grouping) = (host.cluster().await?, options.grouping);
     let may_copy = matches!(cluster.engine, Engine::Mariadb | Engine::Mysql) && needs_schema(&files);
     let log_copy_obstacle = if may_copy { host.log_copy_obstacle().await } else { None };
     // The schema is read last: a change that ends in between must still count as unfinished.
     if needs_schema(&files) {
         let words = Words::of(files.iter().map(|change| change.file.text.as_str()));
-        if let Some(kept) = host.kept_catalog(&words).await {
+        if !may_run_as_written(&files, false)
+            && let Some(kept) = host.kept_catalog(&words).await
+        {
             let cluster = Cluster { catalog: Some(kept), ..cluster.clone() };
             let (files, obstacle) = (files.clone(), log_copy_obstacle.clone());
             let attempt = move || {
                 PlanContext::of_cluster(cluster).with_log_copy_obstacle(obstacle).plan_additions(&files, grouping)
             };
             if let Some(plans) = host.compute(attempt).await? {
-                return Ok(plans);
+                return Ok(Ok(plans));
             }
         }
         cluster.catalog = Some(host.catalog().await?);
@@ -148,9 +175,9 @@ async fn plan_statements<H: Host>(
         (context, files, planned, code)
     };
     let (context, files, planned, code) = host.compute(first_attempt).await?;
-    let Some(code) = code else { return Ok(planned?) };
+    let Some(code) = code else { return Ok(planned) };
     let recordings = host.record(code.script()).await?;
-    Ok(host.compute(move || context.plan_recorded(&files, grouping, (&code, recordings), planned)).await??)
+    host.compute(move || context.plan_recorded(&files, grouping, (&code, recordings), planned)).await
 }
 
 /// Gives plans the caller's settings, and the answers about their risks.
@@ -165,7 +192,7 @@ fn complete(plans: &mut [Plan], options: &PlanOptions, answers: impl IntoIterato
     }
 }
 
-fn needs_rehearsal(plans: &[Plan], options: &PlanOptions) -> bool {
+pub(crate) fn needs_rehearsal(plans: &[Plan], options: &PlanOptions) -> bool {
     let is_submittable = || refuse_unsubmittable(plans, options).is_ok();
     let is_decided =
         |plan: &Plan| plan.files.is_empty() || Upgrade::of(plan.clone()).undecided(&options.allow).is_empty();

@@ -5,6 +5,7 @@
 
 mod additions;
 pub mod answer;
+mod as_written;
 mod context;
 mod declaration;
 pub mod driver;

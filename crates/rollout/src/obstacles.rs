@@ -1,6 +1,8 @@
 //! What keeps a valid plan from being submitted now. Planning and submitting refuse alike.
 
-use crate::{Plan, Problem, Rehearsal, Rejection};
+use crate::plan::json_bytes;
+use crate::{Basis, Plan, Problem, Rehearsal, Rejection};
+use lockstep_core::change::COMMAND_BYTES_MAX;
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::PlanOptions;
 
@@ -80,10 +82,29 @@ pub fn refuse_queue(plans: &[Plan]) -> Result<(), Rejection> {
 /// Fails for plans that cannot be submitted now, whatever their rehearsal shows.
 pub fn refuse_unsubmittable(plans: &[Plan], options: &PlanOptions) -> Result<(), Rejection> {
     refuse_mismatch(plans)?;
+    plans.iter().try_for_each(refuse_too_large)?;
     if options.must_overlap {
         plans.iter().try_for_each(refuse_gap)?;
     }
     refuse_conflicts(plans, options.is_urgent)
+}
+
+/// Fails for a plan that does not fit into one entry of the cluster's log.
+pub fn refuse_too_large(plan: &Plan) -> Result<(), Rejection> {
+    let bytes = json_bytes(&(&plan.planned.change, &plan.files));
+    if bytes <= COMMAND_BYTES_MAX {
+        return Ok(());
+    }
+    let (kib, kib_max) = (bytes.div_ceil(1024), COMMAND_BYTES_MAX / 1024);
+    let largest = plan.largest_file();
+    let share = largest.as_ref().map(|(file, bytes)| format!("; those of {file} have {} KiB", bytes / 1024));
+    let problem = sentence!(PlanTooLarge { files: plan.file, kib, kib_max, share: share.unwrap_or_default() });
+    let rejection = Rejection::new(Problem::InvalidFiles, problem).hint(wording::SPLIT_LARGE_PLAN);
+    Err(if plan.basis != Basis::ByHand && (largest.is_some() || plan.files.is_empty()) {
+        rejection.offering_as_written()
+    } else {
+        rejection
+    })
 }
 
 /// Fails for plans that do not fit the cluster, or fail in their rehearsal.
@@ -92,7 +113,12 @@ pub fn refuse_unfit(plans: &[Plan]) -> Result<(), Rejection> {
     let Some(plan) = plans.iter().find(|plan| plan.fails()) else { return Ok(()) };
     let name = &plan.planned.change.name;
     let problem = sentence!(RehearsalFailed { name });
-    Err(Rejection::new(Problem::RehearsalFailed, problem).hint(wording::SUBMIT_UNREHEARSED))
+    let rejection = Rejection::new(Problem::RehearsalFailed, problem).hint(wording::SUBMIT_UNREHEARSED);
+    Err(if plan.findings().iter().any(|finding| plan.is_planned_step(finding)) {
+        rejection.offering_as_written()
+    } else {
+        rejection
+    })
 }
 
 /// Fails for a plan with another engine than the cluster's, or with a name that is taken.
@@ -128,12 +154,16 @@ pub fn refuse_differences(plans: &[Plan]) -> Result<(), Rejection> {
     if let Some((plan, first)) = plans.iter().find_map(|plan| Some((plan, plan.unannounced().next()?))) {
         let name = &plan.planned.change.name;
         let problem = sentence!(ReleasesDiffer { name, first });
-        return Err(Rejection::new(Problem::RehearsalDiffers, problem).hint(wording::ACCEPT_RELEASE_DIFFERENCES));
+        return Err(Rejection::new(Problem::RehearsalDiffers, problem)
+            .hint(wording::ACCEPT_RELEASE_DIFFERENCES)
+            .offering_as_written());
     }
     let Some(plan) = plans.iter().find(|plan| plan.differs()) else { return Ok(()) };
     let name = &plan.planned.change.name;
     let problem = sentence!(SchemaDiffers { name });
-    Err(Rejection::new(Problem::RehearsalDiffers, problem).hint(wording::ACCEPT_SCHEMA_DIFFERENCES))
+    Err(Rejection::new(Problem::RehearsalDiffers, problem)
+        .hint(wording::ACCEPT_SCHEMA_DIFFERENCES)
+        .offering_as_written())
 }
 
 /// Fails for a plan that could not be rehearsed.

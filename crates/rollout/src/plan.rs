@@ -10,7 +10,8 @@ use lockstep_core::step::Prediction;
 use lockstep_core::upgrade::{UpgradeFile, steps_before_deployment};
 use lockstep_core::{Engine, Step, Version};
 use lockstep_planner::bookkeeping::is_permission_insertion;
-use lockstep_planner::script;
+use lockstep_planner::plan::largest_file;
+use lockstep_planner::{Hazard, script};
 use lockstep_presentation::sentence;
 use lockstep_proto::view::Driver;
 use serde::{Deserialize, Serialize};
@@ -40,7 +41,8 @@ pub struct Plan {
     pub engine_version: Option<u32>,
     /// What came of its rehearsal; `None` when there was none.
     pub rehearsal: Option<Rehearsal>,
-    /// How both releases fared in the rehearsal of an upgrade. Of the announced differences, it keeps only the application's own statements.
+    /// How both releases fared in the rehearsal of an upgrade. Of the announced differences, it keeps only the application's own statements,
+    /// and those that nothing but an opaque statement excuses.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub comparison: Option<Comparison>,
     /// What the nodes have found of the causes of its risks.
@@ -261,15 +263,46 @@ impl Plan {
         }
     }
 
+    /// What its rehearsal has found.
+    pub(crate) fn findings(&self) -> &[Problem] {
+        if let Some(Rehearsal::Done { problems }) = &self.rehearsal { problems } else { &[] }
+    }
+
     /// True when the change would stop half-way.
     pub fn fails(&self) -> bool {
-        matches!(&self.rehearsal, Some(Rehearsal::Done { problems }) if problems.iter().any(Problem::is_failure))
+        self.findings().iter().any(Problem::is_failure)
+    }
+
+    /// True for the failure of a step that the planner has written.
+    pub(crate) fn is_planned_step(&self, finding: &Problem) -> bool {
+        let (Problem::StepFails { step, .. } | Problem::RevertFails { step, .. }) = finding else { return false };
+        self.basis != Basis::ByHand
+            && self.planned.change.steps.iter().any(|own| own.name == *step && !own.is_as_written)
+    }
+
+    /// The planned file of an upgrade whose steps have the most bytes, with their number.
+    pub(crate) fn largest_file(&self) -> Option<(String, usize)> {
+        let steps = self.planned.change.steps.iter().zip(&self.planned.notes);
+        largest_file(
+            steps.filter_map(|(step, note)| Some((step, note.lines().into_iter().next()?.file?))),
+            |step| json_bytes(step),
+        )
+    }
+
+    /// True when an opaque statement may break a release, for all that is known.
+    pub fn has_unproved_statement(&self) -> bool {
+        let is_opaque = |assessed: &Assessed| assessed.code == Hazard::Opaque.code();
+        self.assessed.iter().any(is_opaque) && (self.comparison.is_none() || self.differs_by_opaque_statement())
+    }
+
+    /// True when the rehearsal has found a difference that only an opaque statement excuses.
+    pub(crate) fn differs_by_opaque_statement(&self) -> bool {
+        self.announced.iter().any(|difference| difference.effect != Effect::ApplicationFails)
     }
 
     /// True when the rehearsal found another schema than the statements give, in the end or at the meeting point.
     pub fn differs(&self) -> bool {
-        let Some(Rehearsal::Done { problems }) = &self.rehearsal else { return false };
-        problems.iter().any(|problem| {
+        self.findings().iter().any(|problem| {
             matches!(problem, Problem::EndsOtherwise { .. } | Problem::MissingAtMeetingPoint { .. })
         })
     }
@@ -313,11 +346,17 @@ impl Plan {
     }
 }
 
+/// As a command of the cluster's log has it.
+pub(crate) fn json_bytes(value: &impl Serialize) -> usize {
+    serde_json::to_vec(value).expect("a plan is plain data").len()
+}
+
 /// Adds to each plan what its rehearsal showed, and to each step what it will take if rows were copied.
 pub(crate) fn add_rehearsal(plans: &mut [Plan], Outcome { mut findings, predictions, comparison }: Outcome) {
     if let (Some(first), Some(mut comparison)) = (plans.first_mut(), comparison) {
         let is_announced = |one: &Difference| first.analysis().is_some_and(|analysis| analysis.announces(one));
-        comparison.differences.retain(|one| one.effect == Effect::ApplicationFails || !is_announced(one));
+        let is_named = |one: &Difference| first.analysis().is_some_and(|analysis| analysis.names(one));
+        comparison.differences.retain(|one| one.effect == Effect::ApplicationFails || !is_named(one));
         first.announced = comparison.differences.iter().filter(|one| is_announced(one)).cloned().collect();
         first.comparison = Some(comparison);
     }

@@ -1,6 +1,7 @@
 //! Why files cannot be submitted, or a release cannot be rolled back.
 
 use lockstep_planner::plan::Error;
+use lockstep_presentation::wording;
 use serde::{Deserialize, Serialize};
 
 /// What is wrong. Its name in snake case is its code: never rename one.
@@ -44,6 +45,8 @@ pub struct Rejection {
     pub hints: Vec<String>,
     /// The statements that the planner refuses, in order.
     pub refusals: Vec<Refusal>,
+    /// The file that the planner has stopped at, if it has.
+    pub file: Option<String>,
 }
 
 /// A statement that the planner refuses.
@@ -64,7 +67,7 @@ pub struct Refusal {
 impl Rejection {
     /// Without hints.
     pub fn new(problem: Problem, message: impl Into<String>) -> Self {
-        Self { problem, message: message.into(), hints: Vec::new(), refusals: Vec::new() }
+        Self { problem, message: message.into(), hints: Vec::new(), refusals: Vec::new(), file: None }
     }
 
     /// With one more thing to do.
@@ -72,6 +75,11 @@ impl Rejection {
     pub fn hint(mut self, hint: impl Into<String>) -> Self {
         self.hints.push(hint.into());
         self
+    }
+
+    /// With the way out that is left when all others fail.
+    pub(crate) fn offering_as_written(self) -> Self {
+        self.hint(wording::RUN_AS_WRITTEN)
     }
 
     /// The name by which programs know its problem.
@@ -83,8 +91,10 @@ impl Rejection {
 
 impl From<&Error> for Rejection {
     fn from(error: &Error) -> Self {
+        let (Error::Refused { file, .. } | Error::Invalid { file, .. }) = error;
+        let file = Some(file.clone());
         let Error::Refused { others, .. } = error else {
-            return Self::new(Problem::InvalidFiles, error.to_string());
+            return Self { file, ..Self::new(Problem::InvalidFiles, error.to_string()) };
         };
         let refusal = |error: &Error| {
             let Error::Refused { file, line, refusal, .. } = error.clone() else { return None };
@@ -93,6 +103,7 @@ impl From<&Error> for Rejection {
         Self {
             hints: others.iter().map(|other| format!("also refused: {other}")).collect(),
             refusals: std::iter::once(error).chain(others).filter_map(refusal).collect(),
+            file,
             ..Self::new(Problem::Refused, error.to_string())
         }
     }

@@ -95,7 +95,9 @@ impl Upgrade {
         }
 
         Self {
-            can_both_run: !plan.has_gap() && plan.unannounced().next().is_none(),
+            can_both_run: !plan.has_gap()
+                && plan.unannounced().next().is_none()
+                && !plan.differs_by_opaque_statement(),
             steps_before_deployment: before,
             steps_after_deployment: steps.len() - before,
             decisions,

@@ -10,6 +10,7 @@ pub mod log_copy;
 pub mod mysql;
 pub mod name;
 pub mod postgres;
+pub mod session;
 pub mod sqlite;
 pub mod token;
 mod write;

@@ -56,6 +56,7 @@ pub(crate) async fn write(program: &Path, shards: &Shards, folder: &Path) -> Res
 
     story.grant_access().await;
     story.settle_changes().await;
+    story.run_file_as_written().await;
     story.withdraw_changes().await;
     story.accept_drift().await;
     // The first directory gets a log tail behind a snapshot, the second only a log, the third a snapshot of everything.
@@ -108,8 +109,22 @@ impl Story<'_> {
         }
         self.run("pipeline", &self.apply("migrations/0002_orders.sql --waves internal,10%,rest --canary-soak 0s"))
             .await;
-        self.on_all_databases("INSERT INTO orders VALUES (1, 100), (2, 200), (3, 300)").await;
+        self.on_all_databases("INSERT INTO orders (id, total) VALUES (1, 100), (2, 200), (3, 300)").await;
         self.run("pipeline", &self.apply("migrations --skip 0006_email --skip 0007_notes")).await;
+    }
+
+    /// The nodes' rows fail its last statement, which an operator lets each node pass.
+    async fn run_file_as_written(&self) {
+        self.run("pipeline", "change apply --yes --detach by-hand/visits.sql").await;
+        self.run("pipeline", "change approve upgrade-visits").await;
+        for agent in &self.agents.all {
+            let has_stopped =
+                |change: &Value| change["gate"].to_string().contains(&format!("--node {} ", agent.name));
+            self.wait("change show upgrade-visits", "the file has stopped", has_stopped).await;
+            self.run("pipeline", &format!("change retry upgrade-visits --node {} --statement 4", agent.name))
+                .await;
+        }
+        self.wait_status("upgrade-visits", "settled").await;
     }
 
     /// Changes are rolled back, one is cancelled, and one fails.

@@ -4,7 +4,7 @@ use lockstep_core::Engine;
 use std::path::Path;
 use std::{fs, io};
 
-const FILES: [(&str, &str); 12] = [
+const FILES: [(&str, &str); 13] = [
     ("migrations/0001_users.sql", "CREATE TABLE users (id bigint PRIMARY KEY, name text NOT NULL, mail text);\n"),
     (
         "migrations/0002_orders.sql",
@@ -57,6 +57,10 @@ execute_duration = "1h"
     ),
     ("migrations/0006_email.sql", "ALTER TABLE users RENAME COLUMN mail TO email;\n"),
     ("migrations/0007_notes.sql", "CREATE TABLE notes (id bigint PRIMARY KEY, body text);\n"),
+    (
+        "by-hand/visits.sql",
+        "-- lockstep: as-written\nCREATE TABLE visits (id bigint PRIMARY KEY);\nCOMMIT;\nINSERT INTO visits SELECT 1 FROM orders WHERE total IN (200, 300);\n",
+    ),
     ("withdrawn/mood.sql", "ALTER TYPE mood ADD VALUE 'bad';\n"),
     ("withdrawn/recount.sql", "-- lockstep: job recount touches orders\n"),
     ("withdrawn/fax.sql", "ALTER TABLE users ADD COLUMN fax text;\n"),

@@ -73,6 +73,7 @@ impl Scene {
             part: None,
             substeps: Vec::new(),
             subscribers: Default::default(),
+            as_written: None,
             scope: Default::default(),
             fence: Fence(self.version),
             patience: Default::default(),

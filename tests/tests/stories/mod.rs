@@ -1,5 +1,6 @@
 //! The stories, by what happens in them.
 
+pub(crate) mod as_written;
 pub(crate) mod change;
 pub(crate) mod client;
 pub(crate) mod clock;

@@ -84,6 +84,42 @@ async fn an_upgrade_changes_shared_tables_once_and_each_tenant_also_a_new_one() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_file_as_written_runs_its_shared_part_once_and_the_rest_for_each_tenant() {
+    let cluster = start().await;
+    let folder = cluster.shards.directory().join("migrations");
+    std::fs::create_dir(&folder).unwrap();
+    let prepare = async |sql: &str, expected| {
+        std::fs::write(folder.join("1_plans.sql"), format!("-- lockstep: as-written\n{sql}")).unwrap();
+        run(&cluster, &format!("release prepare shop 2 {} --yes --with-pause", folder.display()), expected).await
+    };
+    for (sql, exit, reason) in [
+        (
+            "DO $$ BEGIN CREATE TABLE IF NOT EXISTS public.plans (id int); END $$",
+            2,
+            "changes public.plans, which is shared",
+        ),
+        ("DO $$ BEGIN UPDATE public.users SET name = 'x'; END $$", 1, "once for each tenant"),
+        ("SET search_path = acme; DELETE FROM users", 2, "the file would change it"),
+    ] {
+        let said = prepare(sql, exit).await;
+        assert!(said.contains(reason), "{said}");
+    }
+
+    let file = "SET timezone = 'Asia/Tokyo'; SET search_path = public;
+        CREATE TABLE plans AS SELECT 1 AS id; RESET search_path;
+        CREATE TEMP TABLE kept ON COMMIT DROP AS SELECT id, mail FROM users;
+        ALTER TABLE users DROP mail, ADD email text;
+        UPDATE users SET email = mail || ' ' || current_setting('timezone') FROM kept WHERE kept.id = users.id;";
+    prepare(file, 0).await;
+    for schema in ["acme", "B-2"] {
+        assert_eq!(count(&cluster, &format!("\"{schema}\".users WHERE email = '{schema} Asia/Tokyo'")).await, 1);
+    }
+    assert_eq!(count(&cluster, "pg_tables WHERE tablename = 'plans' AND tableowner = 'shop_owner'").await, 1);
+    assert_eq!(count(&cluster, "public.users WHERE mail IS NOT NULL").await, 10);
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_large_fleet_runs_short_steps_as_one_and_rolls_them_back() {
     let cluster = start().await;
     for number in 0..7 {

@@ -77,6 +77,34 @@ async fn each_kind_of_change_and_its_rollback_reach_a_subscriber_under_traffic()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_file_as_written_reaches_a_subscriber_or_is_refused() {
+    let cluster = joined("ALL TABLES", "", &FULL).await;
+    let folder = cluster.shards.directory().join("migrations");
+    std::fs::create_dir(&folder).unwrap();
+    let prepare = async |sql: &str, expected| {
+        std::fs::write(folder.join("1_carry.sql"), format!("-- lockstep: as-written\n{sql}")).unwrap();
+        run(&cluster, &format!("release prepare shop 2 {} --yes --with-pause", folder.display()), expected).await
+    };
+    for sql in ["CREATE INDEX CONCURRENTLY ON items (hits)", "ALTER TABLE items ADD drawn float DEFAULT random()"]
+    {
+        let said = prepare(sql, 2).await;
+        assert!(said.contains("which a logical subscriber cannot follow"), "{said}");
+    }
+
+    let file = "BEGIN; CREATE TEMP TABLE kept AS SELECT id, mail FROM items;
+        ALTER TABLE items DROP mail; ALTER TABLE items ADD email text;
+        UPDATE items SET email = upper(mail) FROM kept WHERE kept.id = items.id;
+        ALTER TABLE items ALTER size TYPE text USING 'size ' || size;
+        CREATE TABLE tags (id int PRIMARY KEY); INSERT INTO tags VALUES (1); DROP TABLE kept; COMMIT";
+    prepare(file, 0).await;
+    for table in ["items", "tags"] {
+        assert_equal(&cluster, table, table).await;
+    }
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT count(*) FROM items WHERE email LIKE 'MAIL %'").await, 300);
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_partial_subscriber_gets_only_the_listed_columns_and_filtered_rows() {
     let published = "TABLE lockstep.meta, lockstep.ledger, items (id, hits, mail, fax) WHERE (id > 100)";
     let narrow = "DROP TABLE teams, users CASCADE; ALTER TABLE items DROP secret, DROP team, DROP size";

@@ -37,10 +37,13 @@ class Release:
         self._name = release_pb2.ReleaseName(app=app, version=version)
         self._planned: WeakKeyDictionary[Plan, upgrade_pb2.Upgrade] = WeakKeyDictionary()
 
-    def plan(self, folder: str | os.PathLike[str], *, rehearse: bool = True) -> Plan:
-        """Has an agent plan the files that the cluster does not have yet. Changes nothing."""
+    def plan(self, folder: str | os.PathLike[str], *, rehearse: bool = True, as_written: bool = False) -> Plan:
+        """Has an agent plan the files that the cluster does not have yet. Changes nothing.
+
+        With `as_written`, a file that cannot be planned runs as it is written, which is the decision `as_written`.
+        """
         files = read_migrations(Path(folder))
-        upgrade = upgrade_pb2.Upgrade(release=self._name, files=files, skips_rehearsal=not rehearse)
+        upgrade = upgrade_pb2.Upgrade(release=self._name, files=files, skips_rehearsal=not rehearse, as_written=as_written)
         request, response = upgrade_pb2.PlanUpgradeRequest(upgrade=upgrade), upgrade_pb2.PlanUpgradeResponse
         answer = self._upgrades.call("PlanUpgrade", request, response, now() + RETRY_SECONDS, _PLANNING_SECONDS)
         plan = plan_of(answer.plan)

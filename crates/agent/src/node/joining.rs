@@ -283,6 +283,7 @@ fn history(state: &State, offer: &Offer) -> Option<Vec<Job>> {
             part: None,
             substeps: Vec::new(),
             subscribers: Subscribers::None,
+            as_written: None,
             scope: state.scope_of(entry.change),
             fence: Fence(state.confirmation(entry)?.0),
             patience: Patience::default(),

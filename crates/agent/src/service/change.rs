@@ -273,7 +273,12 @@ impl ChangeService for Changes {
         &self,
         request: Request<v1::RetryChangeRequest>,
     ) -> Result<Response<v1::RetryChangeResponse>, Status> {
-        let command = |m: v1::RetryChangeRequest| (m.request_id, Command::RetryChange { change: m.name });
+        let command = |m: v1::RetryChangeRequest| match m.resumption {
+            None => (m.request_id, Command::RetryChange { change: m.name }),
+            Some(v1::Resumption { node, statement }) => {
+                (m.request_id, Command::RetryFrom { change: m.name, node, statement: statement as usize })
+            }
+        };
         let (revision, unchanged) = self.order(request, command).await?;
         Ok(Response::new(v1::RetryChangeResponse { revision, unchanged }))
     }

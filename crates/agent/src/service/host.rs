@@ -5,8 +5,9 @@ use super::{Context, catalog, log_copy, rehearsal, usage};
 use crate::view;
 use futures_util::FutureExt as _;
 use lockstep_core::Command;
+use lockstep_core::as_written::Trial;
 use lockstep_core::command::Role;
-use lockstep_core::rehearsal::{Change, Outcome, Recording, Script};
+use lockstep_core::rehearsal::{Change, Outcome, Problem, Recording, Script};
 use lockstep_core::usage::{Finding, Question};
 use lockstep_planner::name::Words;
 use lockstep_planner::script::STACK_BYTES;
@@ -63,6 +64,10 @@ impl Local {
     /// Only an operator's SQL may run, even on a copy.
     pub(super) fn is_operator(&self) -> bool {
         self.caller.actor.role.includes(Role::Operator)
+    }
+
+    fn require_operator(&self) -> Result<(), Status> {
+        if self.is_operator() { Ok(()) } else { Err(status::denied("a rehearsal needs the role operator")) }
     }
 
     async fn await_rehearsal_turn(&self) -> Result<SemaphorePermit<'_>, Status> {
@@ -126,12 +131,20 @@ impl Host for Local {
     }
 
     async fn rehearse(&self, changes: &[Change], sample_rows: u64) -> Result<Result<Outcome, String>, Failure> {
-        if !self.is_operator() {
-            return Err(status::denied("a rehearsal needs the role operator").into());
-        }
+        self.require_operator()?;
         rehearsal::check_sample(&self.context, &self.caller, sample_rows).await?;
         let _turn = self.await_rehearsal_turn().await?;
         Ok(rehearsal::rehearse(&self.context, changes, sample_rows).boxed().await?)
+    }
+
+    async fn try_file(
+        &self,
+        change: &Change,
+        steps: &[usize],
+    ) -> Result<Result<Result<Trial, Problem>, String>, Failure> {
+        self.require_operator()?;
+        let _turn = self.await_rehearsal_turn().await?;
+        Ok(rehearsal::try_file(&self.context, change, steps).boxed().await?)
     }
 
     async fn propose(&self, plan: &Plan, approves_preparation: bool) -> Result<Submission, Failure> {

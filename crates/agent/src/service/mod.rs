@@ -62,6 +62,8 @@ pub(crate) struct Own {
     pub(crate) shadow: Option<DataSource>,
     /// The setting `rehearsal.required`.
     requires_rehearsal: bool,
+    /// The setting `locks.queue_wait_max`.
+    queue_wait_max: std::time::Duration,
     /// The setting `copy.by_log`.
     copies_by_log: bool,
     /// The patterns of `drift.ignore`.
@@ -77,6 +79,7 @@ impl Own {
             databases: Default::default(),
             shadow: config.shadow.dsn.clone(),
             requires_rehearsal: config.rehearsal.required,
+            queue_wait_max: config.locks.queue_wait_max,
             copies_by_log: config.copy.by_log,
             ignored: config.drift.ignore.clone(),
             defaults: config.change_defaults(),

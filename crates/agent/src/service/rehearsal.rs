@@ -4,9 +4,10 @@ use super::Context;
 use super::caller::Caller;
 use super::rehearsed::ActionsHash;
 use lockstep_core::Engine;
+use lockstep_core::as_written::Trial;
 use lockstep_core::change::Spec;
 use lockstep_core::command::Role;
-use lockstep_core::rehearsal::{Change, Outcome, Recording, Script};
+use lockstep_core::rehearsal::{Change, Outcome, Problem, Recording, Script};
 use lockstep_proto::{limits, status};
 use lockstep_rehearsal::{Impossible, Options};
 use tonic::Status;
@@ -21,6 +22,18 @@ pub(super) async fn rehearse(context: &Context, changes: &[Change], sample_rows:
         Options { sample_rows: sample_rows.min(limits::SAMPLE_ROWS_MAX), ..options(node, shadow.as_deref()) };
     let outcome = attempt(context, lockstep_rehearsal::rehearse(&**database, changes, options)).await?;
     Ok(outcome.inspect(|outcome| context.rehearsed.record(changes, outcome)))
+}
+
+/// See [`lockstep_rollout::driver::Host::try_file`].
+pub(super) async fn try_file(
+    context: &Context,
+    change: &Change,
+    steps: &[usize],
+) -> Attempt<Result<Trial, Problem>> {
+    let ((node, database), shadow) = (&context.planning_node()?, shadow(context).await?);
+    let tried = lockstep_rehearsal::try_file(&**database, (change, steps), options(node, shadow.as_deref()));
+    let lock_ms_max = u64::try_from(context.own.queue_wait_max.as_millis()).unwrap_or(u64::MAX);
+    attempt(context, async { Ok(tried.await?.map(|trial| Trial { lock_ms_max, ..trial })) }).await
 }
 
 /// Finds out which statements the code of a script executes.

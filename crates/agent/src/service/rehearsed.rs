@@ -18,7 +18,8 @@ pub(super) struct ActionsHash([u8; 32]);
 
 impl ActionsHash {
     pub(super) fn of<'a>(steps: impl IntoIterator<Item = &'a Step>) -> Self {
-        let actions: Vec<_> = steps.into_iter().map(|step| (&step.forward, &step.revert)).collect();
+        let actions: Vec<_> =
+            steps.into_iter().map(|step| (&step.forward, &step.revert, step.is_as_written)).collect();
         Self(Sha256::digest(serde_json::to_vec(&actions).expect("actions are plain data")).into())
     }
 }

@@ -5,7 +5,7 @@ use super::{Context, schema_dump};
 use lockstep_core::{ChangeId, Command, LogIndex};
 use lockstep_planner::source::Change;
 use lockstep_proto::v1::upgrade_service_server::UpgradeService;
-use lockstep_proto::view::{Migrations, SeenChanges, Upgrade, UpgradePlan};
+use lockstep_proto::view::{Migrations, RehearsalMode, SeenChanges, Upgrade, UpgradePlan};
 use lockstep_proto::{convert, limits, status, v1};
 use lockstep_rollout::driver::{self, Host as _, Submission};
 use lockstep_rollout::{Plan, answer, declaration, files};
@@ -158,8 +158,17 @@ async fn plan_upgrade(
 ) -> Result<(Vec<Change>, Option<Plan>), Failure> {
     let files = answer::changes(&upgrade.files)?;
     host.context.read().await?;
-    let mut plans = driver::plan(host, files.clone(), &answer::options(upgrade)).await?;
-    if plans.first().is_some_and(|plan| answer::refuse_obstacles(plan).is_ok() && rehearses(plan)) {
+    let mut options = answer::options(upgrade);
+    // The steps then depend on the rehearsal, so a submission needs one to find the same plan.
+    if driver::may_run_as_written(&driver::sort(host, files.clone()).await?.pending, upgrade.as_written)
+        && (!upgrade.skips_rehearsal || host.context.own.requires_rehearsal)
+    {
+        options.rehearsal = RehearsalMode::Always;
+    }
+    let mut plans = driver::plan(host, files.clone(), &options).await?;
+    let is_due =
+        |plan: &Plan| plan.rehearsal.is_none() && answer::refuse_obstacles(plan).is_ok() && rehearses(plan);
+    if plans.first().is_some_and(is_due) {
         driver::rehearse(host, &mut plans, 0).await?;
     }
     Ok((files, plans.pop()))

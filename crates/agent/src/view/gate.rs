@@ -19,6 +19,9 @@ const NO_ANSWER_REMEDY: &str = "check its database and any proxy in front of it,
 
 const STANDBY_REMEDY: &str = "let the standby catch up (if its replay is paused: SELECT pg_wal_replay_resume()), or stop it; the step then continues";
 
+const PAUSE_REMEDY: &str = "the file is cancelled whenever a request has waited for it longer than locks.queue_wait_max, so it needs a pause: \
+    stop the old release, and the file runs by itself";
+
 /// For this long after a node has joined, its agent's newest report may be older than the node.
 const JOINING_MS: u64 = 10_000;
 
@@ -190,6 +193,7 @@ fn explain_node(
         let advice = advice.or_else(|| awaits_standby.then(|| STANDBY_REMEDY.into()));
         let advice =
             advice.or_else(|| super::job::awaited_by(state, work).map(|job| Remedy::RunJob { job }.advice()));
+        let advice = advice.or_else(|| offer_of_pause(state, work));
         if let Some(advice) = advice.or_else(|| remedy_of(&work.stop_reasons).map(Advice::from)) {
             blocker.advise(advice);
         }
@@ -197,6 +201,13 @@ fn explain_node(
     for fact in work.map(|work| facts(blocker, work)).into_iter().flatten().chain(lag(told)) {
         add(&mut blocker.reason, &fact);
     }
+}
+
+/// For a file as written that has given way to the application again and again.
+fn offer_of_pause(state: &State, work: &Progress) -> Option<Advice> {
+    const ATTEMPTS_MIN: u32 = 3;
+    let entry = state.entry(work.version?).filter(|_| work.lock_timeouts >= ATTEMPTS_MIN)?;
+    state.record_of(entry).step.is_as_written.then(|| PAUSE_REMEDY.into())
 }
 
 fn or_remove(first: &str, node: &Node) -> Advice {

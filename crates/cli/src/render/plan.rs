@@ -104,6 +104,11 @@ pub(super) fn overlap(plan: &Plan, look: Look) -> String {
         false if plan.planned.notes.is_empty() => {
             "its steps were written by hand, and are not analysed".to_owned()
         }
+        false if plan.has_unproved_statement() => {
+            look.paint(Tone::Care, "an opaque statement runs unchanged, and may break the old or the new release")
+        }
+        false if plan.planned.change.has_file_as_written() => look
+            .paint(Tone::Care, "the old release has survived the file as written; only generated rows were tried"),
         false if plan.planned.change.steps.iter().any(|step| step.job.is_some()) => {
             look.paint(Tone::Care, "the schema suits both releases, but the rows that jobs write are not checked")
         }

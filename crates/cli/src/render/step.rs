@@ -86,6 +86,10 @@ pub(crate) fn version(record: &StepRecord) -> String {
 fn action(step: &Step, action: &Action) -> Vec<String> {
     match action {
         Action::Nothing => vec!["no statement: the version itself is the signal".to_owned()],
+        // A blocker names them by their numbers.
+        Action::Statements { statements, .. } if step.is_as_written => {
+            (1..).zip(statements).map(|(number, statement)| format!("{number}. {}", one_line(statement))).collect()
+        }
         Action::Statements { statements, transactional } => {
             let note = match step.substeps.len() {
                 0 => (!transactional).then(|| "outside a transaction:".to_owned()),

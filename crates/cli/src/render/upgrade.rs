@@ -73,6 +73,8 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
     let older = Vec::from_iter(plan.cluster.iter().flat_map(|check| &check.waits_for).map(String::as_str));
     let both = if plan.planned.change.has_job() {
         "both releases run, if the jobs' rows suit both; if in doubt, stop the old one first"
+    } else if plan.has_unproved_statement() {
+        "the releases overlap, if the opaque statement suits both; if in doubt, stop the old one first"
     } else {
         "both releases run"
     };

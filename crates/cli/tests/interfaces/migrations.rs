@@ -21,7 +21,8 @@ fn directives_only_grow() {
     for form in error.lines().skip(1).filter_map(|line| line.trim().split("  ").next()) {
         let script = parse(form).unwrap_or_else(|error| panic!("`{form}` is listed, but refused: {error}"));
         let is_job = form.starts_with("job");
-        let belongs_to_statement = !form.starts_with("skip") && !form.starts_with("allow") && !is_job;
+        let belongs_to_statement =
+            !form.starts_with("skip") && !form.starts_with("allow") && form != "as-written" && !is_job;
         assert_eq!(script.statements.len(), 1 + usize::from(is_job), "{form}");
         assert_eq!(
             script.statements.last().unwrap().directives.len(),

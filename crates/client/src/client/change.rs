@@ -254,9 +254,22 @@ impl Client {
     ///
     /// [`crate::Kind::Denied`] without the role operator, [`crate::Kind::NotNow`] when other changes were built on top of it.
     pub async fn retry(&self, name: &str) -> Result<Ordered, Error> {
+        self.retry_with(name, None).await
+    }
+
+    /// Lets a node go on at a statement of a file that runs as written, and has stopped there. Statements count from 1.
+    ///
+    /// # Errors
+    ///
+    /// [`crate::Kind::Denied`] without the role operator, [`crate::Kind::NotNow`] unless such a file has stopped on the node.
+    pub async fn retry_from(&self, name: &str, node: &str, statement: u32) -> Result<Ordered, Error> {
+        self.retry_with(name, Some(v1::Resumption { node: node.to_owned(), statement })).await
+    }
+
+    async fn retry_with(&self, name: &str, resumption: Option<v1::Resumption>) -> Result<Ordered, Error> {
         let request_id = self.next_request_id();
         let call = self.writing("retry change", &request_id);
-        let message = v1::RetryChangeRequest { request_id, name: name.to_owned() };
+        let message = v1::RetryChangeRequest { request_id, name: name.to_owned(), resumption };
         let answer = self.call(call, message, send!(changes, retry_change)).await?.message;
         Ok(ordered(answer.revision, answer.unchanged))
     }

@@ -19,7 +19,7 @@ use crate::state::{Context, State};
 use std::collections::BTreeSet;
 
 /// The newest format that this program reads, and that of the clusters that it bootstraps.
-pub const FORMAT: u32 = 17;
+pub const FORMAT: u32 = 18;
 
 /// The first format that has parking, labels, waves, own indexes, tenants' schemas and batches of reports.
 pub const FLEETS_FORMAT: u32 = 14;
@@ -38,6 +38,9 @@ pub const DEFERRED_INDEXES_FORMAT: u32 = 17;
 
 /// The first format in which a rollback that drops data only goes forward.
 pub const FORWARD_ROLLBACKS_FORMAT: u32 = 17;
+
+/// The first format that has [`crate::Step::is_as_written`].
+pub const AS_WRITTEN_FORMAT: u32 = 18;
 
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
@@ -75,6 +78,10 @@ impl Command {
         match self {
             Self::Bootstrap { candidate, .. } => candidate.command_format.max(OLDEST_FORMAT),
             Self::RaiseFormat { format, .. } => (*format).max(11),
+            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. } if spec.has_file_as_written() => {
+                AS_WRITTEN_FORMAT
+            }
+            Self::RetryFrom { .. } => AS_WRITTEN_FORMAT,
             Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
                 if spec.steps.iter().any(|step| step.stays_after_rollback) =>
             {

@@ -17,6 +17,7 @@ mod promotion;
 mod recover;
 mod release;
 mod report;
+mod resumption;
 mod retention;
 mod retry;
 mod rollback;
@@ -27,8 +28,8 @@ mod upgrade;
 pub(crate) use breach::judge_canary;
 pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired};
 pub use format::{
-    DEFERRED_INDEXES_FORMAT, FLEETS_FORMAT, FORMAT, FORWARD_ROLLBACKS_FORMAT, LARGE_FLEETS_FORMAT,
-    MERGED_STEPS_FORMAT, OLDEST_FORMAT, STAYING_STEPS_FORMAT,
+    AS_WRITTEN_FORMAT, DEFERRED_INDEXES_FORMAT, FLEETS_FORMAT, FORMAT, FORWARD_ROLLBACKS_FORMAT,
+    LARGE_FLEETS_FORMAT, MERGED_STEPS_FORMAT, OLDEST_FORMAT, STAYING_STEPS_FORMAT,
 };
 pub(crate) use recover::note_proved;
 
@@ -423,6 +424,15 @@ pub enum Command {
         #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
         drops_data: BTreeSet<String>,
     },
+    /// An operator says where a node goes on in a file that runs as written, and has stopped there. Needs format 18.
+    RetryFrom {
+        /// Name of the change.
+        change: String,
+        /// Name of the node.
+        node: String,
+        /// See [`crate::as_written::Resumption::statement`].
+        statement: usize,
+    },
     /// An operator retries what failed: at once if it is in flight, as versions of their own if it is over.
     RetryChange {
         /// Name of the change.
@@ -748,6 +758,9 @@ impl Command {
                 rollback::rollback(state, context, change, reason, *force, drops_data)
             }
             Self::RetryChange { change } => retry::retry(state, context, change),
+            Self::RetryFrom { change, node, statement } => {
+                resumption::order(state, context, change, node, *statement)
+            }
             Self::RecordJob { job, node, version } => job::record(state, context, job, node, *version),
             Self::Wake {} => retention::wake(state, context),
             Self::Subscribe { channel, occasions } => notice::subscribe(state, context, *channel, occasions),

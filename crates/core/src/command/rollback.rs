@@ -170,7 +170,9 @@ impl Change {
     fn unused_scaffolding(&self) -> impl Iterator<Item = usize> + '_ {
         let settled: Vec<usize> = self.planned().filter(|index| self.settled_version(*index).is_some()).collect();
         let step = |index: &usize| &self.steps[*index].step;
-        let unused = settled.into_iter().rev().take_while(move |index| step(index).phase < Phase::SwitchWrites);
+        // A file as written may have built on what came before it.
+        let is_unused = move |index: &usize| step(index).phase < Phase::SwitchWrites && !step(index).is_as_written;
+        let unused = settled.into_iter().rev().take_while(is_unused);
         unused.filter(move |index| step(index).is_scaffolding)
     }
 
@@ -204,6 +206,7 @@ impl Step {
             stays_after_rollback: false,
             part: self.part.clone(),
             substeps: self.substeps_of_revert(),
+            is_as_written: false,
             job: None,
             can_follow_release: false,
             is_housekeeping: false,

@@ -88,6 +88,8 @@ pub enum Action {
     RollBack { change: String, force: bool },
     #[display("retry change {change}")]
     Retry { change: String },
+    #[display("go on with change {change} on {node} at statement {statement}")]
+    RetryFrom { change: String, node: String, statement: usize },
     #[display("record that job {job} has run on {node}")]
     RecordJob { job: String, node: String },
 

@@ -54,6 +54,8 @@ pub enum Flaw {
     Job,
     #[display("substeps need PostgreSQL, and must match the step's targets and non-transactional statements")]
     Substeps,
+    #[display("a step that runs as written has statements, and neither a revert nor substeps")]
+    AsWritten,
     #[display("statement {number} is empty")]
     EmptyStatement { number: usize },
     #[display("it has no statements")]

@@ -18,6 +18,7 @@ pub enum Remedy<'a> {
     ShowChange { change: &'a str },
     LetPass { change: &'a str },
     FixOrAccept { change: &'a str },
+    FixOrResume { change: &'a str, node: &'a str },
     RunJob { job: &'a str },
 
     StartAgent,
@@ -69,6 +70,12 @@ impl Remedy<'_> {
                 advice!("wait, or let this one pass: ", Kind::PauseChange.of(change).with_reason())
             }
             Self::RunJob { job } => Kind::RunJob.of(job).with("-- COMMAND").into(),
+            Self::FixOrResume { change, node } => advice!(
+                "fix what it names, and the node goes on; to choose the next statement yourself: ",
+                Kind::RetryChange.of(change).with(format_args!("--node {node} --statement NUMBER")),
+                "; to give up: ",
+                Kind::AcceptChange.of(change).with_reason(),
+            ),
             Self::FixOrAccept { change } => advice!(
                 "fix what it names; if it cannot be fixed: ",
                 Kind::AcceptChange.of(change).with_reason(),

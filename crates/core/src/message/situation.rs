@@ -74,6 +74,10 @@ pub enum Situation {
 
     #[display("it has no step of that name")]
     UnknownStep,
+    #[display("none of its files that run as written has stopped on that node")]
+    NoStoppedFile,
+    #[display("the file has {statements} statements")]
+    NoSuchStatement { statements: usize },
     #[display("step {step} was approved by {by}")]
     Approved { step: String, by: String },
     #[display("step {step} needs no approval")]

@@ -167,7 +167,7 @@ impl State {
                         Some(job) => {
                             of_node(node, Cause::Job { job: job.to_owned() }, Remedy::RunJob { job }, since)
                         }
-                        None => unexecuted(node, change, failures, since),
+                        None => unexecuted(node, (change, self.step_of(flight)), failures, since),
                     })
                     .peekable();
                 // Nodes do not execute while the change is held; what they have executed already is no reason to wait.
@@ -418,10 +418,19 @@ fn unready_node<'a>(node: &'a Node, obstacles: &[Obstacle], since: Timestamp) ->
     of_node(node, cause, remedy, since)
 }
 
-fn unexecuted<'a>(node: &'a Node, change: &'a Change, failures: &Failures, since: Timestamp) -> Wait<'a> {
+fn unexecuted<'a>(
+    node: &'a Node,
+    (change, step): (&'a Change, &Step),
+    failures: &Failures,
+    since: Timestamp,
+) -> Wait<'a> {
     match failures.get(&node.id).cloned() {
         Some(Failure { message: failure, at }) => {
-            of_node(node, Cause::CannotExecute { failure }, Remedy::FixOrAccept { change: &change.name }, at)
+            let remedy = match step.is_as_written {
+                true => Remedy::FixOrResume { change: &change.name, node: &node.name },
+                false => Remedy::FixOrAccept { change: &change.name },
+            };
+            of_node(node, Cause::CannotExecute { failure }, remedy, at)
         }
         None if node.role == Role::Replica => {
             of_node(node, Cause::NotReplicated, Remedy::CheckReplication { node: &node.name }, since)

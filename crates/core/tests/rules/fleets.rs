@@ -240,7 +240,7 @@ fn a_large_schema_comes_in_parts_and_joins_by_its_summary() {
     assert!(refusal.to_string().contains("(all objects)"), "{refusal}");
 }
 
-fn check_replay(file: &str, world: &World) {
+pub(crate) fn check_replay(file: &str, world: &World) {
     let golden = crate::golden::read(file, &(&world.commands, &world.state));
     let (commands, stored): (Vec<(LogIndex, Stamped)>, State) = serde_json::from_str(&golden).unwrap();
     let mut state = State::default();

@@ -6,6 +6,7 @@
 mod accept_step;
 mod agents;
 mod approval_and_holds;
+mod as_written;
 mod bootstrap;
 mod breaches;
 mod canary;

@@ -495,6 +495,11 @@ impl World {
             }
             "job" => Command::RecordJob { job: change, node: words.at(2).to_owned(), version: words.version(3) },
             "retry" => Command::RetryChange { change },
+            "retryfrom" => Command::RetryFrom {
+                change,
+                node: words.at(2).to_owned(),
+                statement: words.at(3).parse().expect("a number"),
+            },
             "wake" => return (Role::Agent, Command::Wake {}),
             "pause" => Command::HoldChange { change, hold, reason },
             "resume" => Command::ReleaseChange { change, hold },

@@ -3,7 +3,7 @@
 use super::connect::Server;
 use super::doubt;
 use super::transaction::{Here, Run, Work};
-use super::{backfill, engines, one_by_one, preflight, statement};
+use super::{as_written, backfill, engines, one_by_one, preflight, statement};
 use crate::control::Control;
 use crate::decision::{self, Decision};
 use crate::error::Error;
@@ -21,6 +21,9 @@ pub(super) async fn execute(
     progress: &watch::Sender<Progress>,
     control: &Control,
 ) -> Result<Measurement, Error> {
+    if job.runs_as_written() {
+        return Box::pin(as_written::execute(server, job, progress, control)).await;
+    }
     let mut run = Run::new(server, job, progress, control).await?;
     let result = execute_in(&mut run).await;
     run.finish().await;

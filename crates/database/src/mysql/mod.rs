@@ -15,6 +15,7 @@
 //! [`proxy`]), other databases of the same server.
 
 mod analyze;
+mod as_written;
 mod backfill;
 mod blueprint;
 mod claim;

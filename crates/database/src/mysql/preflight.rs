@@ -40,7 +40,9 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
         let checked = execute::check(&server.place, &mut connection, &step.name, statements).await;
         obstacles.extend(checked.err().map(|error| failed_look(&error)));
     }
-    obstacles.extend(definers(server, &mut connection, &step.forward).await);
+    if !step.is_as_written {
+        obstacles.extend(definers(server, &mut connection, &step.forward).await);
+    }
     obstacles
         .extend(binary_log(server, &mut connection, &step.forward).await.err().map(|error| failed_look(&error)));
     obstacles.extend(read_only(server, &mut connection).await?);

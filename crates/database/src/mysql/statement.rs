@@ -209,7 +209,7 @@ fn has_words(tokens: &[Piece<'_>], words: &[&str]) -> bool {
 }
 
 /// True when something follows a semicolon. The body of a routine has semicolons of its own, and ends with END.
-fn is_several(tokens: &[Piece<'_>]) -> bool {
+pub(super) fn is_several(tokens: &[Piece<'_>]) -> bool {
     let end = tokens.iter().rposition(|token| token.text != ";").map_or(0, |last| last + 1);
     let tokens = &tokens[..end];
     let joined = tokens.iter().any(|token| token.text == ";");

@@ -158,6 +158,17 @@ impl<'a> Run<'a> {
     ) -> Result<Self, Error> {
         let (mut connection, _) = server.connect().await?;
         claim::run_alone(server, &mut connection, job).await?;
+        Self::resumed(server, connection, job, progress, control).await
+    }
+
+    /// On a connection that is marked as the one that works on the job's version.
+    pub(super) async fn resumed(
+        server: &'a Server,
+        mut connection: Conn,
+        job: &'a Job,
+        progress: &'a watch::Sender<Progress>,
+        control: &'a Control,
+    ) -> Result<Self, Error> {
         let locks_gaps = locks_gaps(server, &mut connection).await?;
         Self::on(connection, Again { server, job, progress, control, locks_gaps }).await
     }
@@ -185,6 +196,12 @@ impl<'a> Run<'a> {
     pub(super) fn again(&self) -> Again<'a> {
         let Self { server, job, progress, control, locks_gaps, .. } = *self;
         Again { server, job, progress, control, locks_gaps }
+    }
+
+    /// For [`Run::resumed`].
+    pub(super) fn into_connection(mut self) -> Conn {
+        self.leftover.disarm();
+        self.connection
     }
 
     /// Lets the next job begin at once. What was not finished like this is ended by the server.
@@ -217,7 +234,7 @@ impl<'a> Run<'a> {
 
     /// One transaction, not tried again, and done even when the job was cancelled.
     pub(super) async fn write_once<W: Work>(&mut self, work: &W) -> Result<W::Output, Error> {
-        attempt(&mut self.connection, &self.server.place, self.job, &CancellationToken::new(), work).await
+        write_once(&mut self.connection, &self.server.place, self.job, work).await
     }
 
     /// One statement that commits by itself; cancelled on request.
@@ -306,7 +323,7 @@ fn settings(job: &Job, locks_gaps: bool) -> String {
     let seconds = job.patience.lock_timeout.as_secs_f64().ceil().max(1.0);
     let mode = match &job.action {
         Action::Backfill(Backfill { write: RowWrite::Insert { .. }, .. }) => COPYING,
-        action if writes_rows(action) => OWN_MODE,
+        action if writes_rows(action) && !job.runs_as_written() => OWN_MODE,
         _ => "",
     };
     let dates = match &job.action {
@@ -342,6 +359,16 @@ fn writes_rows(action: &Action) -> bool {
 const BEGIN: &str = "SET SESSION wait_timeout = 3; START TRANSACTION";
 const COMMIT: &str = "COMMIT; SET SESSION wait_timeout = 31536000";
 const ROLLBACK: &str = "ROLLBACK; SET SESSION wait_timeout = 31536000";
+
+/// See [`Run::write_once`].
+pub(super) async fn write_once<W: Work>(
+    connection: &mut Conn,
+    place: &str,
+    job: &Job,
+    work: &W,
+) -> Result<W::Output, Error> {
+    attempt(connection, place, job, &CancellationToken::new(), work).await
+}
 
 async fn attempt<W: Work>(
     connection: &mut Conn,

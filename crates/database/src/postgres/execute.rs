@@ -7,7 +7,7 @@ use super::lock_mode::LockMode;
 use super::logical::publisher::{Publisher, send_assertions};
 use super::schemas::shared_writes;
 use super::transaction::{Run, Work};
-use super::{analyze, backfill, commits, ledger, one_by_one, preflight, protection, substeps};
+use super::{analyze, as_written, backfill, commits, ledger, one_by_one, preflight, protection, substeps};
 use crate::control::Control;
 use crate::decision::{self, Decision};
 use crate::error::Error;
@@ -27,6 +27,9 @@ pub(super) async fn execute(
     progress: &watch::Sender<Progress>,
     control: &Control,
 ) -> Result<Measurement, Error> {
+    if job.runs_as_written() {
+        return Box::pin(as_written::execute(server, job, progress, control)).await;
+    }
     let mut run = Run::new(server, job, progress, control).await?;
     let measurement = carry_out(&mut run).await?;
     // Written rows may have fired triggers, whose compiled functions remember the types of columns.

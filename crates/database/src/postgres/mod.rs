@@ -7,6 +7,7 @@
 //! Deliberately absent: connection poolers that share a server's sessions (they break session locks; see [`pooler`]).
 
 mod analyze;
+mod as_written;
 mod backfill;
 pub(crate) mod blueprint;
 mod claim;

@@ -24,6 +24,7 @@ use crate::statement;
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
 use lockstep_sql::generator::is_generator;
+use lockstep_sql::session::{is_concurrent, needs_autocommit};
 use lockstep_sql::token::tokens;
 use tokio_postgres::error::SqlState;
 
@@ -133,25 +134,7 @@ fn is_atomic_block(sql: &str) -> bool {
 
 /// True for what the server runs outside of transactions only.
 fn refuses_transactions(sql: &str) -> bool {
-    const BEGINNINGS: [&[&str]; 13] = [
-        &["vacuum"],
-        &["reindex"],
-        &["cluster"],
-        &["alter", "system"],
-        &["alter", "database"],
-        &["create", "database"],
-        &["drop", "database"],
-        &["create", "tablespace"],
-        &["drop", "tablespace"],
-        &["create", "subscription"],
-        &["alter", "subscription"],
-        &["drop", "subscription"],
-        &["discard"],
-    ];
-    let tokens = tokens(Engine::Postgres, sql);
-    is_concurrent(sql)
-        || commits::is_planned_loop(&tokens)
-        || BEGINNINGS.iter().any(|words| statement::begins(&tokens, words))
+    needs_autocommit(Engine::Postgres, sql) || commits::is_planned_loop(&tokens(Engine::Postgres, sql))
 }
 
 /// Runs a statement outside a transaction, and notes that it is `done`.
@@ -182,7 +165,7 @@ pub(super) async fn run_and_note(
 }
 
 /// Runs one statement until it had its locks. From the second attempt on, the one before may have left something.
-async fn run_one(run: &mut Run<'_>, sql: &str, in_doubt: bool) -> Result<(), Error> {
+pub(super) async fn run_one(run: &mut Run<'_>, sql: &str, in_doubt: bool) -> Result<(), Error> {
     let is_concurrent = is_concurrent(sql);
     if is_concurrent {
         // The short timeout would only throw the work of the build away again and again: it counts each wait for an old transaction.
@@ -257,11 +240,6 @@ async fn is_built(run: &Run<'_>, index: &ConcurrentIndex) -> Result<bool, Error>
         run.client.execute(&drop, &[]).await.map_err(|error| meaning(&run.server.place, &drop, &error))?;
     }
     Ok(valid)
-}
-
-/// A concurrent build waits for old transactions, and nobody waits behind it.
-pub(super) fn is_concurrent(sql: &str) -> bool {
-    tokens(Engine::Postgres, sql).iter().any(|token| token.is_word("concurrently"))
 }
 
 #[cfg(test)]

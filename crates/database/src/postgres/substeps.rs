@@ -15,6 +15,7 @@ use crate::job::Job;
 use crate::ledger::{Reached, State};
 use crate::ledger_update::OpenLedger as _;
 use lockstep_core::in_flight::Measurement;
+use lockstep_sql::session::is_concurrent;
 
 /// The step's last commit waits for the disk and for standbys, and so covers the earlier ones.
 const COMMIT_LAZILY: &str = "SET LOCAL synchronous_commit = off";
@@ -179,7 +180,7 @@ impl Chain<'_> {
         let lazily = |statements: &[String]| [&[COMMIT_LAZILY.to_owned()], statements].concat();
 
         if let [sql] = statements
-            && one_by_one::is_concurrent(sql)
+            && is_concurrent(sql)
         {
             let may_be_direct = here.server.is_tenant() && self.publisher.is_none() && !position.is_in_doubt;
             if let Some(index) = doubt::concurrent_index(sql).filter(|_| may_be_direct)

@@ -108,7 +108,8 @@ impl Adapter for Postgres {
             }
             return outcome;
         }
-        let is_atomic = matches!(job.action, Action::Nothing | Action::Statements { transactional: true, .. });
+        let is_atomic = matches!(job.action, Action::Nothing | Action::Statements { transactional: true, .. })
+            && !job.runs_as_written();
         if is_atomic && claim::is_free(&self.server, owner).await? {
             return execute::execute(&self.server, job, progress, control).await;
         }

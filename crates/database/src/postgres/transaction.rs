@@ -117,7 +117,18 @@ impl<'a> Run<'a> {
         progress: &'a watch::Sender<Progress>,
         control: &'a Control,
     ) -> Result<Self, Error> {
-        let (Reusable { client, session }, set_path) = server.acquire_for_job().await?;
+        let (connection, set_path) = server.acquire_for_job().await?;
+        Self::on(server, (connection, &set_path), job, progress, control).await
+    }
+
+    /// On a connection that is there, with the statement that sets its search path.
+    pub(super) async fn on(
+        server: &'a Server,
+        (Reusable { client, session }, set_path): (Reusable, &str),
+        job: &'a Job,
+        progress: &'a watch::Sender<Progress>,
+        control: &'a Control,
+    ) -> Result<Self, Error> {
         let settings = format!(
             "{set_path}; SET lock_timeout = {}; {END_WHEN_CUT_OFF}",
             milliseconds(job.patience.lock_timeout)
@@ -139,7 +150,11 @@ impl<'a> Run<'a> {
 
     /// Leaves its connection to the next step.
     pub(super) async fn release(self) {
-        self.server.release(Reusable { client: self.client, session: self.session }).await;
+        self.server.release(self.into_connection()).await;
+    }
+
+    pub(super) fn into_connection(self) -> Reusable {
+        Reusable { client: self.client, session: self.session }
     }
 
     pub(super) fn again(&self) -> Again<'a> {

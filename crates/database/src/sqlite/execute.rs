@@ -4,6 +4,7 @@ use super::analyze::Unanalysed;
 use super::ledger;
 use super::session::{Here, Session};
 use super::{Sqlite, backfill, preflight, qualified_columns};
+use crate::as_written::File;
 use crate::control::Control;
 use crate::decision::{self, Begin, Decision, decide};
 use crate::error::{Error, beginning};
@@ -61,13 +62,23 @@ pub(super) async fn execute(
     progress: &watch::Sender<Progress>,
     control: &Control,
 ) -> Result<Measurement, Error> {
+    let kept = control.kept_session.take(job);
+    let has_state = kept.is_some();
     let mut run = Run {
-        session: database.session().await?,
+        session: if let Some(session) = kept { session } else { database.session().await? },
         attempts: Attempts::new(&job.patience, control, progress),
         job: Arc::new(job.clone()),
         progress,
         cancel: &control.cancel,
     };
+    if job.runs_as_written() {
+        let mut file = File::new(Engine::Sqlite, &database.place, job, has_state);
+        let outcome = file.run(&mut run).await.map(|()| run.measurement(0, 0));
+        if file.needs_session() {
+            control.kept_session.keep(job, run.session);
+        }
+        return outcome;
+    }
     if decision::may_need_nothing(job) && !run.write(decide_and_record).await?.is_due() {
         return Ok(run.measurement(0, 0));
     }
@@ -243,7 +254,7 @@ fn refuses_transactions(statement: &str) -> bool {
     ["vacuum", "pragma", "attach", "detach"].iter().any(|word| statement::begins(&tokens, &[word]))
 }
 
-async fn run_alone(run: &mut Run<'_>, statement: String) -> Result<(), Error> {
+pub(super) async fn run_alone(run: &mut Run<'_>, statement: String) -> Result<(), Error> {
     run.write(ledger::check_fence).await?;
     loop {
         run.attempts.begin();

@@ -6,6 +6,7 @@
 
 pub(crate) mod abandoned;
 mod analyze;
+mod as_written;
 mod backfill;
 mod claim;
 pub(crate) mod connect;

@@ -1,5 +1,6 @@
 //! One suite for all engines: what an executor may rely on. An engine's test file is its setup and one call per case.
 
+pub(crate) mod as_written;
 pub(crate) mod backfill;
 pub(crate) mod claim;
 pub(crate) mod execute;
@@ -134,6 +135,7 @@ pub(crate) fn forward(version: u64, action: Action) -> Job {
         part: None,
         substeps: Vec::new(),
         subscribers: Default::default(),
+        as_written: None,
         scope: Default::default(),
         patience: patience(),
     }
@@ -227,6 +229,8 @@ macro_rules! conformance {
             locks::what_did_not_begin_is_reverted_without_a_lock
             liveness::a_running_job_is_told_from_one_that_the_server_does_not_know
             liveness::a_long_preflight_counts_as_work
+            as_written::code_that_may_have_committed_is_never_repeated
+            as_written::a_file_cannot_lift_the_limits_on_locks
             liveness::a_connection_that_has_gone_silent_is_replaced_and_counted
             health::sessions_at_work_are_told_and_the_agents_own_are_not
         );
@@ -250,6 +254,9 @@ macro_rules! conformance {
             execute::transaction_control_and_joined_statements_are_refused
             execute::hostile_names_are_only_names
             execute::the_ledger_is_read_in_pages
+            as_written::a_file_goes_on_at_the_statement_that_failed_and_keeps_its_session
+            as_written::a_statement_that_needs_a_lost_session_waits_for_a_decision
+            as_written::settings_reach_the_rest_of_the_file_and_nothing_else
             backfill::resumes_at_its_cursor_and_touches_each_row_once
             backfill::rows_beyond_the_end_that_arrive_meanwhile_are_not_gone_through
             backfill::each_row_once_whatever_happens

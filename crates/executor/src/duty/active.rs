@@ -76,7 +76,7 @@ impl Place<'_> {
         {
             return Duty::Idle;
         }
-        Duty::Execute(job::forward(self.state, entry, confirm))
+        Duty::Execute(job::forward(self.state, self.node.id, entry, confirm))
     }
 
     /// Even a node that never began writes the version down as reverted, with the fence of this decision: nothing that was begun

@@ -2,10 +2,10 @@
 
 use lockstep_core::step::Action;
 use lockstep_core::version::{Entry, Outcome};
-use lockstep_core::{Fence, LogIndex, State};
-use lockstep_database::job::{Job, Kind, Patience, Subscribers};
+use lockstep_core::{Fence, LogIndex, NodeId, State};
+use lockstep_database::job::{AsWritten, Job, Kind, Patience, Subscribers};
 
-pub(super) fn forward(state: &State, entry: &Entry, confirm: LogIndex) -> Job {
+pub(super) fn forward(state: &State, node: NodeId, entry: &Entry, confirm: LogIndex) -> Job {
     let action = state.record_of(entry).step.forward.clone();
     let job = job(state, entry, Kind::Forward, action, Fence(confirm.0));
     // Above the watermark, it builds on the step that had its tables last.
@@ -13,7 +13,8 @@ pub(super) fn forward(state: &State, entry: &Entry, confirm: LogIndex) -> Job {
     let earlier = others.filter(|other| state.confirmation(other) < Some(confirm));
     let related = earlier.filter(|other| state.scope_of(other.change).overlaps(&job.scope));
     let base = related.max_by_key(|other| state.confirmation(other)).map_or(entry.base, |other| other.version);
-    Job { base, ..job }
+    let file = AsWritten { resumption: state.resumption(entry.version, node) };
+    Job { base, as_written: state.record_of(entry).step.is_as_written.then_some(file), ..job }
 }
 
 /// What takes the version out of the ledger: reverting it, or writing down that an operator accepted what there is of it. Fails with
@@ -47,6 +48,7 @@ fn job(state: &State, entry: &Entry, kind: Kind, action: Action, fence: Fence) -
         targets: step.targets.clone(),
         part: step.part.clone(),
         subscribers: Subscribers::None,
+        as_written: None,
         scope: state.scope_of(entry.change),
         fence,
         patience: Patience::default(),

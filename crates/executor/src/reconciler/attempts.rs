@@ -135,6 +135,7 @@ mod tests {
             part: None,
             substeps: Vec::new(),
             subscribers: Default::default(),
+            as_written: None,
             scope: Default::default(),
             patience: Default::default(),
             fence: Fence(1),

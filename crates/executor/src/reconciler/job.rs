@@ -47,7 +47,8 @@ impl Running {
         let (mut held, hold) = Held::new();
         let mut tuner = Tuner::new(configured.patience.backfill_sessions_max, *shared.traffic.borrow());
         let (allowed, parallelism) = watch::channel(tuner.parallelism());
-        let control = Control { cancel: cancel.clone(), hold, parallelism };
+        let control =
+            Control { cancel: cancel.clone(), hold, parallelism, kept_session: self.kept_session.clone() };
         let shutdown = self.shutdown.clone();
         // The server looks at every file, which in a large schema takes longer than a short step.
         let is_short = match job.action {

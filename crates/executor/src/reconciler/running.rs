@@ -18,7 +18,7 @@ use lockstep_core::message::Cause;
 use lockstep_core::node::{Node, Role};
 use lockstep_core::progress::{Activity, Progress};
 use lockstep_core::{LogIndex, State, Version};
-use lockstep_database::{Database, Error, Ledger};
+use lockstep_database::{Database, Error, KeptSession, Ledger};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -60,6 +60,7 @@ pub(super) struct Running {
     /// What the newest execution cost.
     pub(super) measured: Option<(Version, Measurement)>,
     pub(super) told: Told,
+    pub(super) kept_session: KeptSession,
     /// Its turn among the databases of the agent, until the duty is done or only has to be reported.
     pub(super) slot: Option<Slot>,
     /// What was observed during a soak.
@@ -121,6 +122,7 @@ impl Running {
             attempts: None,
             misfit_logged: Default::default(),
             measured: None,
+            kept_session: KeptSession::default(),
             drift_checked: Some(Instant::now()),
             progress: Progress::default(),
         }

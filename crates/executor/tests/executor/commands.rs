@@ -121,6 +121,7 @@ pub(crate) fn step(name: &str, phase: Phase, forward: Action, revert: Option<Act
         is_point_of_no_return: false,
         substeps: Vec::new(),
         stays_after_rollback: false,
+        is_as_written: false,
         part: None,
         job: None,
         can_follow_release: false,

@@ -57,6 +57,7 @@ async fn execute_behind_the_clusters_back(cluster: &Cluster, index: usize) {
         part: None,
         substeps: Vec::new(),
         subscribers: Default::default(),
+        as_written: None,
         scope: Default::default(),
         patience: Patience::default(),
     };

@@ -51,6 +51,12 @@ pub(crate) fn is_of_tool(table: &str) -> bool {
     TOOLS.iter().map(|tool| tool.table).chain(written).any(|name| name == bare(table))
 }
 
+/// True for a step that writes nothing but such tables.
+#[must_use]
+pub fn only_records(step: &Step) -> bool {
+    !step.targets.is_empty() && step.targets.iter().all(|table| is_of_tool(table))
+}
+
 /// The writes of one change, in order.
 #[derive(Default)]
 pub(crate) struct Bookkeeping {

@@ -54,6 +54,8 @@ pub struct Catalog {
     pub has_own_indexes: bool,
     /// True: the cluster is too old for a step that [stays after a rollback](lockstep_core::Step::stays_after_rollback).
     pub rollback_needs_reverts: bool,
+    /// True: some node is a logical subscriber.
+    pub has_subscribers: bool,
     /// True: short steps become [substeps](lockstep_core::substep) of one. Only for PostgreSQL.
     pub merges_steps: bool,
     /// True: all agents can build the indexes of a table copy after its rows.
@@ -132,6 +134,13 @@ impl Catalog {
         }
         dependents.into_iter().for_each(|dependent| self.bind_recorded(dependent));
         self
+    }
+
+    /// After a change that was not planned, with the schema that it has left.
+    pub(crate) fn with_schema(mut self, schema: Schema, facts: Facts) -> Self {
+        self.sizes.retain(|table, _| schema.tables.contains_key(table));
+        let (bindings, domains, written_defaults, formless) = Default::default();
+        Self { schema, bindings, domains, written_defaults, formless, ..self }.with_facts(facts)
     }
 
     /// The table with its [written defaults](WrittenDefault), as far as no statement has changed them.

@@ -52,6 +52,8 @@ struct Source {
     table: Table,
     /// The copied columns that it still has, by their names at the copy.
     columns: BTreeSet<String>,
+    /// Those of them that the files have added.
+    added: BTreeSet<String>,
     /// Its own columns that the statement sets, in lower case.
     assigned: Vec<String>,
     update: Option<PlainUpdate>,
@@ -73,6 +75,7 @@ impl Source {
             names: [name.to_owned(), name.to_owned()],
             table: table.clone(),
             columns,
+            added: BTreeSet::new(),
             assigned: Vec::new(),
             update: None,
             renamed: BTreeMap::new(),
@@ -190,6 +193,12 @@ fn assigned(engine: Engine, statement: &Statement) -> Vec<String> {
     Vec::from_iter(words.take_until(&["from", "where"]).assigned_names().iter().map(|name| name.to_lowercase()))
 }
 
+/// True when the statement, or one in its body, may be an UPDATE that sets this column.
+fn may_set(engine: Engine, statement: &Statement, column: &str) -> bool {
+    let (words, column) = (plain_words(engine, &statement.sql), column.to_lowercase());
+    words.windows(3).any(|three| matches!(&*three[0], "set" | ",") && three[1] == column && three[2] == "=")
+}
+
 /// True when a function gets a whole row, as in `to_jsonb(person)`: its only argument is a name, and no column.
 fn passes_row(engine: Engine, statement: &Statement, is_column: impl Fn(&str) -> bool) -> bool {
     tokens(engine, &statement.sql).windows(3).any(|call| {
@@ -273,7 +282,9 @@ impl Copies {
         let count = self.sources.len();
         for (name, table) in sources.filter_map(|name| catalog.schema.tables.get_key_value(name)) {
             let columns = of_table(names, name).filter(is_read).map(|(_, column)| column.clone()).collect();
-            let source = Source::new((at, &statements[0]), name, table, columns);
+            let mut source = Source::new((at, &statements[0]), name, table, columns);
+            source.added = source.columns.clone();
+            source.added.retain(|column| catalog.is_column_created_here(name, column));
             let is_updated = is_update && written.as_ref().is_none_or(|written| written == name);
             let assigned = if is_updated { assigned.clone() } else { Vec::new() };
             let is_alone = statements.len() == 1 && written.as_ref() == Some(name);
@@ -385,6 +396,11 @@ impl Copies {
                 matches!(written.write, Write::Delete | Write::Truncate)
                     && source.names.iter().any(|name| written.is_of(self.engine, name))
             });
+            // No older release knows such a column, and its digest would report the files' own write.
+            let is_set_by_files = |column: &String| {
+                source.added.contains(column)
+                    && drafted[source.copy..loss.drop].iter().any(|(one, _)| may_set(self.engine, one, column))
+            };
             let rows = CopiedRows {
                 has_own_deletes,
                 filled: source.filled(after),
@@ -398,7 +414,7 @@ impl Copies {
                     .table
                     .columns
                     .iter()
-                    .filter(|column| loss.columns.contains(&column.name))
+                    .filter(|column| loss.columns.contains(&column.name) && !is_set_by_files(&column.name))
                     .collect(),
                 is_whole_table: loss.is_whole_table,
                 misses_inserts: source.misses_inserts,

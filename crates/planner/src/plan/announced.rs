@@ -46,10 +46,17 @@ impl Plan {
     /// True when a hazard or a directive of the plan prepares its reader for this difference, or it concerns no request.
     #[must_use]
     pub fn announces(&self, difference: &Difference) -> bool {
+        self.names(difference)
+            || self.statements.iter().any(|statement| statement.hazards.contains(&Hazard::Opaque))
+    }
+
+    /// The same, without the excuse of an opaque statement, of which nobody knows the effect.
+    #[must_use]
+    pub fn names(&self, difference: &Difference) -> bool {
         let is_of_rows = !matches!(difference.effect, Effect::Definition | Effect::ApplicationFails);
         (is_of_rows && bookkeeping::is_of_tool(&difference.object))
             || self.statements.iter().any(|statement| statement.announces(difference))
-            || (difference.effect == Effect::WriteLost && causes(difference).any(|cause| self.announces(&cause)))
+            || (difference.effect == Effect::WriteLost && causes(difference).any(|cause| self.names(&cause)))
     }
 }
 
@@ -119,7 +126,9 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
     let new = |effects| of(Release::New, effects) && !is_regression(difference);
     let either = |effects: &[Effect]| effects.contains(&difference.effect);
     match hazard {
-        H::Opaque | H::CallMayWrite { .. } | H::AbsentMeanwhile { .. } => Anywhere,
+        H::CallMayWrite { .. } | H::AbsentMeanwhile { .. } => Anywhere,
+        // The file is the specification of these, although a twin may get other values from a join.
+        H::AsWritten { .. } => reach(of(Release::New, &[ReadsDiffer, WriteLost]), Own),
         H::UniqueGap { .. } => reach(either(&[Accepts, Definition]), Own),
         H::KeyGap { .. } => reach(either(&[Accepts, Definition, WritesDiffer]), Own),
         H::KeyComesLate { .. } => reach(new(&[WritesDiffer]), Own),

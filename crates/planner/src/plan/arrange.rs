@@ -9,13 +9,16 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Settles what depends on a step's place among all others.
 pub(super) fn complete(steps: Vec<Draft>) -> Vec<Draft> {
     let mut done = insert_runs::merged(steps);
-    // A step that another one follows cannot wait for days.
-    let steps = done.iter_mut().rev().map(|draft| &mut draft.step);
-    steps.skip_while(|step| step.is_housekeeping).for_each(|step| step.is_housekeeping = false);
+    settle_housekeeping(done.iter_mut().map(|draft| &mut draft.step));
     let_releases_overlap(&mut done);
     keep_needed_steps_first(&mut done);
     settle_names(done.iter_mut().map(|draft| &mut draft.step));
     done
+}
+
+/// A step that another one follows cannot wait for days.
+pub(crate) fn settle_housekeeping<'a>(steps: impl DoubleEndedIterator<Item = &'a mut Step>) {
+    steps.rev().skip_while(|step| step.is_housekeeping).for_each(|step| step.is_housekeeping = false);
 }
 
 /// True when the new release cannot start before this step, wherever it is placed.
@@ -232,7 +235,7 @@ fn shorten(name: &mut String) {
 }
 
 /// The steps of a change need short and distinct names.
-pub(super) fn settle_names<'a>(steps: impl IntoIterator<Item = &'a mut Step>) {
+pub(crate) fn settle_names<'a>(steps: impl IntoIterator<Item = &'a mut Step>) {
     let (mut taken, mut last_numbers) = (BTreeSet::new(), BTreeMap::new());
     for step in steps {
         shorten(&mut step.name);

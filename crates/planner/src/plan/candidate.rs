@@ -97,9 +97,7 @@ fn with_note((draft, lines): (Draft, Vec<Line>)) -> (Step, Note) {
 
 /// True for a step that goes through all rows of a table, unless the table is known to be small.
 fn is_heavy(Draft { step, impact, .. }: &Draft) -> bool {
-    const SMALL_ROWS_MAX: u64 = 50_000;
-    let reads_all = impact.scans || impact.rewrites || matches!(step.forward, Action::Backfill(_));
-    reads_all && impact.rows_estimate.is_none_or(|rows| rows > SMALL_ROWS_MAX)
+    impact.is_heavy() || (matches!(step.forward, Action::Backfill(_)) && !impact.is_small())
 }
 
 /// All that the steps alone tell of a gap.

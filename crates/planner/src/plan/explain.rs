@@ -80,6 +80,7 @@ impl Explained {
             allowed: statement.allowed.clone(),
             rows_estimate: None,
             notices,
+            preamble: None,
             follow_ups,
             code: statement.code.clone(),
             tables: touches,

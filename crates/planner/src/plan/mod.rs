@@ -30,22 +30,28 @@ mod shared_columns;
 mod subscribers;
 
 pub use announced::Redefinition;
+pub(crate) use arrange::{settle_housekeeping, settle_names};
 pub use subscribers::SubscriberSql;
 
+use crate::bookkeeping;
 use crate::catalog::Catalog;
 use crate::draft::{EVERYTHING, Impact};
 use crate::name::has_word;
 use crate::rules;
 use crate::script::{self, Directive, LeftOut, Line, Script};
+use crate::source::Change;
 use crate::tenant_schemas::{Resolver, Session};
 use crate::wording::{GapCause, Hazard, Notice};
 use candidate::Candidate;
 use drafting::Refusals;
 use lockstep_core::Engine;
-use lockstep_core::change::Spec;
+use lockstep_core::Step;
+use lockstep_core::change::{STEPS_MAX, Spec};
+use lockstep_core::message::Flaw;
 use lockstep_core::tenant_schema::Part;
 use lockstep_core::usage::HazardKind;
 use serde::Serialize;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// What a plan is made for.
@@ -83,6 +89,28 @@ pub struct Plan {
 }
 
 impl Plan {
+    /// With nothing to say of its steps.
+    pub(crate) fn of(change: Spec) -> Self {
+        let (notes, statements, gaps, left_out, remarks, skips) = Default::default();
+        Self { change, notes, statements, gaps, left_out, remarks, skips, subscriber_sql: None }
+    }
+
+    /// Fails if no cluster takes its change. `file` is what the error names, unless one file of an upgrade is to blame.
+    pub(crate) fn checked(self, file: &str) -> Result<Self, Error> {
+        let Some(problem) = self.change.problem() else { return Ok(self) };
+        let steps = self.change.steps.iter().zip(&self.notes);
+        let steps = steps.filter_map(|(step, note)| Some((step, note.files.first()?.clone())));
+        match (&problem, largest_file(steps, |_| 1)) {
+            (Flaw::StepCount { steps }, Some((file, own))) => Err(Error::invalid(
+                &file,
+                format!(
+                    "the upgrade needs {steps} steps, {own} of them for this file, and the limit is {STEPS_MAX}"
+                ),
+            )),
+            _ => Err(Error::invalid(file, problem)),
+        }
+    }
+
     /// Statements that end with the same schema as the steps.
     #[must_use]
     pub fn plain_statements(&self) -> Vec<String> {
@@ -96,11 +124,24 @@ impl Plan {
             one.code.is_none() && one.notices.iter().any(|notice| matches!(notice, Notice::HasValue { .. }))
         };
         for one in written.filter(|one| !one.is_job && !finds_its_label(one)) {
+            session.statements.extend(one.preamble.clone());
             session.push(one.code.as_deref().unwrap_or(&one.sql), one.part.as_ref());
             session.statements.extend_from_slice(&one.follow_ups);
         }
         session.statements
     }
+}
+
+/// Of steps with their files, the planned file whose steps have the largest sum of `size`, with that sum.
+pub fn largest_file<'a>(
+    steps: impl Iterator<Item = (&'a Step, String)>,
+    size: impl Fn(&Step) -> usize,
+) -> Option<(String, usize)> {
+    let mut sums = BTreeMap::new();
+    for (step, file) in steps.filter(|(step, _)| !step.is_as_written && !bookkeeping::only_records(step)) {
+        *sums.entry(file).or_default() += size(step);
+    }
+    sums.into_iter().max_by_key(|(_, sum)| *sum)
 }
 
 /// One reason why the new release needs a step that can only run after the old release has left.
@@ -120,7 +161,7 @@ pub struct Gap {
 }
 
 impl Gap {
-    fn new(line: Line, cause: &GapCause) -> Self {
+    pub(crate) fn new(line: Line, cause: &GapCause) -> Self {
         let [reason, remedy] = cause.sentences();
         Self { file: line.file.as_deref().map(str::to_owned), line, code: cause.code(), reason, remedy }
     }
@@ -173,6 +214,9 @@ pub struct Explained {
     pub notices: Vec<Notice>,
     /// The three lists above, with their codes.
     pub messages: Vec<Message>,
+    /// A statement that gives a session the state in which its step runs it.
+    #[serde(skip)]
+    pub preamble: Option<String>,
     /// Statements that do what its steps do beyond it: the names that the directive `as` asks for, and the owner of a new table.
     #[serde(skip)]
     pub follow_ups: Vec<String>,
@@ -335,19 +379,8 @@ pub(crate) fn plan_script(
     let mut left_out = left_out.clone();
     // Beside a template, it has had its effect.
     left_out.retain(|setting| catalog.schema.template().is_none() || !has_word(&setting.sql, "search_path"));
-    match change.problem() {
-        Some(problem) => Err(Error::invalid(file, problem)),
-        None => Ok(Plan {
-            change,
-            notes,
-            statements,
-            gaps,
-            left_out,
-            remarks: Vec::new(),
-            skips: script.skips.clone(),
-            subscriber_sql,
-        }),
-    }
+    let skips = script.skips.clone();
+    Plan { change, notes, statements, gaps, left_out, remarks: Vec::new(), skips, subscriber_sql }.checked(file)
 }
 
 /// Reads a file.
@@ -355,9 +388,15 @@ pub(crate) fn read(target: Target, file: &str, text: &str) -> Result<Script, Err
     script::parse(target.engine, text).map_err(|error| Error::invalid(file, error))
 }
 
+/// Reads the file of a change.
+pub(crate) fn read_change(target: Target, change: &Change) -> Result<Script, Error> {
+    let parse = if change.runs_as_written() { script::parse_as_written } else { script::parse };
+    parse(target.engine, &change.file.text).map_err(|error| Error::invalid(&change.file.shown, error))
+}
+
 /// The steps of a change on PostgreSQL 15.
 #[cfg(test)]
-pub(crate) fn postgres_steps(schema: &str, change: &str) -> Result<Vec<lockstep_core::Step>, Error> {
+pub(crate) fn postgres_steps(schema: &str, change: &str) -> Result<Vec<Step>, Error> {
     let target = Target { engine: Engine::Postgres, version: 15 };
     let mut catalog = Catalog::of(Default::default(), Default::default());
     crate::replay(target, "schema.sql", schema, &mut catalog).unwrap();

@@ -28,7 +28,7 @@ pub struct SubscriberSql {
 
 impl SubscriberSql {
     /// `None` if subscribers have nothing to do.
-    pub(super) fn of(steps: &[Step], written: &[Explained], old: &Catalog, new: &Catalog) -> Option<Self> {
+    pub(crate) fn of(steps: &[Step], written: &[Explained], old: &Catalog, new: &Catalog) -> Option<Self> {
         let mut sql = Self::default();
         for step in steps {
             if let Action::Statements { statements, .. } = &step.forward {

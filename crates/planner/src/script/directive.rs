@@ -10,6 +10,9 @@ use lockstep_sql::{Kind, Piece};
 /// How a comment begins that is a directive.
 pub(super) const PREFIX: &str = "lockstep:";
 
+/// The directive that stands at the top of a file.
+pub(super) const AS_WRITTEN: &str = "as-written";
+
 const FORMS: &str = "
     backfill COLUMN = EXPRESSION           what existing rows get
     as COLUMN using EXPRESSION back EXPRESSION   name of the new column, and how values are converted both ways
@@ -19,7 +22,8 @@ const FORMS: &str = "
     copy                                   MariaDB, MySQL: change a copy of the table, and swap the two
     compatible                             both releases work with and without the statement
     opaque                                 run the statement unchanged, though the planner does not understand it
-    touches NAME, NAME                     tables and other objects that an opaque statement has to do with
+    as-written                             at the top of a file: run the whole file unchanged, without a rollback
+    touches NAME, NAME                     tables and other objects that such a statement or file has to do with
     job NAME                               wait here until `lockstep change job NAME` has run on every database
     job NAME touches TABLE, TABLE          the same, for a job that uses only these tables
     skip REASON                            the code of a captured migration is left out here, on purpose";
@@ -97,8 +101,11 @@ impl Directive {
     /// Reads the comment; `None` when it is no directive.
     pub(super) fn read(engine: Engine, line: usize, comment: &str) -> Option<Result<Self, Error>> {
         let text = comment.strip_prefix(PREFIX)?.trim();
-        let error = || Error { line, problem: format!("`{text}` is no directive. Those that there are:{FORMS}") };
-        Some(parse(engine, text).ok_or_else(error))
+        let problem = || match text {
+            AS_WRITTEN => format!("`{text}` belongs at the top of the file, above its first statement"),
+            _ => format!("`{text}` is no directive. Those that there are:{FORMS}"),
+        };
+        Some(parse(engine, text).ok_or_else(|| Error { line, problem: problem() }))
     }
 
     /// The expressions that it has evaluated for each row.

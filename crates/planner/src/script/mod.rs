@@ -4,6 +4,7 @@ mod body;
 mod cut;
 mod directive;
 mod executable;
+mod header;
 pub mod limits;
 mod line;
 mod session;
@@ -13,10 +14,13 @@ mod time_zone;
 
 pub use directive::Directive;
 pub(crate) use directive::skip_reason;
+pub(crate) use header::has_directive as asks_to_run_as_written;
 pub use line::Line;
 pub use session::LeftOut;
+pub(crate) use session::search_path;
 pub use statement::{Kind, Statement};
 
+use header::Header;
 use lockstep_core::Engine;
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -45,6 +49,15 @@ pub struct Script {
     pub skips: Vec<String>,
     /// True: it has only white space.
     pub is_blank: bool,
+    /// Set for a file that runs as written. Nothing is left out then.
+    pub as_written: Option<AsWritten>,
+}
+
+/// What is known of a file that runs as written.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AsWritten {
+    /// The names in the `touches` at its top. Empty: it may touch anything.
+    pub touches: Vec<String>,
 }
 
 /// Reads a file. A byte order mark before it is no part of it.
@@ -55,6 +68,15 @@ pub struct Script {
 /// within the file, settings that later statements could depend on, a file beyond the [`limits`]. A statement that the parser does not know is no error here:
 /// it is [`Kind::Opaque`].
 pub fn parse(engine: Engine, text: &str) -> Result<Script, Error> {
+    read(engine, text, None)
+}
+
+/// As [`parse`], as if the file had the directive `as-written`.
+pub(crate) fn parse_as_written(engine: Engine, text: &str) -> Result<Script, Error> {
+    read(engine, text, Some(AsWritten::default()))
+}
+
+fn read(engine: Engine, text: &str, as_written: Option<AsWritten>) -> Result<Script, Error> {
     if text.len() > limits::FILE_BYTES_MAX {
         return Err(limits::Exceeded::FileBytes.at(1));
     }
@@ -63,17 +85,22 @@ pub fn parse(engine: Engine, text: &str) -> Result<Script, Error> {
         let line = text[..at].matches('\n').count() + 1;
         return Err(Error { line, problem: "a NUL character stands here: is the file UTF-8 text?".to_owned() });
     }
-    let mut pieces = cut::cut(engine, text)?;
+    let header = Header::read(engine, text)?;
+    let as_written = header.as_ref().map(|header| AsWritten { touches: header.touches.clone() }).or(as_written);
+    let mut pieces = cut::cut(engine, header.as_ref().map_or(text, |header| &header.rest))?;
     for piece in &mut pieces {
         piece.sql = executable::unwrapped(engine, &piece.sql).into();
     }
     pieces.retain(|piece| !piece.sql.is_empty());
-    if lockstep_sql::is_mysql(engine) {
+    if lockstep_sql::is_mysql(engine) && as_written.is_none() {
         pieces = session_mysql::join_dynamic_sql(&pieces);
     }
     limits::check_tables(engine, &pieces)?;
     let time_zone = session::named_zone(engine, &pieces).map(Arc::from);
-    let (pieces, left_out) = session::leave_out(engine, pieces)?;
+    let (pieces, left_out) = match as_written {
+        Some(_) => (session::keep_all(engine, pieces), Vec::new()),
+        None => session::leave_out(engine, pieces)?,
+    };
     let statement = |kept: &session::Kept<'_>| {
         Ok(Statement {
             time_zone: time_zone.clone(),
@@ -82,7 +109,7 @@ pub fn parse(engine: Engine, text: &str) -> Result<Script, Error> {
         })
     };
     let statements = pieces.iter().map(statement).collect::<Result<_, Error>>()?;
-    Ok(Script { statements, left_out, skips: Vec::new(), is_blank: text.trim().is_empty() })
+    Ok(Script { statements, left_out, skips: Vec::new(), is_blank: text.trim().is_empty(), as_written })
 }
 
 /// A statement as written.
@@ -100,7 +127,9 @@ pub struct Text {
 ///
 /// Quotes or comments that are not closed, commands of a shell, a text beyond the [`limits`].
 pub fn split(engine: Engine, text: &str) -> Result<Vec<Text>, Error> {
-    let pieces = cut::cut(engine, text.strip_prefix('\u{feff}').unwrap_or(text))?;
+    let text = text.strip_prefix('\u{feff}').unwrap_or(text);
+    let header = Header::read(engine, text)?;
+    let pieces = cut::cut(engine, header.as_ref().map_or(text, |header| &header.rest))?;
     let texts = pieces.into_iter().map(|piece| {
         let comments = piece.comments.into_iter().map(|(_, comment)| comment);
         Text {

@@ -32,6 +32,9 @@ const CHECKED_AT_COMMIT: &str = "each step is committed by itself, and that chec
 const LIMITS: &str = "lock_timeout statement_timeout transaction_timeout idle_in_transaction_session_timeout \
     idle_session_timeout deadlock_timeout";
 
+/// Search paths that find no table outside `public`.
+const PUBLIC_PATHS: &[&str] = &["", "public", "$user, public", "\"$user\", public", "public, pg_catalog"];
+
 /// Settings that schema changes do not depend on, with the values for which that is so; no values: all.
 const WITHOUT_BEARING: [(&str, &[&str]); 14] = [
     ("application_name", &[]),
@@ -44,7 +47,7 @@ const WITHOUT_BEARING: [(&str, &[&str]); 14] = [
     ("escape_string_warning", &[]),
     ("maintenance_work_mem", &[]),
     ("row_security", &[]),
-    ("search_path", &["", "public", "$user, public", "\"$user\", public", "public, pg_catalog"]),
+    ("search_path", PUBLIC_PATHS),
     ("standard_conforming_strings", &["on", "true"]),
     ("work_mem", &[]),
     ("xmloption", &["content"]),
@@ -84,6 +87,32 @@ impl SearchPath {
             *self = Self { is_set: value.is_some(), is_set_locally: None };
         }
     }
+}
+
+/// A statement that sets or resets the search path of PostgreSQL.
+pub(crate) struct PathSetting {
+    /// False: it names a schema other than `public`.
+    pub(crate) is_public: bool,
+}
+
+/// `None` for any other statement.
+pub(crate) fn search_path(sql: &str) -> Option<PathSetting> {
+    let piece = Piece { sql: sql.into(), line: 0, comments: Vec::new() };
+    let (name, value) = is_setting(&piece).then(|| setting(sql))?;
+    let is_public = value.is_none_or(|value| PUBLIC_PATHS.contains(&value.as_str()));
+    (name == "search_path" || starts(&piece, &["reset all"])).then_some(PathSetting { is_public })
+}
+
+/// For a file that runs as written.
+pub(super) fn keep_all(engine: Engine, pieces: Vec<Piece<'_>>) -> Vec<Kept<'_>> {
+    let mut path = SearchPath::default();
+    let kept = pieces.into_iter().map(|piece| {
+        if engine == Engine::Postgres && (is_setting(&piece) || commits(&piece)) {
+            path.follow(&piece);
+        }
+        Kept { piece, has_public_path: path.is_set_locally.unwrap_or(path.is_set) }
+    });
+    kept.collect()
 }
 
 /// Takes out what is not run.

@@ -83,6 +83,19 @@ pub(super) fn take_down_sections(file: &mut File) -> Result<Option<String>, Erro
     Ok((!downs.is_empty()).then(|| downs.join(";\n")))
 }
 
+/// True when a comment tells the file's tool not to put it into a transaction.
+pub(crate) fn forbids_transaction(file: &File) -> bool {
+    const MARKS: [&str; 6] = [
+        "+goose no transaction",
+        "+migrate up notransaction",
+        "atlas:txmode none",
+        "migrate:up transaction:false",
+        "no-transaction",
+        "runintransaction:false",
+    ];
+    file.text.lines().filter_map(comment).any(|comment| MARKS.iter().any(|mark| comment.ends_with(mark)))
+}
+
 /// True for Liquibase's formatted SQL.
 pub(super) fn is_of_liquibase(file: &File) -> bool {
     has_line(file, "liquibase formatted sql")

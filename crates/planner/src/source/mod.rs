@@ -17,6 +17,7 @@ pub use tool::SQLX_SETTINGS;
 use crate::script::limits::{Exceeded, FILE_BYTES_MAX};
 use layout::{Part, Position};
 use lockstep_core::Source;
+use lockstep_core::as_written::Trial;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -64,6 +65,10 @@ pub struct Change {
     pub source: Source,
     /// The statements that its code executes, by the position of that code in the file. See [`crate::Code`].
     pub recorded: BTreeMap<usize, Vec<String>>,
+    /// Why it cannot be planned, if it is to run as written although it does not ask for that.
+    pub unplannable: Option<String>,
+    /// What it has done on a copy, if it runs as written.
+    pub trial: Option<Trial>,
     pub(crate) in_folder: InFolder,
     /// The whole text of the file, unchanged.
     pub(crate) content: Arc<str>,
@@ -85,6 +90,13 @@ pub(crate) struct InFolder {
 }
 
 impl Change {
+    /// True when it is not planned: it has the directive `as-written`, or is [unplannable](Self::unplannable).
+    #[must_use]
+    pub fn runs_as_written(&self) -> bool {
+        self.language == Language::Sql
+            && (self.unplannable.is_some() || crate::script::asks_to_run_as_written(&self.file.text))
+    }
+
     /// True when `source` is this file, also if a checkout or an editor has changed its line endings or its byte order mark.
     #[must_use]
     pub fn is_made_of(&self, source: &Source) -> bool {
@@ -287,6 +299,8 @@ fn change(name: &str, part: Part, mut file: File, mut down: Option<File>) -> Res
         down,
         source,
         recorded: BTreeMap::new(),
+        unplannable: None,
+        trial: None,
         in_folder: InFolder::default(),
         content,
     })

@@ -6,6 +6,10 @@ messages! {
 
     DependsOnLateStep { step, line, edit, split, repeat }: "it depends on `{step}` (line {line}), which would break the running release",
         "{edit}{split}{repeat}";
+    FileNeedsPause { why }: "the file runs as written, and it {why}",
+        "deploy with a pause, or rewrite the file so that it can be planned";
+    FollowsEarlierFiles { step }: "a file runs as written, and must find earlier files complete, but `{step}` waits until the running release has left",
+        "write `-- lockstep: as-written` and `-- lockstep: touches NAME, NAME` at the top of that file, or deploy the earlier files first";
     NameStillInUse { name, line, split }: "the running release uses {name} until line {line} has run, and the new release means something else by that name",
         "choose another name; or {split}";
     NeedsLateStep { step, because }: "the new release needs `{step}`, which can only run once the running release has left{because}",

@@ -25,6 +25,7 @@ messages! {
         "{object} does not exist until line {line} has run: requests that need it fail, and it has no effect";
     AnnouncedTooEarly: "applications that follow the change's phases are told to use this before it exists: write it \
          into a file of its own";
+    AsWritten { file, cost, because }: "{file} runs as written, and no rollback is possible after it{cost}{because}";
     BackfillFiresTrigger { trigger, remedy }:
         "{trigger} fires for every row that is filled, on a rollback too: the step waits for approval{remedy}";
     BothTypes { column, from, to }: "clients that understand the change read and write {column} as {from} and as {to}";

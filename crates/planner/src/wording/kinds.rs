@@ -38,6 +38,7 @@ impl Hazard {
         match self {
             Self::AbsentMeanwhile { .. }
             | Self::ActsWhileHidden { .. }
+            | Self::AsWritten { .. }
             | Self::BatchesMissWrites
             | Self::CallMayWrite { .. }
             | Self::CheckedAtOtherTime { .. }
@@ -243,6 +244,7 @@ impl Hazard {
         let of = |heading, object: &str| Some(Summary { heading, object: object.to_owned() });
         match self {
             Self::ActsWhileHidden { name } => of("until the drop, writes are still subject to", name),
+            Self::AsWritten { file, .. } => of("", file),
             Self::DefaultChanges { column, from, to } => {
                 of("one release's new rows get the other's default of", &format!("{column} ({from} to {to})"))
             }

@@ -270,6 +270,18 @@ messages! {
     TemplateAmbiguous { template, text }:
         "each tenant replaces {template} with its own name, but it may not mean the template schema in {text}",
         "use another alias or text, or give the template a name with `_`, such as tenant_template";
+    DirectiveInFileAsWritten:
+        "the file runs as written, so `as` and `backfill` would have no effect",
+        "write their SQL into the file, or put the statement into a file that is planned";
+    FileAsWrittenWithSubscribers { what }:
+        "the file runs as written and {what}, which a logical subscriber cannot follow",
+        "put that into a file of its own, which can be planned";
+    SearchPathOfTenants:
+        "the search path finds each tenant's schema, and the file would change it",
+        "write the schema before each shared name instead";
+    SessionOfFileAsWritten:
+        "a file that runs as written cannot roll back or prepare its transaction, or change its database",
+        "take the statement out, with what it undoes";
     TemplateInString { template }:
         "a string has the word {template}, which stands for each tenant's schema",
         "leave the schema out, or use current_schema";

@@ -20,8 +20,11 @@ pub const REORDER_FILE: &str = "reorder or split the file";
 pub const RESTORE_FILE_NAME: &str =
     "give the file its old name back; or add a comment to it, to run it a second time";
 pub const RESTORE_TEXT: &str = "restore its old text, and put the remaining statements into a new file";
+pub const RUN_AS_WRITTEN: &str = "or run the file unchanged, without a rollback: write `-- lockstep: as-written` at its top, or use \
+     lockstep release prepare --as-written";
 pub const RUN_REPEATABLE_AGAIN: &str = "add a comment to the file, to run it again";
 pub const SKIP_REHEARSAL: &str = "`skips_rehearsal` plans it without a rehearsal";
+pub const SPLIT_LARGE_PLAN: &str = "deploy the files with several releases, and load many rows with a job";
 pub const SUBMIT_UNREHEARSED: &str = "--no-rehearsal submits it anyway";
 pub const UNIQUE_NAMES: &str =
     "names must be unique among all applications: rename the file, or put its old text back";
@@ -65,6 +68,8 @@ sentences! {
     OtherEngine { file, found, expected }: "{file}: it is for {found}, not for {expected}";
     OutOfOrder { name, after }: "note: {name} runs out of order, after {after}";
     PlanOutdated { other, name }: "change {other} was submitted after {name} was planned";
+    PlanTooLarge { files, kib, kib_max, share }:
+        "{files}: the steps have {kib} KiB, and the limit is {kib_max} KiB{share}";
     PlansShareName { name }: "two of the plans are named {name}; rename one";
     PostponeFile { name }:
         "to go on without {name}, take its file out of the folder for now; or pass --skip {name} to `change \

@@ -24,6 +24,7 @@ impl From<Upgrade> for v1::Upgrade {
             files: all(upgrade.files),
             declaration: Some(upgrade.declaration.into()),
             skips_rehearsal: upgrade.skips_rehearsal,
+            as_written: upgrade.as_written,
             retention_ms: upgrade.retention_ms,
             limits: Some(upgrade.limits.into()),
             canary: upgrade.canary.map(Into::into),
@@ -45,6 +46,7 @@ impl TryFrom<v1::Upgrade> for Upgrade {
             files: all(message.files),
             declaration: required("declaration", Some(declaration))?,
             skips_rehearsal: message.skips_rehearsal,
+            as_written: message.as_written,
             retention_ms: message.retention_ms,
             limits: optional("limits", message.limits)?.unwrap_or_default(),
             canary: message.canary.map(Into::into),
@@ -211,6 +213,7 @@ impl From<PlanOptions> for v1::PlanOptions {
             canary: options.canary.map(Into::into),
             waves: options.waves.iter().map(ToString::to_string).collect(),
             is_urgent: options.is_urgent,
+            as_written: options.as_written,
         }
     }
 }
@@ -232,6 +235,7 @@ impl TryFrom<v1::PlanOptions> for PlanOptions {
             canary: message.canary.map(Into::into),
             waves: super::change::waves(&message.waves)?,
             is_urgent: message.is_urgent,
+            as_written: message.as_written,
         })
     }
 }

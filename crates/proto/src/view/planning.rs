@@ -53,6 +53,8 @@ pub struct PlanOptions {
     pub waves: Vec<Wave>,
     /// True: the changes run before those that have not begun.
     pub is_urgent: bool,
+    /// See [`super::Upgrade::as_written`]. The files then become one upgrade.
+    pub as_written: bool,
 }
 
 /// How pending files become changes.

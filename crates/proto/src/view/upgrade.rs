@@ -20,6 +20,8 @@ pub struct Upgrade {
     pub declaration: Declaration,
     /// True: the plan is not run on an empty copy of the schema first.
     pub skips_rehearsal: bool,
+    /// True: a file that cannot be planned runs as it is written, which is the decision `as_written`.
+    pub as_written: bool,
     /// See [`Spec::retention_ms`].
     pub retention_ms: Option<u64>,
     /// See [`Spec::limits`].
@@ -51,6 +53,7 @@ impl Upgrade {
             files,
             declaration: Declaration::new(Compatibility::default()),
             skips_rehearsal: false,
+            as_written: false,
             retention_ms: None,
             limits: Limits::default(),
             canary: None,

@@ -30,7 +30,7 @@ const NAMED_KINDS: [&str; 5] = ["view", "function", "procedure", "type", "schema
 /// What a database defines.
 pub(crate) struct Catalog {
     pub(crate) schema: Schema,
-    pub(super) facts: Facts,
+    pub(crate) facts: Facts,
     /// By relation, each with whether its role is the owner. Only PostgreSQL's copies have the application's roles.
     rights: BTreeMap<String, BTreeMap<String, bool>>,
 }

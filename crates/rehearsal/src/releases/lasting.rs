@@ -48,6 +48,7 @@ pub(super) async fn compare(
     stage: &mut Stage,
     (upgrade, route): (&Upgrade<'_>, Route<'_>),
     record: &Record,
+    not_tried: &mut Vec<String>,
 ) -> Result<Result<Vec<Difference>, String>, Impossible> {
     let mut moves = route.through(&[route.end, 0]).into_iter();
     if upgrade.network_extension.is_some() || !moves.any(|one| one.may_change_rows(upgrade.engine)) {
@@ -55,13 +56,17 @@ pub(super) async fn compare(
     }
     let tables = record.new.iter().map(|recorded| &recorded.script).filter(|script| !script.writes.is_empty());
     let trial = Trial { upgrade, route, record, tables: tables.collect() };
-    if !upgrade.numbers_rows() {
-        match trial.run(stage, Traffic::Full).await? {
+    let reason = match upgrade.numbers_rows() {
+        true => "they would take the numbers that the files give to rows".to_owned(),
+        false => match trial.run(stage, Traffic::Full).await? {
             Ok(differences) => return Ok(Ok(differences)),
-            Err(reason) => tracing::debug!(reason, "only the new release's writes are kept"),
-        }
-    }
-    trial.run(stage, Traffic::Reduced).await
+            Err(reason) => reason,
+        },
+    };
+    let reduced = trial.run(stage, Traffic::Reduced).await?;
+    not_tried
+        .extend(reduced.is_ok().then(|| format!("the old release's writes that stay until the end: {reason}")));
+    Ok(reduced)
 }
 
 struct Trial<'a> {

@@ -6,6 +6,7 @@
 
 mod answer;
 mod application;
+mod as_written;
 mod catalog;
 mod definition;
 mod dependents;
@@ -22,6 +23,7 @@ mod visits;
 mod writer;
 
 pub(crate) use answer::rejection;
+pub(crate) use as_written::inspect;
 pub(crate) use catalog::Catalog;
 
 use crate::Impossible;
@@ -256,7 +258,10 @@ pub(crate) async fn compare(
             }
         };
     if let Some(record) = record {
-        match within(deadline, lasting::compare(stage, (upgrade, route), &record)).await?.flatten() {
+        match within(deadline, lasting::compare(stage, (upgrade, route), &record, &mut comparison.not_tried))
+            .await?
+            .flatten()
+        {
             Ok(differences) => comparison.differences.extend(differences),
             Err(reason) => comparison.not_tried.push(format!("writes that stay until the end: {reason}")),
         }

@@ -126,7 +126,8 @@ fn a_change_that_is_half_way_is_waited_for_and_its_triggers_are_left_alone() {
     // What can never be planned is no reason to wait.
     let never = "ALTER TABLE users ADD COLUMN at text UNIQUE";
     let rejection = plan(&while_renaming(Status::Running), "0002_r2.sql", never).unwrap_err();
-    assert_eq!((rejection.problem, rejection.hints.len()), (Problem::Refused, 0), "{rejection:?}");
+    assert_eq!(rejection.problem, Problem::Refused);
+    assert!(matches!(&rejection.hints[..], [only] if only.ends_with("--as-written")), "{rejection:?}");
 }
 
 #[test]

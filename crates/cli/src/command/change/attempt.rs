@@ -9,6 +9,7 @@ use crate::follow::{Follow, Shows, Target, awaits_clients};
 use crate::view::{Plan, Rehearsal};
 use lockstep_client::{Client, PageRequest, Submitted};
 use lockstep_core::Footprint;
+use lockstep_core::command::AS_WRITTEN_FORMAT;
 use lockstep_planner::source::Change;
 use lockstep_presentation::wording;
 use lockstep_proto::view::{Migrations, PlanOptions, SeenChanges};
@@ -93,7 +94,12 @@ impl<'a> Attempt<'a> {
 
     /// The plans of exactly the `pending` files.
     pub(crate) async fn plan(&self, pending: &[Change]) -> Result<Vec<Plan>, Failure> {
-        let plans = agent::plan(self.context, self.client, self.migrations, self.options).await?;
+        let plans = agent::plan(self.context, self.client, self.migrations, self.options).await;
+        if plans.is_err() && self.options.as_written {
+            // An older agent ignores the option.
+            cluster::refuse_older_format(self.client, "--as-written", AS_WRITTEN_FORMAT).await?;
+        }
+        let plans = plans?;
         if !cover(&plans, pending) {
             return Err(Failure::new(Exit::Conflict, "some of the files were submitted or rolled back meanwhile")
                 .hint("repeat this command"));

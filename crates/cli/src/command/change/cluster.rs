@@ -5,10 +5,11 @@ use crate::context::collect;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use lockstep_client::{Client, Error, Kind, Submitted, view};
+use lockstep_core::as_written::Trial;
 use lockstep_core::change::Status;
-use lockstep_core::command::{FLEETS_FORMAT, OLDEST_FORMAT};
+use lockstep_core::command::{AS_WRITTEN_FORMAT, FLEETS_FORMAT, OLDEST_FORMAT};
 use lockstep_core::job::JOBS_FORMAT;
-use lockstep_core::rehearsal::{Change, Outcome, Recording, Script};
+use lockstep_core::rehearsal::{Change, Outcome, Problem, Recording, Script};
 use lockstep_core::usage::{Finding, Question};
 use lockstep_presentation::wording;
 use lockstep_proto::reason::Reason;
@@ -103,10 +104,17 @@ impl Host for Remote<'_> {
         }
     }
 
+    async fn try_file(&self, _: &Change, _: &[usize]) -> Result<Result<Result<Trial, Problem>, String>, Failure> {
+        Ok(Err("only an agent that plans can try a file as written".to_owned()))
+    }
+
     async fn propose(&self, plan: &Plan, approves_preparation: bool) -> Result<Submission, Failure> {
         let spec = plan.planned.change.clone();
         if spec.has_job() {
             refuse_older_format(self.0, "a job", JOBS_FORMAT).await?;
+        }
+        if spec.has_file_as_written() {
+            refuse_older_format(self.0, "a file as written", AS_WRITTEN_FORMAT).await?;
         }
         if !spec.waves.is_empty() {
             refuse_older_format(self.0, "--waves", FLEETS_FORMAT).await?;
@@ -143,7 +151,7 @@ pub(super) async fn in_turn<T>(ask: impl AsyncFn() -> Result<T, Error>) -> Resul
 }
 
 /// An older agent would accept the change without this feature.
-async fn refuse_older_format(client: &Client, feature: &str, needed: u32) -> Result<(), Failure> {
+pub(super) async fn refuse_older_format(client: &Client, feature: &str, needed: u32) -> Result<(), Failure> {
     if client.status().await?.format.is_some_and(|format| format.current >= needed) {
         return Ok(());
     }

@@ -48,6 +48,10 @@ pub(crate) struct Arguments {
     /// has run. Steps within the pause skip the retention time
     #[arg(long)]
     with_pause: bool,
+    /// Run the files that cannot be planned as they are written, without a rollback. That is the decision `as_written`. Unless the
+    /// rehearsal shows that the old release survives such a file, it also needs --with-pause
+    #[arg(long)]
+    as_written: bool,
     /// Also show the whole plan: what each step runs, its revert, and why. So does --verbose
     #[arg(long)]
     statements: bool,
@@ -71,6 +75,7 @@ impl Arguments {
         Ok(PlanOptions {
             grouping: Grouping::Upgrade,
             must_overlap: !self.with_pause,
+            as_written: self.as_written,
             allow: [&self.allow[..], project.map_or(&[], |project| &project.allow)].concat(),
             driver: project.map(|project| project.driver).unwrap_or_default(),
             ..self.flags.options(rehearsal)?
@@ -217,6 +222,7 @@ impl Preparation<'_> {
         let plans = attempt.plan(pending).await?;
         let upgrade = Upgrade::of(plans[0].clone());
         self.report.upgrade = Some(upgrade.clone());
+        obstacles::refuse_too_large(&upgrade.plan)?;
         if !self.arguments.with_pause {
             obstacles::refuse_gap(&upgrade.plan)?;
         }

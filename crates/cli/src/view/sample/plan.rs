@@ -172,6 +172,7 @@ fn steps() -> Vec<(Step, Note)> {
 
 fn statements() -> Vec<Explained> {
     let explained = |line: usize, sql: &str, as_written: Option<Impact>, hazards: &[Hazard]| Explained {
+        preamble: None,
         part: None,
         is_job: false,
         redefines: Vec::new(),

@@ -9,9 +9,10 @@ use crate::postgres::logical::{current_settings, jsonb};
 use crate::postgres::preflight::{old_transactions, violation};
 use crate::preflight::{Limits, Violation, failed_look};
 use crate::statement::literal;
-use lockstep_core::Step;
 use lockstep_core::in_flight::Obstacle;
 use lockstep_core::step::{Action, Assertion};
+use lockstep_core::{Engine, Step};
+use lockstep_sql::session::Control;
 use tokio_postgres::Client;
 use tokio_postgres::error::SqlState;
 use tokio_postgres::types::Type;
@@ -94,6 +95,8 @@ impl Subscription<'_> {
     /// Runs the step's first transaction for a second at most, and rolls it back. Stops before code, which may have other effects.
     async fn try_statements(&self, client: &Client, step: &Step) -> Result<Option<Obstacle>, Error> {
         let Action::Statements { statements, transactional } = &step.forward else { return Ok(None) };
+        let sent = statements.iter().filter(|sql| Control::of(Engine::Postgres, sql).is_none());
+        let statements = &Vec::from_iter(sent.cloned());
         let effects = Effect::of_all(statements).into_iter().zip(statements);
         let known = effects.take_while(|(effect, _)| *effect != Effect::Code);
         let items =

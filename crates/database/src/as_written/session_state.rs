@@ -1,0 +1,109 @@
+//! What the finished statements of a file have left in their session, and whether the rest needs it.
+//!
+//! It goes by words, also within strings and bodies: a needless question is better than a variable that silently reads as NULL.
+
+use lockstep_core::Engine;
+use lockstep_sql::session::is_setting;
+use std::collections::BTreeSet;
+
+/// Functions that report on the session's earlier statements.
+const OF_EARLIER_STATEMENTS: [&str; 6] =
+    ["currval", "lastval", "last_insert_id", "last_insert_rowid", "found_rows", "row_count"];
+
+/// The statements that give a new session the same settings.
+pub(super) fn settings(engine: Engine, done: &[String]) -> Vec<&String> {
+    follow(engine, done).0
+}
+
+/// The position of the first statement after `done` that needs something which a new session lacks, and its name.
+pub(super) fn first_missing(engine: Engine, statements: &[String], done: usize) -> Option<(usize, String)> {
+    let mut lost = follow(engine, &statements[..done]).1;
+    for (position, sql) in statements.iter().enumerate().skip(done) {
+        let mut words = words(sql);
+        let created = created(&words).map(|at| words.remove(at));
+        if let Some(name) = words.iter().find(|word| lost.contains(*word)) {
+            return Some((position, name.clone()));
+        }
+        let inserts = words.first().is_some_and(|verb| verb == "insert");
+        let is_renewed = |name: &String| inserts && OF_EARLIER_STATEMENTS.contains(&name.as_str());
+        lost.retain(|name| Some(name) != created.as_ref() && !is_renewed(name));
+    }
+    None
+}
+
+/// Returns the settings that can be repeated, and the names of all else that the statements leave in the session.
+fn follow(engine: Engine, done: &[String]) -> (Vec<&String>, BTreeSet<String>) {
+    let (mut settings, mut lost) = (Vec::new(), BTreeSet::new());
+    for sql in done {
+        let words = words(sql);
+        let variables = Vec::from_iter(words.iter().filter(|word| is_variable(word)).cloned());
+        let is_constant = variables.is_empty() || !sql.contains('(');
+        if is_setting(engine, sql) && is_constant && !words.iter().any(|word| lost.contains(word)) {
+            settings.push(sql);
+        } else {
+            // Any other statement may assign a variable that it names.
+            lost.extend(variables.into_iter().chain(created(&words).map(|at| words[at].clone())));
+            lost.extend(OF_EARLIER_STATEMENTS.map(str::to_owned));
+        }
+    }
+    (settings, lost)
+}
+
+fn words(sql: &str) -> Vec<String> {
+    let words = sql.split(|character: char| !character.is_alphanumeric() && !"_@".contains(character));
+    words.filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
+}
+
+fn is_variable(word: &str) -> bool {
+    word.strip_prefix('@').is_some_and(|name| !name.is_empty() && !name.starts_with('@'))
+}
+
+/// The position of the variable, prepared statement, cursor or temporary table that a statement creates.
+fn created(words: &[String]) -> Option<usize> {
+    let is_any = |at: usize, list: &[&str]| words.get(at).is_some_and(|word| list.contains(&word.as_str()));
+    if is_any(0, &["prepare", "declare"]) || (is_any(0, &["set"]) && is_variable(words.get(1)?)) {
+        return words.get(1).map(|_| 1);
+    }
+    let is_temporary = |at: &usize| {
+        is_any(*at, &["temp", "temporary", "pg_temp"])
+            && is_any(at - 1, &["create", "replace", "global", "local", "into", "table", "exists"])
+    };
+    let keyword = (1..words.len()).find(is_temporary).filter(|_| !is_any(0, &["drop", "insert"]))?;
+    (keyword + 1..words.len()).find(|at| !is_any(*at, &["table", "view", "sequence", "if", "not", "exists"]))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{first_missing, settings};
+    use lockstep_core::Engine::Mysql;
+
+    fn statements(text: &str) -> Vec<String> {
+        text.split("; ").map(str::to_owned).collect()
+    }
+
+    #[test]
+    fn the_rest_needs_a_session_only_for_what_it_does_not_create_again() {
+        for (done, rest, expected) in [
+            ("CREATE TEMPORARY TABLE IF NOT EXISTS `Kept` (a int)", "DROP TABLE t; DROP TABLE kept", Some("kept")),
+            ("SELECT max(a) INTO @top FROM t", "UPDATE t SET a = @top", Some("@top")),
+            ("SET @now = now(); SET @copy = @now", "UPDATE t SET a = @copy", Some("@copy")),
+            ("SET @s = if(1, 'a', 'b'); PREPARE p FROM @s", "EXECUTE p", Some("p")),
+            ("SET @n = (SELECT 1)", "SET @n = @n + 1", Some("@n")),
+            ("INSERT INTO t VALUES ()", "INSERT INTO u VALUES (last_insert_id())", Some("last_insert_id")),
+            ("DROP TABLE a", "INSERT INTO t VALUES (); INSERT INTO u VALUES (last_insert_id())", None),
+            ("SET @s = if(1, 'a', 'b'); PREPARE p FROM @s", "SET @s = 'c'; PREPARE p FROM @s; EXECUTE p", None),
+            ("SET @old = @@foreign_key_checks; DROP TABLE a", "SET foreign_key_checks = @old", None),
+        ] {
+            let found = first_missing(Mysql, &statements(&format!("{done}; {rest}")), statements(done).len());
+            assert_eq!(found.map(|(_, name)| name).as_deref(), expected, "{done} | {rest}");
+        }
+    }
+
+    #[test]
+    fn only_settings_with_the_same_result_are_repeated() {
+        let done = statements(
+            "SET NAMES utf8; SET @a = 1; SET @b = rand(); SET @c = @b; DELETE FROM t; SET GLOBAL x = 1",
+        );
+        assert_eq!(settings(Mysql, &done), ["SET NAMES utf8", "SET @a = 1"]);
+    }
+}

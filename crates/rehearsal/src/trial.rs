@@ -1,0 +1,68 @@
+//! Tries a file that is to run as written: what it leaves, what it locks, and whether the old release survives it.
+
+use crate::copy::Copy;
+use crate::releases::{self, Catalog, Upgrade};
+use crate::stage::Stage;
+use crate::{Impossible, Options, as_they_stand, blame_copy, forward, stage_of};
+use lockstep_core::as_written::Trial;
+use lockstep_core::rehearsal::{Change, Problem};
+use lockstep_database::Database;
+use std::collections::BTreeSet;
+use tokio::time::{Instant, timeout_at};
+
+/// `change` is an upgrade that ends with the file, and `steps` are the positions of the steps that run it. The old release is tried
+/// only if the change has a meeting point. The inner error names a step that fails.
+///
+/// # Errors
+///
+/// See [`Impossible`].
+pub async fn try_file(
+    original: &dyn Database,
+    (change, steps): (&Change, &[usize]),
+    options: Options<'_>,
+) -> Result<Result<Trial, Problem>, Impossible> {
+    let (deadline, mut change) = (Instant::now() + options.duration_max, change.clone());
+    let run = timeout_at(deadline, async {
+        let mut stage = stage_of(original, &options).await?;
+        let wanted = as_they_stand(&mut stage, std::slice::from_mut(&mut change)).await?.pop().flatten();
+        let ran = run_steps(&mut stage, &change, steps).await?;
+        Ok((stage, wanted.map(|wanted| wanted.left_out).unwrap_or_default(), ran))
+    });
+    let (mut stage, left_out, ran) = run.await.unwrap_or(Err(Impossible::Slow(options.duration_max)))?;
+    let (catalogs, changed) = match ran {
+        Ok(ran) => ran,
+        Err(failure) => return Ok(Err(failure)),
+    };
+
+    let (upgrade, mut trial) = (Upgrade::new(original.engine(), &change, &catalogs), Trial::default());
+    if let Some(meeting_point) = change.meeting_point {
+        trial.comparison = releases::compare(&mut stage, original, &upgrade, meeting_point, deadline).await?;
+    }
+    trial.comparison.not_tried.extend(left_out);
+    releases::inspect(&mut stage, &upgrade, steps, deadline, &mut trial).await?;
+    let [_, Catalog { schema, facts, .. }] = catalogs;
+    Ok(Ok(Trial { schema, facts, changed, is_in_pause: change.meeting_point.is_none(), ..trial }))
+}
+
+/// The catalogs before and after a change, and the objects that each of the file's steps changes.
+type Ran = ([Catalog; 2], Vec<BTreeSet<String>>);
+
+async fn run_steps(
+    stage: &mut Stage,
+    change: &Change,
+    of_file: &[usize],
+) -> Result<Result<Ran, Problem>, Impossible> {
+    let mut copy = Copy::of(stage).await?;
+    let (old, mut changed) = (Catalog::of(&copy).await?, Vec::new());
+    for (position, step) in change.steps.iter().enumerate() {
+        let before = if of_file.contains(&position) { Some(copy.database().schema().await?) } else { None };
+        if let Some(failure) = forward(&mut copy, std::slice::from_ref(step)).await? {
+            return blame_copy(stage, &copy, &failure).map(|()| Err(failure));
+        }
+        if let Some(before) = before {
+            let differences = copy.database().schema().await?.differences(&before);
+            changed.push(differences.into_iter().map(|difference| difference.owner).collect());
+        }
+    }
+    Ok(Ok(([old, Catalog::of(&copy).await?], changed)))
+}

@@ -1,0 +1,170 @@
+//! What a statement does to its session or its transaction, for files that run as written.
+
+use crate::{is_mysql, tokens};
+use lockstep_core::Engine;
+
+/// Beginnings of the statements that PostgreSQL runs only outside a transaction.
+const POSTGRES_AUTOCOMMIT: [&str; 13] = [
+    "vacuum",
+    "reindex",
+    "cluster",
+    "alter system",
+    "alter database",
+    "create database",
+    "drop database",
+    "create tablespace",
+    "drop tablespace",
+    "create subscription",
+    "alter subscription",
+    "drop subscription",
+    "discard",
+];
+
+/// Within a transaction, SQLite refuses or ignores these.
+const SQLITE_AUTOCOMMIT: [&str; 5] =
+    ["vacuum", "pragma foreign_keys", "pragma journal_mode", "pragma synchronous", "pragma wal_checkpoint"];
+
+/// Beginnings of what looks like a setting, but lasts longer or shorter than the session.
+const NOT_OF_SESSION: [&str; 12] = [
+    "set local",
+    "set constraints",
+    "set statement",
+    "set global",
+    "set persist",
+    "set persist_only",
+    "set password",
+    "set default role",
+    "pragma user_version",
+    "pragma application_id",
+    "pragma schema_version",
+    "pragma optimize",
+];
+
+/// The role under which a file's migration tool would run it on PostgreSQL: of those that the agent may act for, the one that owns most
+/// tables. The file's views and routines then bypass no row security.
+pub const TABLE_OWNER: &str = "SELECT pg_catalog.pg_get_userbyid(relowner)::text FROM pg_catalog.pg_class
+    WHERE relkind IN ('r', 'p') AND oid >= 16384 AND relpersistence <> 't' AND relname !~ '^lockstep_'
+        AND relnamespace::pg_catalog.regnamespace::text <> 'lockstep'
+        AND pg_catalog.pg_has_role(relowner, 'USAGE') AND pg_catalog.has_schema_privilege(relowner, relnamespace, 'CREATE')
+    GROUP BY relowner ORDER BY pg_catalog.count(*) DESC, pg_catalog.pg_get_userbyid(relowner) = session_user DESC, 1 LIMIT 1";
+
+/// Takes that role for the session.
+pub fn act_as_table_owner() -> String {
+    format!("SELECT pg_catalog.set_config('role', owner, false) FROM ({TABLE_OWNER}) AS found (owner)")
+}
+
+/// A statement that is not sent: the agent begins and commits the file's transactions itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Control {
+    /// The statements up to the next `Commit` belong together.
+    Begin,
+    /// It ends a transaction, as MySQL's `LOCK TABLES` does too.
+    Commit,
+    /// It sets the isolation level.
+    Ignored,
+    /// It gives up a transaction, hands it to another session, or leaves the node's database.
+    Unsupported,
+}
+
+impl Control {
+    /// `None` for any other statement, savepoints included.
+    pub fn of(engine: Engine, sql: &str) -> Option<Self> {
+        let head = Head::of(engine, sql);
+        if head.is_any(&["rollback", "abort"]) {
+            return (!head.has("to")).then_some(Self::Unsupported);
+        }
+        let locks_tables = head.is_any(&["lock table", "lock tables", "unlock table", "unlock tables"]);
+        if head.is_any(&["prepare transaction", "commit prepared", "xa", "use"]) {
+            Some(Self::Unsupported)
+        } else if head.is_any(&["begin", "start transaction"]) && !head.has("atomic") {
+            Some(Self::Begin)
+        } else if head.is_any(&["commit", "end"]) || (is_mysql(engine) && locks_tables) {
+            Some(Self::Commit)
+        } else {
+            head.is_any(&["set transaction"]).then_some(Self::Ignored)
+        }
+    }
+}
+
+/// True for a statement of PostgreSQL or SQLite whose text shows that it cannot be part of a transaction.
+pub fn needs_autocommit(engine: Engine, sql: &str) -> bool {
+    match engine {
+        Engine::Postgres => is_concurrent(sql) || Head::of(engine, sql).is_any(&POSTGRES_AUTOCOMMIT),
+        Engine::Sqlite => Head::of(engine, sql).is_any(&SQLITE_AUTOCOMMIT),
+        Engine::Mariadb | Engine::Mysql => false,
+    }
+}
+
+/// A concurrent build of PostgreSQL waits for old transactions, and nobody waits behind it.
+pub fn is_concurrent(sql: &str) -> bool {
+    tokens(Engine::Postgres, sql).any(|token| token.is_word("concurrently"))
+}
+
+/// True for a statement that only sets something until the session ends.
+pub fn is_setting(engine: Engine, sql: &str) -> bool {
+    let head = Head::of(engine, sql);
+    let sets_config = head.is_any(&["select set_config", "select pg_catalog . set_config"])
+        && tokens(engine, sql).all(|token| !token.is_word("true") && !token.is_word("from"));
+    sets_config || (head.is_any(&["set", "reset", "pragma"]) && !head.is_any(&NOT_OF_SESSION))
+}
+
+/// True when the statement begins with one of these phrases, which are in lower case.
+pub fn begins_with_any(engine: Engine, sql: &str, phrases: &[&str]) -> bool {
+    Head::of(engine, sql).is_any(phrases)
+}
+
+/// The first tokens of a statement, in lower case.
+struct Head(Vec<String>);
+
+impl Head {
+    fn of(engine: Engine, sql: &str) -> Self {
+        Self(tokens(engine, sql).take(4).map(|token| token.text.to_ascii_lowercase()).collect())
+    }
+
+    fn is_any(&self, phrases: &[&str]) -> bool {
+        let begins = |phrase: &&str| self.0.iter().take(phrase.split(' ').count()).eq(phrase.split(' '));
+        phrases.iter().any(begins)
+    }
+
+    fn has(&self, word: &str) -> bool {
+        self.0.iter().any(|own| own == word)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Control, is_setting};
+    use lockstep_core::Engine::{Mariadb, Postgres, Sqlite};
+
+    #[test]
+    fn transactions_are_told_from_savepoints_and_blocks() {
+        for (engine, sql, expected) in [
+            (Postgres, "/* a */ start transaction isolation level serializable", Some(Control::Begin)),
+            (Sqlite, "END TRANSACTION", Some(Control::Commit)),
+            (Mariadb, "UNLOCK TABLES", Some(Control::Commit)),
+            (Postgres, "LOCK TABLE t", None),
+            (Mariadb, "BEGIN NOT ATOMIC SELECT 1; END", None),
+            (Sqlite, "ROLLBACK TRANSACTION TO SAVEPOINT a", None),
+            (Postgres, "ROLLBACK", Some(Control::Unsupported)),
+            (Postgres, "COMMIT PREPARED 'a'", Some(Control::Unsupported)),
+            (Mariadb, "USE other", Some(Control::Unsupported)),
+            (Postgres, "PREPARE a AS SELECT 1", None),
+        ] {
+            assert_eq!(Control::of(engine, sql), expected, "{sql}");
+        }
+    }
+
+    #[test]
+    fn a_setting_lasts_as_long_as_its_session() {
+        for (engine, sql, expected) in [
+            (Postgres, "SELECT pg_catalog.set_config('search_path', '', false)", true),
+            (Postgres, "SELECT set_config('search_path', '', true)", false),
+            (Postgres, "SET LOCAL ROLE a", false),
+            (Mariadb, "SET @a = 1", true),
+            (Mariadb, "SET STATEMENT max_statement_time = 1 FOR DELETE FROM t", false),
+            (Sqlite, "PRAGMA user_version = 3", false),
+        ] {
+            assert_eq!(is_setting(engine, sql), expected, "{sql}");
+        }
+    }
+}
