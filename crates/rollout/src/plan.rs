@@ -285,7 +285,7 @@ impl Plan {
         let steps = self.planned.change.steps.iter().zip(&self.planned.notes);
         largest_file(
             steps.filter_map(|(step, note)| Some((step, note.lines().into_iter().next()?.file?))),
-            |step| json_bytes(step),
+            json_bytes,
         )
     }
 

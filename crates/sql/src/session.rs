@@ -1,7 +1,9 @@
 //! What a statement does to its session or its transaction, for files that run as written.
 
-use crate::{is_mysql, tokens};
+use crate::token::{Token, opened};
+use crate::{is_mysql, literal, tokens};
 use lockstep_core::Engine;
+use std::collections::BTreeSet;
 
 /// Beginnings of the statements that PostgreSQL runs only outside a transaction.
 const POSTGRES_AUTOCOMMIT: [&str; 13] = [
@@ -48,9 +50,45 @@ pub const TABLE_OWNER: &str = "SELECT pg_catalog.pg_get_userbyid(relowner)::text
         AND pg_catalog.pg_has_role(relowner, 'USAGE') AND pg_catalog.has_schema_privilege(relowner, relnamespace, 'CREATE')
     GROUP BY relowner ORDER BY pg_catalog.count(*) DESC, pg_catalog.pg_get_userbyid(relowner) = session_user DESC, 1 LIMIT 1";
 
-/// Takes that role for the session.
-pub fn act_as_table_owner() -> String {
-    format!("SELECT pg_catalog.set_config('role', owner, false) FROM ({TABLE_OWNER}) AS found (owner)")
+/// Takes that role for the session, in order to run these statements.
+pub fn act_as_table_owner<'a>(statements: impl IntoIterator<Item = &'a String>) -> String {
+    let take_role =
+        format!("SELECT pg_catalog.set_config('role', owner, false) FROM ({TABLE_OWNER}) AS found (owner)");
+    Vec::from_iter(hand_over(statements).into_iter().chain([take_role])).join("; ")
+}
+
+/// Gives that role the agent's views, routines and schemas that these statements may change. Planned steps have created them, and
+/// after a migration tool they would be that role's.
+pub fn hand_over<'a>(statements: impl IntoIterator<Item = &'a String>) -> Option<String> {
+    let engine = Engine::Postgres;
+    let changed_names = |sql: &String| {
+        let creates = begins_with_any(engine, sql, &["create"]);
+        let is_body =
+            |token: &Token| creates && (token.is_symbol("(") || token.is_word("as") || token.is_word("execute"));
+        let head = opened(engine, sql).into_iter().take_while(|token| !is_body(token)).filter(Token::is_name);
+        Vec::from_iter(head.flat_map(|token| [token.value.to_lowercase(), token.value]))
+    };
+    let verbs = ["create", "alter", "drop", "comment", "grant", "revoke", "refresh", "do"];
+    let changing = statements.into_iter().filter(|sql| begins_with_any(engine, sql, &verbs));
+    let names = BTreeSet::from_iter(changing.flat_map(changed_names).map(|name| literal(engine, &name)));
+    let names = Some(Vec::from_iter(names).join(", ")).filter(|names| !names.is_empty())?;
+    let body = format!(
+        "DECLARE names name[] := ARRAY[{names}]; heir text := ({TABLE_OWNER}); target text;
+        BEGIN FOR target IN SELECT pg_catalog.concat_ws(' ', kind, own.identity) FROM (
+            SELECT tableoid, oid, CASE relkind WHEN 'v' THEN 'VIEW' ELSE 'MATERIALIZED VIEW' END, relname, relnamespace, relowner
+                FROM pg_catalog.pg_class WHERE relkind IN ('v', 'm')
+            UNION ALL SELECT tableoid, oid, 'ROUTINE', proname, pronamespace, proowner FROM pg_catalog.pg_proc
+            UNION ALL SELECT tableoid, oid, 'SCHEMA', nspname, oid, nspowner FROM pg_catalog.pg_namespace
+        ) AS object (class, id, kind, name, namespace, owner), pg_catalog.pg_identify_object(class, id, 0) AS own
+        WHERE object.name = ANY (names) AND object.name !~ '^lockstep' AND id >= 16384
+            AND pg_catalog.pg_get_userbyid(owner) = session_user AND heir <> session_user
+            AND namespace IN (SELECT oid FROM pg_catalog.pg_namespace WHERE nspname <> 'lockstep'
+                AND nspname = ANY (names || pg_catalog.current_schemas(false)))
+            AND NOT EXISTS (SELECT FROM pg_catalog.pg_depend WHERE classid = class AND objid = id AND deptype = 'e')
+        ORDER BY kind <> 'SCHEMA'
+        LOOP EXECUTE pg_catalog.format('ALTER %s OWNER TO %I', target, heir); END LOOP; END"
+    );
+    Some(format!("DO {}", literal(engine, &body)))
 }
 
 /// A statement that is not sent: the agent begins and commits the file's transactions itself.

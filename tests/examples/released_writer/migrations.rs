@@ -59,7 +59,7 @@ execute_duration = "1h"
     ("migrations/0007_notes.sql", "CREATE TABLE notes (id bigint PRIMARY KEY, body text);\n"),
     (
         "by-hand/visits.sql",
-        "-- lockstep: as-written\nCREATE TABLE visits (id bigint PRIMARY KEY);\nCOMMIT;\nINSERT INTO visits SELECT 1 FROM orders WHERE total IN (200, 300);\n",
+        "-- lockstep: as-written\n-- lockstep: touches visits\nCREATE TABLE visits (id bigint PRIMARY KEY);\nCOMMIT;\nINSERT INTO visits SELECT 1 FROM orders WHERE total IN (200, 300);\n",
     ),
     ("withdrawn/mood.sql", "ALTER TYPE mood ADD VALUE 'bad';\n"),
     ("withdrawn/recount.sql", "-- lockstep: job recount touches orders\n"),

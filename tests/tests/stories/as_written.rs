@@ -145,8 +145,9 @@ pub(crate) async fn a_file_as_written_runs_once_although_its_agent_is_killed(eng
     submit_unrehearsed(&shop).await;
 
     let database = shop.cluster.shards.connect(&victim).await;
+    let cursor = if matches!(engine, Engine::Mariadb | Engine::Mysql) { "progress" } else { "cursor" };
     wait::until("the slow statement runs", async || {
-        let rows = database.query(&format!("SELECT * FROM {ledger}"), &[]).await;
+        let rows = database.query(&format!("SELECT {cursor} FROM {ledger}"), &[]).await;
         let rows = rows.map_err(|error| error.to_string())?.concat();
         rows.contains(&Value::from(has_begun)).then_some(()).ok_or(format!("{rows:?}"))
     })
@@ -300,5 +301,42 @@ async fn a_long_lock_needs_a_pause_also_if_only_a_node_shows_it() {
     shop.cluster.wait_change("0001_lock", "offers the pause", offers_pause).await;
     requests.finish().await;
     shop.cluster.wait_for("0001_lock", Status::Settled).await;
+    shop.cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn what_generated_rows_cannot_try_needs_a_pause() {
+    let shop = Shop::start(Engine::Postgres).await;
+    let objects = "CREATE SEQUENCE numbers; GRANT USAGE ON SEQUENCE numbers TO PUBLIC;
+        CREATE FUNCTION fee(int) RETURNS int LANGUAGE sql IMMUTABLE AS 'SELECT $1 / 10'";
+    shop.write("0001_objects", objects);
+    shop.prepare("2").await;
+
+    let drop_if = |condition: &str| {
+        format!("DO $$ BEGIN IF {condition} THEN ALTER TABLE users DROP COLUMN mail; END IF; END $$")
+    };
+    let prepare = "release prepare shop 3 FOLDER --yes";
+    for (sql, reason) in [
+        ("ALTER TABLE users ENABLE ROW LEVEL SECURITY", "policies of public.users"),
+        (&drop_if("(SELECT count(*) FROM public.users) > 100"), "may depend on the rows of users"),
+        ("REVOKE USAGE ON SEQUENCE numbers FROM PUBLIC", "the right of PUBLIC to USAGE"),
+        ("ALTER SEQUENCE numbers RESTART", "a sequence that the file sets"),
+        ("DROP SEQUENCE numbers", "sequence public.numbers"),
+        ("CREATE OR REPLACE FUNCTION fee(int) RETURNS int LANGUAGE sql AS 'SELECT $1'", "function public.fee"),
+    ] {
+        shop.write("0002_breaks", &format!("{DIRECTIVE}{sql};"));
+        let said = shop.run(prepare, BLOCKED).await;
+        assert!(said.contains(reason), "{sql}: {said}");
+    }
+    // The copy has the same catalog, and so takes the same branch.
+    let by_catalog = drop_if("EXISTS (SELECT FROM pg_class WHERE relname = 'former')");
+    shop.write("0002_breaks", &format!("{DIRECTIVE}{by_catalog};"));
+    shop.run(prepare, 0).await;
+
+    // The planned step has left the function to the agent.
+    shop.write("0003_owner", &format!("{DIRECTIVE}COMMENT ON FUNCTION fee IS 'a tenth';"));
+    shop.run("release prepare shop 4 FOLDER --yes", 0).await;
+    let owned = "SELECT count(*) FROM pg_proc WHERE proname = 'fee' AND proowner = 'shop_owner'::regrole";
+    assert_eq!(on_each_node(&shop, owned).await, [1; 3]);
     shop.cluster.finish().await;
 }

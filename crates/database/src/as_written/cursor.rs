@@ -61,6 +61,7 @@ impl Cursor {
 impl fmt::Display for Cursor {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.done {
+            0 if self.running > 0 => write!(formatter, "no statement of the file has finished"),
             0 => write!(formatter, "no statement of the file is committed"),
             1 => write!(formatter, "statement 1 of {} has run", self.total),
             done => write!(formatter, "statements 1 to {done} of {} have run", self.total),

@@ -228,7 +228,7 @@ impl<'a> File<'a> {
         let cause = cause.map(|error| format!(" ({error})")).unwrap_or_default();
         self.stopped(format!(
             "{which} was cut off{cause}, and may have had its effect: `{}`; look at the database, and go on at statement {next} if it has, or at \
-             statement {first} if it has not",
+             statement {first} if it has not; first complete or undo by hand what is half done",
             beginning(&self.statements[done])
         ))
     }

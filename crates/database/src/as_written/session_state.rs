@@ -3,12 +3,21 @@
 //! It goes by words, also within strings and bodies: a needless question is better than a variable that silently reads as NULL.
 
 use lockstep_core::Engine;
+use lockstep_sql::Kind;
 use lockstep_sql::session::is_setting;
+use lockstep_sql::token::{Token, opened};
 use std::collections::BTreeSet;
 
 /// Functions that report on the session's earlier statements.
 const OF_EARLIER_STATEMENTS: [&str; 6] =
     ["currval", "lastval", "last_insert_id", "last_insert_rowid", "found_rows", "row_count"];
+
+/// What follows `SET` where a routine of MySQL changes the session.
+const MYSQL_SETTINGS: [&str; 6] =
+    ["session", "names", "sql_mode", "time_zone", "foreign_key_checks", "unique_checks"];
+
+/// Stands for the settings that cannot be repeated. Any statement may depend on them.
+const SETTINGS: &str = "the settings that code has made";
 
 /// The statements that give a new session the same settings.
 pub(super) fn settings(engine: Engine, done: &[String]) -> Vec<&String> {
@@ -18,6 +27,9 @@ pub(super) fn settings(engine: Engine, done: &[String]) -> Vec<&String> {
 /// The position of the first statement after `done` that needs something which a new session lacks, and its name.
 pub(super) fn first_missing(engine: Engine, statements: &[String], done: usize) -> Option<(usize, String)> {
     let mut lost = follow(engine, &statements[..done]).1;
+    if lost.contains(SETTINGS) && done < statements.len() {
+        return Some((done, SETTINGS.to_owned()));
+    }
     for (position, sql) in statements.iter().enumerate().skip(done) {
         let mut words = words(sql);
         let created = created(&words).map(|at| words.remove(at));
@@ -44,9 +56,28 @@ fn follow(engine: Engine, done: &[String]) -> (Vec<&String>, BTreeSet<String>) {
             // Any other statement may assign a variable that it names.
             lost.extend(variables.into_iter().chain(created(&words).map(|at| words[at].clone())));
             lost.extend(OF_EARLIER_STATEMENTS.map(str::to_owned));
+            lost.extend(may_change_settings(engine, sql).then(|| SETTINGS.to_owned()));
         }
     }
     (settings, lost)
+}
+
+/// True when a call, a body or a string of the statement may set something for the session.
+fn may_change_settings(engine: Engine, sql: &str) -> bool {
+    let tokens = opened(engine, sql);
+    let is_any = |token: &Token, list: &[&str]| list.contains(&token.text.to_lowercase().as_str());
+    let sets = |three: &[Token]| match engine {
+        Engine::Postgres => {
+            (three[0].kind == Kind::Text || is_any(&three[0], &[";", "begin", "then", "else", "loop"]))
+                && is_any(&three[1], &["set", "reset"])
+                && !is_any(&three[2], &["local", "constraints"])
+        }
+        // A routine sets its own variables in the same way.
+        _ => {
+            is_any(&three[1], &["set"]) && (three[2].text.starts_with("@@") || is_any(&three[2], &MYSQL_SETTINGS))
+        }
+    };
+    tokens.iter().any(|token| token.is_word("set_config")) || tokens.windows(3).any(sets)
 }
 
 fn words(sql: &str) -> Vec<String> {
@@ -75,7 +106,7 @@ fn created(words: &[String]) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::{first_missing, settings};
-    use lockstep_core::Engine::Mysql;
+    use lockstep_core::Engine::{Mysql, Postgres};
 
     fn statements(text: &str) -> Vec<String> {
         text.split("; ").map(str::to_owned).collect()
@@ -96,6 +127,23 @@ mod tests {
         ] {
             let found = first_missing(Mysql, &statements(&format!("{done}; {rest}")), statements(done).len());
             assert_eq!(found.map(|(_, name)| name).as_deref(), expected, "{done} | {rest}");
+        }
+    }
+
+    #[test]
+    fn the_rest_needs_what_code_has_set() {
+        for (engine, done, is_lost) in [
+            (Postgres, "DO $$ BEGIN PERFORM set_config('DateStyle', 'SQL, DMY', false); END $$", true),
+            (Postgres, "DO $$ BEGIN EXECUTE 'SET timezone = 1'; END $$", true),
+            (Postgres, "SELECT set_config('my.cut', (SELECT max(a) FROM t), false)", true),
+            (Postgres, "DO $$ BEGIN SET LOCAL timezone = 1; UPDATE t SET a = 1; END $$", false),
+            (Postgres, "SELECT set_config('DateStyle', 'SQL', false)", false),
+            (Mysql, "CREATE PROCEDURE p() BEGIN SET time_zone = '+01:00'; END", true),
+            (Mysql, "CREATE PROCEDURE p() BEGIN SET @@sql_mode = ''; END", true),
+            (Mysql, "CREATE PROCEDURE p() BEGIN DECLARE a int; SET a = 1; END", false),
+        ] {
+            let found = first_missing(engine, &[done.to_owned(), "DELETE FROM t".to_owned()], 1);
+            assert_eq!(found.is_some(), is_lost, "{done}");
         }
     }
 

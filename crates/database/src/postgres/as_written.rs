@@ -19,7 +19,7 @@ use futures_util::TryFutureExt as _;
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
-use lockstep_sql::session::{TABLE_OWNER, begins_with_any, is_concurrent, needs_autocommit};
+use lockstep_sql::session::{TABLE_OWNER, begins_with_any, hand_over, is_concurrent, needs_autocommit};
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::watch;
@@ -89,7 +89,8 @@ impl Session<'_> {
     fn script(&self, publisher: Option<Publisher<'_>>, statements: &[String]) -> Vec<String> {
         let (of_file, settings) = (BTreeSet::from_iter(statements), self.settings(false));
         let before = |sql: &String| if of_file.contains(sql) { settings.clone() } else { AGENT_ROLE.to_owned() };
-        let script = script(self.run.server, publisher, statements, false).into_iter();
+        let script =
+            hand_over(statements).into_iter().chain(script(self.run.server, publisher, statements, false));
         script.flat_map(|sql| [before(&sql), sql]).chain([settings.clone()]).collect()
     }
 

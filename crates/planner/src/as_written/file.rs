@@ -131,7 +131,7 @@ impl WrittenFile<'_> {
             ..Explained::of(statement, drafts.take().unwrap_or_default())
         }));
         if let Some(first) = explained.first_mut().filter(|_| engine == Engine::Postgres) {
-            first.preamble = Some(act_as_table_owner());
+            first.preamble = Some(act_as_table_owner(statements.iter().map(|statement| &statement.sql)));
         }
         let last = if batch.is_some() { explained.first_mut() } else { explained.last_mut() };
         last.into_iter().for_each(|last| last.follow_ups.push(twin_reset(engine, part(engine, statements))));

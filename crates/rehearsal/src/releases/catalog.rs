@@ -32,7 +32,7 @@ pub(crate) struct Catalog {
     pub(crate) schema: Schema,
     pub(crate) facts: Facts,
     /// By relation, each with whether its role is the owner. Only PostgreSQL's copies have the application's roles.
-    rights: BTreeMap<String, BTreeMap<String, bool>>,
+    pub(super) rights: BTreeMap<String, BTreeMap<String, bool>>,
 }
 
 impl Catalog {

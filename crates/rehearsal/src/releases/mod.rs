@@ -23,7 +23,7 @@ mod visits;
 mod writer;
 
 pub(crate) use answer::rejection;
-pub(crate) use as_written::inspect;
+pub(crate) use as_written::{inspect, untried};
 pub(crate) use catalog::Catalog;
 
 use crate::Impossible;

@@ -76,6 +76,8 @@ pub(super) struct Record {
     pub(super) stored: Vec<String>,
     /// The tables that have no such rows, because the files fail on them.
     pub(super) excluded: BTreeSet<String>,
+    /// The error of the last such failure.
+    pub(super) failure: String,
     pub(super) old: Vec<Recorded>,
     pub(super) new: Vec<Recorded>,
     /// True after [`Record::repeat`].
@@ -109,7 +111,7 @@ pub(super) async fn record(stage: &mut Stage, upgrade: &Upgrade<'_>) -> Result<R
         }
         let generator = Generator::new(upgrade.new_release(), copy.connection(), &excluded);
         record.new = scripts(upgrade.new_release(), copy.connection(), generator, &mut record.rejections).await?;
-        return Ok(Ok(Record { excluded, ..record }));
+        return Ok(Ok(Record { excluded, failure: reason, ..record }));
     }
     Ok(Err(reason))
 }

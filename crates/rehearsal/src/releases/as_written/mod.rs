@@ -4,6 +4,7 @@
 
 mod others;
 mod postgres;
+pub(crate) mod untried;
 
 use super::answer::{self, Answer};
 use super::route::Move;
@@ -31,8 +32,8 @@ pub(crate) async fn inspect(
 ) -> Result<(), Impossible> {
     let inspected = within(deadline, async {
         let record = twin::record(stage, upgrade).await?.unwrap_or_default();
-        let excluded =
-            record.excluded.iter().map(|table| format!("table {table}: the files fail on its generated rows"));
+        let failed = |table| format!("table {table}: the files fail on its generated rows ({})", record.failure);
+        let excluded = record.excluded.iter().map(failed);
         trial.comparison.not_tried.extend(excluded);
         let mut outcome = run(stage, upgrade, &record, (steps, true), trial).await?;
         if outcome.is_err() && upgrade.engine == Engine::Postgres {

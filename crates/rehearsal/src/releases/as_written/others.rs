@@ -22,8 +22,9 @@ pub(super) async fn run(watch: &mut Watch<'_>, statements: &[String]) -> Result<
     let create = |(mark, table): &(String, String)| {
         format!("CREATE TRIGGER {mark} BEFORE DELETE ON {} FOR EACH ROW DO 0", quote(engine, table))
     };
-    let foreign_keys = (engine == Engine::Sqlite).then(|| "PRAGMA foreign_keys = OFF".to_owned());
-    for sql in marks.iter().map(create).chain(foreign_keys) {
+    // MySQL keeps a savepoint only within a transaction.
+    let session = if is_mysql(engine) { "SET autocommit = 0" } else { "PRAGMA foreign_keys = OFF" };
+    for sql in marks.iter().map(create).chain([session.to_owned()]) {
         if let Err(reason) = rejection(connection.batch(&sql).await)? {
             return Ok(Err(reason));
         }
@@ -53,7 +54,8 @@ pub(super) async fn run(watch: &mut Watch<'_>, statements: &[String]) -> Result<
         watch.read_tables().await?;
     }
 
-    if !marks.is_empty() {
+    if is_mysql(engine) {
+        connection.batch("COMMIT; SET autocommit = 1").await?;
         let found = answer::read(connection, MARKED).await?;
         for (mark, table) in marks {
             connection.batch(&format!("DROP TRIGGER IF EXISTS {mark}")).await?;

@@ -50,7 +50,7 @@ pub(super) async fn run(
     let connection = watch.connection;
     // The copy's tables are so small that no index would be used.
     let path = set_search_path(step.part.as_ref().and_then(Part::template));
-    connection.batch(&format!("{path}; {}; SET enable_seqscan = off", act_as_table_owner())).await?;
+    connection.batch(&format!("{path}; {}; SET enable_seqscan = off", act_as_table_owner(statements))).await?;
     let mut has_begun = false;
     for sql in statements {
         match Control::of(Engine::Postgres, sql) {

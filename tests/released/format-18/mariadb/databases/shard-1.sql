@@ -14,26 +14,26 @@ CREATE TABLE `lockstep_ledger` (
   KEY `by_state` (`state`,`version`),
   KEY `by_fence` (`fence`)
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin;
-INSERT INTO lockstep_ledger VALUES (1, '65ce320cddb574fb45c196f120230e1b38687d6f3bacf9f5e0b9e8a18854bd15', 'already applied', 'executed', 'forward', 15, NULL, 0, 0, 0, 1799071911532);
-INSERT INTO lockstep_ledger VALUES (2, 'a1071fa74d1f079fd17279af4aaa3eea1691971b5c46653682ab41b34c884711', 'create orders', 'executed', 'forward', 20, NULL, 0, 0, 0, 1799071912870);
-INSERT INTO lockstep_ledger VALUES (3, '5e8fecfc0998e28f0ba24e655094efcb05c487db9105c8e573b555429dce95c3', 'add users.handle', 'executed', 'forward', 23, NULL, 0, 0, 0, 1799071915126);
-INSERT INTO lockstep_ledger VALUES (4, '245bba031ade2dba0774a7e3bca3d6a6ec49d8fbefc9e10e8fed68bca81dac6b', 'write users.handle', 'executed', 'forward', 25, NULL, 0, 0, 0, 1799071915892);
-INSERT INTO lockstep_ledger VALUES (5, '53f4ab6eb671178740fe7b9bb6d131805231b33cc1614743abd79747bfdb93fe', 'fill users.handle', 'executed', 'forward', 27, '[]', 20, 20, 1, 1799071916282);
-INSERT INTO lockstep_ledger VALUES (6, 'bf60226ec8773a9b681c0eaa025dbf6e507a9c11ec802bbd18ea2377fe99b875', 'view names', 'executed', 'forward', 30, NULL, 0, 0, 0, 1799071916812);
-INSERT INTO lockstep_ledger VALUES (7, 'b2203b9e3e6d194e5eac7d0787b2b3e1ed107bb31f47a60921958666c9245587', 'add tax', 'executed', 'forward', 33, NULL, 0, 0, 0, 1799071917708);
-INSERT INTO lockstep_ledger VALUES (8, '7142b847eff81be8e4273620ad3fad19908d8d59b547e1505771b4a5dc01b627', 'fill tax', 'executed', 'forward', 35, '[]', 3, 3, 2, 1799071918071);
-INSERT INTO lockstep_ledger VALUES (9, 'f43ce341071ff4395257ffd1974df897ddc70014b8f47086df45bdf1fc85ef07', 'check tax', 'executed', 'forward', 37, NULL, 0, 0, 0, 1799071918444);
-INSERT INTO lockstep_ledger VALUES (10, '16ba588fe930fd98884273c412e5c36389f43db6ccd56cc2ba5fa8c20ab30472', 'run visits as written', 'executed', 'forward', 41, NULL, 0, 0, 0, 1799071928812);
-INSERT INTO lockstep_ledger VALUES (11, 'e26389385d93bfcb2920e1be3203945b0a09c18e7fac0b6c007947df062e7a79', 'job recount', 'executed', 'forward', 46, NULL, 0, 0, 0, 1799071929904);
-INSERT INTO lockstep_ledger VALUES (12, '9bf16fa4fd3203b72664f7d0c4f2f62e55f7ff74d2cfa40463f88fdd88f47cf6', 'undo job recount', 'executed', 'forward', 50, NULL, 0, 0, 0, 1799071930655);
-INSERT INTO lockstep_ledger VALUES (13, 'b0e33b0852bfea6f7f74194a3536e05ec59fdd07a56b4298e5e2ee8835704457', 'add users.fax', 'executed', 'forward', 53, NULL, 0, 0, 0, 1799071931578);
-INSERT INTO lockstep_ledger VALUES (14, '0083d4da9ad09bbcea76dab069dcf8de9783567649b20b1d8a838e13cee2a868', 'undo add users.fax', 'executed', 'forward', 56, NULL, 0, 0, 0, 1799071932385);
-INSERT INTO lockstep_ledger VALUES (15, '56effcca32624bbd9d5487d092a07622d73f8f94510867c63c489fb321f1bec5', 'add a second user 1', 'reverted', 'revert', 64, NULL, 0, 0, 0, 1799071933380);
-INSERT INTO lockstep_ledger VALUES (16, '2658a1136e9c183b60ad451e7477bbeb9d8aad659b2ddcca2197b414bd33df9a', 'add a second user 1', 'reverted', 'revert', 69, NULL, 0, 0, 0, 1799071934099);
-INSERT INTO lockstep_ledger VALUES (17, 'd70a841da1732395b47f9f419025e97ccc67f718a7b4cec20275ff08662d40c8', 'add users.email', 'executed', 'forward', 86, NULL, 0, 0, 0, 1799071938670);
-INSERT INTO lockstep_ledger VALUES (18, '60ec7109f4de723b01c9c0d4519860e3b57b701b10d0b4332852e20be62dc00f', 'create notes', 'executed', 'forward', 89, NULL, 0, 0, 0, 1799071939268);
-INSERT INTO lockstep_ledger VALUES (19, '1b278aa25f8f4e65f263fb7b5bc00ddaaf2f81fbb4ac23cdb5dad08fdf8c63b5', 'fill users.email', 'executed', 'forward', 92, '[]', 20, 20, 1, 1799071939750);
-INSERT INTO lockstep_ledger VALUES (20, '35cbcfb61d64a164991387a44f182308aaaa68a8a17e39f2704b0ecaf2b01f07', 'compare users.email', 'executed', 'forward', 95, NULL, 0, 0, 0, 1799071940124);
+INSERT INTO lockstep_ledger VALUES (1, '65ce320cddb574fb45c196f120230e1b38687d6f3bacf9f5e0b9e8a18854bd15', 'already applied', 'executed', 'forward', 15, NULL, 0, 0, 0, 1799072550645);
+INSERT INTO lockstep_ledger VALUES (2, 'a1071fa74d1f079fd17279af4aaa3eea1691971b5c46653682ab41b34c884711', 'create orders', 'executed', 'forward', 20, NULL, 0, 0, 0, 1799072551142);
+INSERT INTO lockstep_ledger VALUES (3, '5e8fecfc0998e28f0ba24e655094efcb05c487db9105c8e573b555429dce95c3', 'add users.handle', 'executed', 'forward', 23, NULL, 0, 0, 0, 1799072551715);
+INSERT INTO lockstep_ledger VALUES (4, '245bba031ade2dba0774a7e3bca3d6a6ec49d8fbefc9e10e8fed68bca81dac6b', 'write users.handle', 'executed', 'forward', 25, NULL, 0, 0, 0, 1799072551970);
+INSERT INTO lockstep_ledger VALUES (5, '53f4ab6eb671178740fe7b9bb6d131805231b33cc1614743abd79747bfdb93fe', 'fill users.handle', 'executed', 'forward', 27, '[]', 20, 20, 1, 1799072552189);
+INSERT INTO lockstep_ledger VALUES (6, 'bf60226ec8773a9b681c0eaa025dbf6e507a9c11ec802bbd18ea2377fe99b875', 'view names', 'executed', 'forward', 30, NULL, 0, 0, 0, 1799072552450);
+INSERT INTO lockstep_ledger VALUES (7, 'b2203b9e3e6d194e5eac7d0787b2b3e1ed107bb31f47a60921958666c9245587', 'add tax', 'executed', 'forward', 33, NULL, 0, 0, 0, 1799072552911);
+INSERT INTO lockstep_ledger VALUES (8, '7142b847eff81be8e4273620ad3fad19908d8d59b547e1505771b4a5dc01b627', 'fill tax', 'executed', 'forward', 35, '[]', 3, 3, 2, 1799072553338);
+INSERT INTO lockstep_ledger VALUES (9, 'f43ce341071ff4395257ffd1974df897ddc70014b8f47086df45bdf1fc85ef07', 'check tax', 'executed', 'forward', 37, NULL, 0, 0, 0, 1799072553587);
+INSERT INTO lockstep_ledger VALUES (10, '16ba588fe930fd98884273c412e5c36389f43db6ccd56cc2ba5fa8c20ab30472', 'run visits as written', 'executed', 'forward', 41, NULL, 0, 0, 0, 1799072559837);
+INSERT INTO lockstep_ledger VALUES (11, 'e26389385d93bfcb2920e1be3203945b0a09c18e7fac0b6c007947df062e7a79', 'job recount', 'executed', 'forward', 46, NULL, 0, 0, 0, 1799072560728);
+INSERT INTO lockstep_ledger VALUES (12, '9bf16fa4fd3203b72664f7d0c4f2f62e55f7ff74d2cfa40463f88fdd88f47cf6', 'undo job recount', 'executed', 'forward', 50, NULL, 0, 0, 0, 1799072561137);
+INSERT INTO lockstep_ledger VALUES (13, 'b0e33b0852bfea6f7f74194a3536e05ec59fdd07a56b4298e5e2ee8835704457', 'add users.fax', 'executed', 'forward', 53, NULL, 0, 0, 0, 1799072561640);
+INSERT INTO lockstep_ledger VALUES (14, '0083d4da9ad09bbcea76dab069dcf8de9783567649b20b1d8a838e13cee2a868', 'undo add users.fax', 'executed', 'forward', 56, NULL, 0, 0, 0, 1799072562106);
+INSERT INTO lockstep_ledger VALUES (15, '56effcca32624bbd9d5487d092a07622d73f8f94510867c63c489fb321f1bec5', 'add a second user 1', 'reverted', 'revert', 64, NULL, 0, 0, 0, 1799072563534);
+INSERT INTO lockstep_ledger VALUES (16, '2658a1136e9c183b60ad451e7477bbeb9d8aad659b2ddcca2197b414bd33df9a', 'add a second user 1', 'reverted', 'revert', 69, NULL, 0, 0, 0, 1799072564328);
+INSERT INTO lockstep_ledger VALUES (17, 'd70a841da1732395b47f9f419025e97ccc67f718a7b4cec20275ff08662d40c8', 'add users.email', 'executed', 'forward', 86, NULL, 0, 0, 0, 1799072567461);
+INSERT INTO lockstep_ledger VALUES (18, '60ec7109f4de723b01c9c0d4519860e3b57b701b10d0b4332852e20be62dc00f', 'create notes', 'executed', 'forward', 89, NULL, 0, 0, 0, 1799072567762);
+INSERT INTO lockstep_ledger VALUES (19, '1b278aa25f8f4e65f263fb7b5bc00ddaaf2f81fbb4ac23cdb5dad08fdf8c63b5', 'fill users.email', 'executed', 'forward', 92, '[]', 20, 20, 1, 1799072567974);
+INSERT INTO lockstep_ledger VALUES (20, '35cbcfb61d64a164991387a44f182308aaaa68a8a17e39f2704b0ecaf2b01f07', 'compare users.email', 'executed', 'forward', 95, NULL, 0, 0, 0, 1799072568072);
 CREATE TABLE `lockstep_meta` (
   `one_row` tinyint(4) NOT NULL,
   `format` int(10) unsigned NOT NULL,
@@ -44,7 +44,7 @@ CREATE TABLE `lockstep_meta` (
   `incarnation` bigint(20) unsigned NOT NULL DEFAULT 0,
   PRIMARY KEY (`one_row`)
 ) ENGINE=InnoDB DEFAULT CHARSET=utf8mb4 COLLATE=utf8mb4_bin;
-INSERT INTO lockstep_meta VALUES (1, 1, 'b40f7c83-0e4b-4149-8106-bae0b397bd54', '17cc402c-68f0-4f35-997b-0c0cdfd1398a', 1, 'shard-1', 5);
+INSERT INTO lockstep_meta VALUES (1, 1, 'c39a1246-6e34-438e-be7f-05fee247be88', '37a748df-25b7-403c-8226-5443e32866ba', 1, 'shard-1', 4);
 CREATE TABLE `notes` (
   `id` bigint(20) NOT NULL,
   `body` text DEFAULT NULL,

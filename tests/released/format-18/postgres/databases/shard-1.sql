@@ -212,35 +212,35 @@ ALTER TABLE public.visits OWNER TO shop_owner;
 -- Data for Name: ledger; Type: TABLE DATA; Schema: lockstep; Owner: lockstep
 --
 
-INSERT INTO lockstep.ledger VALUES (1, '65ce320cddb574fb45c196f120230e1b38687d6f3bacf9f5e0b9e8a18854bd15', 'already applied', 'executed', 'forward', 15, NULL, 0, 0, 0, '2027-01-04 14:11:52.055959+00');
-INSERT INTO lockstep.ledger VALUES (2, '7f7f0851cba079af3e7e56da0948df2fdfc2b3544bb4f67a2b3ec44748ad0d96', 'create public.orders', 'executed', 'forward', 20, NULL, 0, 0, 0, '2027-01-04 14:11:52.66167+00');
-INSERT INTO lockstep.ledger VALUES (3, '1e49e6ed7be17dcd374b2d287d06ce4ab5f8ae802e58116a0fc32cad795be54f', 'add public.users.handle', 'executed', 'forward', 23, NULL, 0, 0, 0, '2027-01-04 14:11:53.750096+00');
-INSERT INTO lockstep.ledger VALUES (4, '01e65bd0392dbf9efd5085e927db54d3ffb242d6d9ebb9927404480343535a78', 'write public.users.handle', 'executed', 'forward', 25, NULL, 0, 0, 0, '2027-01-04 14:11:54.018239+00');
-INSERT INTO lockstep.ledger VALUES (5, '1574c7ff3945b641c39487af76c543940246c7caaa45093732b7981da4c3fef2', 'fill public.users.handle', 'executed', 'forward', 27, '[]', 20, 20, 1, '2027-01-04 14:11:54.311355+00');
-INSERT INTO lockstep.ledger VALUES (6, 'ae99c469a6c623237327b174aedfe8ff69661e88f065127d58ecccd31db88443', 'view public.names', 'executed', 'forward', 30, NULL, 0, 0, 0, '2027-01-04 14:11:54.650022+00');
-INSERT INTO lockstep.ledger VALUES (7, 'a2fb8e981d03d86cc143ae303749a0a7a48c7e7cac6a041e0c951878c7863b5b', 'add tax', 'executed', 'forward', 33, NULL, 0, 0, 0, '2027-01-04 14:11:55.200048+00');
-INSERT INTO lockstep.ledger VALUES (8, '4c33986ab0318e005744ae308eb223a14d3abd22e1bd4b1c58fb11a9ec259319', 'fill tax', 'executed', 'forward', 35, '[]', 3, 3, 2, '2027-01-04 14:11:55.57293+00');
-INSERT INTO lockstep.ledger VALUES (9, '12dcb4bb511d4199016eeeb55b7ebe86abe1e3fe441078e008c28a3d4abb9b20', 'check tax', 'executed', 'forward', 37, NULL, 0, 0, 0, '2027-01-04 14:11:55.81385+00');
-INSERT INTO lockstep.ledger VALUES (10, '4b30759980f479909170b786ed7502c9334925852a0a72a025562777a74a64e8', 'run visits as written', 'executed', 'forward', 41, NULL, 0, 0, 0, '2027-01-04 14:12:06.183193+00');
-INSERT INTO lockstep.ledger VALUES (11, '2b693950cf6385ba9335551d953557c136b34ce5e438c0e6a0924cf087e8e453', 'add label ''bad'' to public.mood', 'executed', 'forward', 46, NULL, 0, 0, 0, '2027-01-04 14:12:06.652332+00');
-INSERT INTO lockstep.ledger VALUES (12, 'f3cd842693514d708f113773ac4f0fe6a4bcfba8fd0c530f754d827b624429bf', 'keep add label ''bad'' to public.mood', 'executed', 'forward', 49, NULL, 0, 0, 0, '2027-01-04 14:12:06.920353+00');
-INSERT INTO lockstep.ledger VALUES (13, '69c515489926625c7e629e9fa1d95f74ba5bb1a014cbd96a9f2eb15b746791fb', 'job recount', 'executed', 'forward', 52, NULL, 0, 0, 0, '2027-01-04 14:12:07.364496+00');
-INSERT INTO lockstep.ledger VALUES (14, '93ef18d7fc3746b32cc9edc181591f171898369fcc18d4802e3537095f91d814', 'undo job recount', 'executed', 'forward', 56, NULL, 0, 0, 0, '2027-01-04 14:12:07.766878+00');
-INSERT INTO lockstep.ledger VALUES (15, 'd54fe1466f9cc8091ab1d4063f788e1923bdc5191424cb9e3d5cbb16677e397a', 'add public.users.fax', 'executed', 'forward', 59, NULL, 0, 0, 0, '2027-01-04 14:12:08.484253+00');
-INSERT INTO lockstep.ledger VALUES (16, '8773509d8bf0075209a94a633b02167ead9e7cb7359aa320f0ca0ca029060dd2', 'undo add public.users.fax', 'executed', 'forward', 62, NULL, 0, 0, 0, '2027-01-04 14:12:08.795323+00');
-INSERT INTO lockstep.ledger VALUES (17, '2a17943a5b96a19a27525bfc3b26a8b68088bad26683e06ab921b9b0acf1c5c8', 'add a second user 1', 'reverted', 'revert', 70, NULL, 0, 0, 0, '2027-01-04 14:12:10.173815+00');
-INSERT INTO lockstep.ledger VALUES (18, '14f00b1c89058b934760bc148a8aa7689ddb34bfce5b482f4bf5d9e6e3b8c7b3', 'add a second user 1', 'reverted', 'revert', 75, NULL, 0, 0, 0, '2027-01-04 14:12:10.819857+00');
-INSERT INTO lockstep.ledger VALUES (19, '609fa28224f3507c8d49101c4af3ee99d439cd074ac7b35e67076b5044e5db84', 'add public.users.email', 'executed', 'forward', 92, NULL, 0, 0, 0, '2027-01-04 14:12:14.366442+00');
-INSERT INTO lockstep.ledger VALUES (20, '4e015d8c124df55f570758c921f7a7585d070173008644e59c77fe398c24dbc9', 'create public.notes', 'executed', 'forward', 95, NULL, 0, 0, 0, '2027-01-04 14:12:14.561146+00');
-INSERT INTO lockstep.ledger VALUES (21, 'cc9485b6edd90e23844857395f6e2466385fefa611c0c02c4bba9a11baa15cbb', 'fill public.users.email', 'executed', 'forward', 98, '[]', 20, 20, 1, '2027-01-04 14:12:14.839084+00');
-INSERT INTO lockstep.ledger VALUES (22, 'bfcfc2aa046a9dcc324a2a6b834b88769ccfa2b0d66b7011bba6c4ac03881aaf', 'compare public.users.email', 'executed', 'forward', 101, NULL, 0, 0, 0, '2027-01-04 14:12:15.128118+00');
+INSERT INTO lockstep.ledger VALUES (1, '65ce320cddb574fb45c196f120230e1b38687d6f3bacf9f5e0b9e8a18854bd15', 'already applied', 'executed', 'forward', 15, NULL, 0, 0, 0, '2027-01-04 14:22:29.965091+00');
+INSERT INTO lockstep.ledger VALUES (2, '7f7f0851cba079af3e7e56da0948df2fdfc2b3544bb4f67a2b3ec44748ad0d96', 'create public.orders', 'executed', 'forward', 20, NULL, 0, 0, 0, '2027-01-04 14:22:30.192016+00');
+INSERT INTO lockstep.ledger VALUES (3, '1e49e6ed7be17dcd374b2d287d06ce4ab5f8ae802e58116a0fc32cad795be54f', 'add public.users.handle', 'executed', 'forward', 23, NULL, 0, 0, 0, '2027-01-04 14:22:30.538395+00');
+INSERT INTO lockstep.ledger VALUES (4, '01e65bd0392dbf9efd5085e927db54d3ffb242d6d9ebb9927404480343535a78', 'write public.users.handle', 'executed', 'forward', 25, NULL, 0, 0, 0, '2027-01-04 14:22:30.63819+00');
+INSERT INTO lockstep.ledger VALUES (5, '1574c7ff3945b641c39487af76c543940246c7caaa45093732b7981da4c3fef2', 'fill public.users.handle', 'executed', 'forward', 27, '[]', 20, 20, 1, '2027-01-04 14:22:30.736206+00');
+INSERT INTO lockstep.ledger VALUES (6, 'ae99c469a6c623237327b174aedfe8ff69661e88f065127d58ecccd31db88443', 'view public.names', 'executed', 'forward', 30, NULL, 0, 0, 0, '2027-01-04 14:22:30.838136+00');
+INSERT INTO lockstep.ledger VALUES (7, 'a2fb8e981d03d86cc143ae303749a0a7a48c7e7cac6a041e0c951878c7863b5b', 'add tax', 'executed', 'forward', 33, NULL, 0, 0, 0, '2027-01-04 14:22:30.924426+00');
+INSERT INTO lockstep.ledger VALUES (8, '4c33986ab0318e005744ae308eb223a14d3abd22e1bd4b1c58fb11a9ec259319', 'fill tax', 'executed', 'forward', 35, '[]', 3, 3, 2, '2027-01-04 14:22:31.005231+00');
+INSERT INTO lockstep.ledger VALUES (9, '12dcb4bb511d4199016eeeb55b7ebe86abe1e3fe441078e008c28a3d4abb9b20', 'check tax', 'executed', 'forward', 37, NULL, 0, 0, 0, '2027-01-04 14:22:31.136908+00');
+INSERT INTO lockstep.ledger VALUES (10, '4b30759980f479909170b786ed7502c9334925852a0a72a025562777a74a64e8', 'run visits as written', 'executed', 'forward', 41, NULL, 0, 0, 0, '2027-01-04 14:22:38.62904+00');
+INSERT INTO lockstep.ledger VALUES (11, '2b693950cf6385ba9335551d953557c136b34ce5e438c0e6a0924cf087e8e453', 'add label ''bad'' to public.mood', 'executed', 'forward', 46, NULL, 0, 0, 0, '2027-01-04 14:22:38.951692+00');
+INSERT INTO lockstep.ledger VALUES (12, 'f3cd842693514d708f113773ac4f0fe6a4bcfba8fd0c530f754d827b624429bf', 'keep add label ''bad'' to public.mood', 'executed', 'forward', 49, NULL, 0, 0, 0, '2027-01-04 14:22:39.123032+00');
+INSERT INTO lockstep.ledger VALUES (13, '69c515489926625c7e629e9fa1d95f74ba5bb1a014cbd96a9f2eb15b746791fb', 'job recount', 'executed', 'forward', 52, NULL, 0, 0, 0, '2027-01-04 14:22:39.702508+00');
+INSERT INTO lockstep.ledger VALUES (14, '93ef18d7fc3746b32cc9edc181591f171898369fcc18d4802e3537095f91d814', 'undo job recount', 'executed', 'forward', 56, NULL, 0, 0, 0, '2027-01-04 14:22:39.969177+00');
+INSERT INTO lockstep.ledger VALUES (15, 'd54fe1466f9cc8091ab1d4063f788e1923bdc5191424cb9e3d5cbb16677e397a', 'add public.users.fax', 'executed', 'forward', 59, NULL, 0, 0, 0, '2027-01-04 14:22:40.476324+00');
+INSERT INTO lockstep.ledger VALUES (16, '8773509d8bf0075209a94a633b02167ead9e7cb7359aa320f0ca0ca029060dd2', 'undo add public.users.fax', 'executed', 'forward', 62, NULL, 0, 0, 0, '2027-01-04 14:22:40.648633+00');
+INSERT INTO lockstep.ledger VALUES (17, '2a17943a5b96a19a27525bfc3b26a8b68088bad26683e06ab921b9b0acf1c5c8', 'add a second user 1', 'reverted', 'revert', 70, NULL, 0, 0, 0, '2027-01-04 14:22:41.48933+00');
+INSERT INTO lockstep.ledger VALUES (18, '14f00b1c89058b934760bc148a8aa7689ddb34bfce5b482f4bf5d9e6e3b8c7b3', 'add a second user 1', 'reverted', 'revert', 75, NULL, 0, 0, 0, '2027-01-04 14:22:41.98564+00');
+INSERT INTO lockstep.ledger VALUES (19, '609fa28224f3507c8d49101c4af3ee99d439cd074ac7b35e67076b5044e5db84', 'add public.users.email', 'executed', 'forward', 92, NULL, 0, 0, 0, '2027-01-04 14:22:44.548286+00');
+INSERT INTO lockstep.ledger VALUES (20, '4e015d8c124df55f570758c921f7a7585d070173008644e59c77fe398c24dbc9', 'create public.notes', 'executed', 'forward', 95, NULL, 0, 0, 0, '2027-01-04 14:22:44.728058+00');
+INSERT INTO lockstep.ledger VALUES (21, 'cc9485b6edd90e23844857395f6e2466385fefa611c0c02c4bba9a11baa15cbb', 'fill public.users.email', 'executed', 'forward', 98, '[]', 20, 20, 1, '2027-01-04 14:22:44.960141+00');
+INSERT INTO lockstep.ledger VALUES (22, 'bfcfc2aa046a9dcc324a2a6b834b88769ccfa2b0d66b7011bba6c4ac03881aaf', 'compare public.users.email', 'executed', 'forward', 101, NULL, 0, 0, 0, '2027-01-04 14:22:45.066445+00');
 
 
 --
 -- Data for Name: meta; Type: TABLE DATA; Schema: lockstep; Owner: lockstep
 --
 
-INSERT INTO lockstep.meta VALUES (true, 1, '32fbdec7-7435-4002-8e80-31a7e1da7ace', '4deab1da-a022-4f6a-b701-12cb5584f5ae', 1, 'shard-1', 4);
+INSERT INTO lockstep.meta VALUES (true, 1, 'a64879e1-b7aa-477c-a7d9-8a3e4fe16646', 'fd465d20-10b9-4622-a5de-cc4fe65761bb', 1, 'shard-1', 4);
 
 
 --
