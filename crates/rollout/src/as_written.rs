@@ -4,7 +4,7 @@
 //! planned, or with the whole plan. Nothing is ever taken back, so the rounds end.
 
 use crate::driver::{self, Host};
-use crate::obstacles::{refuse_conflicts, refuse_too_large, refuse_waiting};
+use crate::obstacles::{refuse_conflicts, refuse_too_large};
 use crate::{Plan, Problem, Rehearsal, Rejection};
 use lockstep_core::Step;
 use lockstep_core::as_written::Trial;
@@ -45,8 +45,8 @@ pub(crate) async fn plan<H: Host>(
             Err(rejection) => return Err(rejection.into()),
         };
         if plans[0].planned.change.has_file_as_written() {
-            // The file must find the schema that its author expects.
-            refuse_waiting(&plans[0])?;
+            // The trial must find the schema that the file's author expects.
+            refuse_conflicts(&plans, false)?;
         }
         if options.as_written && give_up(&mut files, of_size(&plans[0])) {
             continue;

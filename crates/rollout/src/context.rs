@@ -124,11 +124,15 @@ impl Before {
         }
     }
 
-    fn conflict(&self, footprint: &Footprint) -> Option<Conflict> {
-        let object = self.footprint.as_ref().filter(|_| !self.is_planned_here)?.meets(footprint)?;
-        Some(Conflict {
+    /// Only a file as written depends on objects that a footprint does not name.
+    fn conflict(&self, change: &Spec) -> Option<Conflict> {
+        let object = match self.footprint.as_ref().zip(change.footprint.as_ref()) {
+            Some((own, other)) => own.meets(other)?.to_string(),
+            None => change.has_file_as_written().then(|| "the schema".to_owned())?,
+        };
+        (!self.is_planned_here).then(|| Conflict {
             change: self.name.clone(),
-            object: object.to_string(),
+            object,
             has_begun: self.has_begun,
             has_stopped: self.has_stopped,
             gives_way: self.gives_way,
@@ -361,10 +365,8 @@ impl PlanContext {
             unfinished.filter(|before| !Footprint::are_apart(before.footprint.as_ref(), footprint));
         let queued_behind = queued_behind.map(|before| before.name.clone()).collect();
         // Steps that were written by hand are not planned on anything.
-        let conflict = footprint.filter(|_| !by_hand).and_then(|footprint| {
-            let conflicts = self.before.iter().filter_map(|before| before.conflict(footprint));
-            conflicts.min_by_key(|conflict| (conflict.gives_way, !conflict.has_begun))
-        });
+        let conflicts = self.before.iter().filter(|_| !by_hand).filter_map(|before| before.conflict(change));
+        let conflict = conflicts.min_by_key(|conflict| (conflict.gives_way, !conflict.has_begun));
         let waits_for = cluster.awaited_by(change, files);
         let rails_selects_all = self.rails_selects_all.iter().filter(|table| may_alter(footprint, table));
         Some(ClusterCheck {

@@ -198,6 +198,7 @@ pub(crate) async fn a_file_as_written_that_breaks_the_old_release_needs_a_pause(
     shop.assert_untouched().await;
 
     let said = shop.run(&format!("{PREPARE} --with-pause"), BLOCKED).await;
+    let said = Vec::from_iter(said.split_whitespace()).join(" ");
     assert!(said.contains("users.mail at once") && said.contains("lockstep release retire shop"), "{said}");
     assert_eq!(on_each_node(&shop, "SELECT count(mail) FROM users").await, [3; 3]);
     shop.run("release retire shop 1 --reason stopped", 0).await;

@@ -46,6 +46,24 @@ pub(crate) async fn a_hidden_copy_stays_in_sync_and_gives_way(engine: Engine) {
     cluster.finish().await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_hidden_copy_gives_way_to_a_file_as_written() {
+    let cluster = start(Engine::Postgres).await;
+    let rename = "ALTER TABLE notes RENAME COLUMN body TO content;";
+    let copy = "-- lockstep: as-written\nCREATE TABLE archive AS SELECT * FROM notes;";
+    succeeds(apply(&cluster, "rename", rename, &["--detach"]).await);
+    let (code, said) = apply(&cluster, "copy", copy, &["--detach"]).await;
+    assert!(code == Some(4) && said.contains("change wait rename"), "{said}");
+
+    hide(&cluster, "rename", rename).await;
+    succeeds(apply(&cluster, "copy", copy, &["--detach"]).await);
+    succeeds(cluster.program(&["change", "approve", "copy"]).await);
+    cluster.wait_for("copy", Status::Settled).await;
+    let columns = "SELECT count(*) FROM pg_attribute WHERE attrelid = 'archive'::regclass AND attnum > 0";
+    assert_eq!(cluster.count(&node(1), columns).await, 4);
+    cluster.finish().await;
+}
+
 async fn start(engine: Engine) -> Cluster {
     let cluster = Cluster::start_configured(engine, 1, 1, "change.retention = '24h'".parse().expect("TOML")).await;
     succeeds(apply(&cluster, "notes", NOTES, &[]).await);
