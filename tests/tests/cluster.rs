@@ -143,6 +143,7 @@ stories! {
     a_file_as_written_waits_for_all_nodes_and_goes_on_after_a_repair in as_written,
     a_file_as_written_runs_once_although_its_agent_is_killed in as_written,
     a_file_as_written_that_breaks_the_old_release_needs_a_pause in as_written,
+    after_leaving_the_schema_is_the_twins_and_the_owner_migrates in leaving,
 }
 
 stories_of_agents! {

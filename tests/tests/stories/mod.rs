@@ -10,6 +10,7 @@ mod fleet;
 pub(crate) mod housekeeping;
 pub(crate) mod jobs;
 pub(crate) mod kill;
+pub(crate) mod leaving;
 pub(crate) mod load;
 pub(crate) mod locks;
 pub(crate) mod membership;

@@ -84,6 +84,18 @@ async fn an_upgrade_changes_shared_tables_once_and_each_tenant_also_a_new_one() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn leaving_removes_the_ledger_of_each_tenant() {
+    let mut cluster = start().await;
+    let own = "pg_class WHERE relname ~ '^lockstep'";
+    assert!(count(&cluster, own).await > 0);
+    cluster.kill(&node(1));
+    cluster.sql(&node(1), &super::leaving::removal(Engine::Postgres)).await;
+    assert_eq!(count(&cluster, own).await, 0);
+    assert_eq!(count(&cluster, "pg_proc WHERE proname ~ 'lockstep'").await, 0);
+    assert_eq!(count(&cluster, "acme.happy").await, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_file_as_written_runs_its_shared_part_once_and_the_rest_for_each_tenant() {
     let cluster = start().await;
     let folder = cluster.shards.directory().join("migrations");
