@@ -52,8 +52,6 @@ struct Source {
     table: Table,
     /// The copied columns that it still has, by their names at the copy.
     columns: BTreeSet<String>,
-    /// Those of them that the files have added.
-    added: BTreeSet<String>,
     /// Its own columns that the statement sets, in lower case.
     assigned: Vec<String>,
     update: Option<PlainUpdate>,
@@ -75,7 +73,6 @@ impl Source {
             names: [name.to_owned(), name.to_owned()],
             table: table.clone(),
             columns,
-            added: BTreeSet::new(),
             assigned: Vec::new(),
             update: None,
             renamed: BTreeMap::new(),
@@ -193,16 +190,6 @@ fn assigned(engine: Engine, statement: &Statement) -> Vec<String> {
     Vec::from_iter(words.take_until(&["from", "where"]).assigned_names().iter().map(|name| name.to_lowercase()))
 }
 
-/// True when the statement, or one in its body, may be an UPDATE that sets this column.
-fn may_set(engine: Engine, statement: &Statement, table: &str, column: &str) -> bool {
-    let (table, column) = (name::bare(table).to_lowercase(), column.to_lowercase());
-    let sets = |three: &[String]| matches!(&*three[0], "set" | ",") && three[1] == column && three[2] == "=";
-    let is_of_table =
-        |update: &[String]| update.iter().take_while(|word| *word != "set").any(|word| *word == table);
-    let words = plain_words(engine, &statement.sql);
-    words.split(|word| word == "update").skip(1).any(|update| is_of_table(update) && update.windows(3).any(sets))
-}
-
 /// True when a function gets a whole row, as in `to_jsonb(person)`: its only argument is a name, and no column.
 fn passes_row(engine: Engine, statement: &Statement, is_column: impl Fn(&str) -> bool) -> bool {
     tokens(engine, &statement.sql).windows(3).any(|call| {
@@ -286,9 +273,7 @@ impl Copies {
         let count = self.sources.len();
         for (name, table) in sources.filter_map(|name| catalog.schema.tables.get_key_value(name)) {
             let columns = of_table(names, name).filter(is_read).map(|(_, column)| column.clone()).collect();
-            let mut source = Source::new((at, &statements[0]), name, table, columns);
-            source.added = source.columns.clone();
-            source.added.retain(|column| catalog.is_column_created_here(name, column));
+            let source = Source::new((at, &statements[0]), name, table, columns);
             let is_updated = is_update && written.as_ref().is_none_or(|written| written == name);
             let assigned = if is_updated { assigned.clone() } else { Vec::new() };
             let is_alone = statements.len() == 1 && written.as_ref() == Some(name);
@@ -391,7 +376,6 @@ impl Copies {
     /// Puts the steps that note the rows before each copy, and those that compare them before its first drop.
     pub(crate) fn guard(&self, drafted: &mut Drafted<'_>, after: &Catalog) {
         self.guard_deletes(drafted);
-        let mut helpers = self.sources.len();
         for (number, source) in self.sources.iter().enumerate() {
             let Some(loss) = &source.loss else { continue };
             let mut writes = drafted[source.copy..loss.drop]
@@ -401,21 +385,6 @@ impl Copies {
                 matches!(written.write, Write::Delete | Write::Truncate)
                     && source.names.iter().any(|name| written.is_of(self.engine, name))
             });
-            let lost = source.table.columns.iter().filter(|column| loss.columns.contains(&column.name));
-            let (mut columns, mut rewritten) = (Vec::new(), BTreeMap::<usize, Vec<&Column>>::new());
-            // A digest from before the files' own write would report that write.
-            for column in lost {
-                let sets = |at: &usize| may_set(self.engine, drafted[*at].0, &source.names[0], &column.name);
-                let keeps_names = source.names[0] == loss.name && loss.renamed.is_empty();
-                match (source.copy..loss.drop).rfind(sets) {
-                    // No older release knows it.
-                    Some(_) if source.added.contains(&column.name) => {}
-                    Some(at) if keeps_names && !drafted[at].1.steps.is_empty() => {
-                        rewritten.entry(at).or_default().push(column);
-                    }
-                    _ => columns.push(column),
-                }
-            }
             let rows = CopiedRows {
                 has_own_deletes,
                 filled: source.filled(after),
@@ -425,19 +394,19 @@ impl Copies {
                 destination: source.destination.as_deref(),
                 table: &source.table,
                 renamed: &loss.renamed,
-                columns,
+                columns: source
+                    .table
+                    .columns
+                    .iter()
+                    .filter(|column| loss.columns.contains(&column.name))
+                    .collect(),
                 is_whole_table: loss.is_whole_table,
                 misses_inserts: source.misses_inserts,
                 loses_other_table: source.loses_other_table,
             };
-            let is_needless = rows.columns.is_empty() && rows.is_unfilled().is_none() && source.loses_other_table;
-            if is_needless && rewritten.is_empty() {
+            if rows.columns.is_empty() && rows.is_unfilled().is_none() && source.loses_other_table {
                 continue;
             }
-            let rewritten = Vec::from_iter(rewritten.into_iter().map(|(at, columns)| {
-                helpers += 1;
-                (at, CopiedRows { number: helpers, columns, ..rows.clone() })
-            }));
             let steps = &mut drafted[loss.drop].1.steps;
             let takes_away = |draft: &Draft| {
                 draft.role == Some(Role::Hiding)
@@ -449,8 +418,7 @@ impl Copies {
             let Some(first) = (waiting.unwrap_or_default()..steps.len()).find(|at| takes_away(&steps[*at])) else {
                 continue;
             };
-            let all = std::iter::once(&rows).chain(rewritten.iter().map(|(_, rows)| rows));
-            let (mut check, removal) = (Vec::from_iter(all.flat_map(CopiedRows::check)), &mut steps[first].step);
+            let (mut check, removal) = (rows.check(), &mut steps[first].step);
             for Draft { step, .. } in &mut check {
                 step.restores_at_once = removal.restores_at_once;
                 step.can_follow_release |= removal.can_follow_release;
@@ -460,12 +428,6 @@ impl Copies {
             check[0].step.approval_reason = std::mem::take(&mut removal.approval_reason);
             steps.splice(first..first, check);
 
-            for (at, rows) in &rewritten {
-                let steps = &mut drafted[*at].1.steps;
-                let is_later = |draft: &Draft| draft.step.requires != steps[0].step.requires;
-                let end = steps.iter().position(is_later).unwrap_or(steps.len());
-                steps.splice(end..end, rows.note(steps[end - 1].step.phase));
-            }
             let steps = &mut drafted[source.copy].1.steps;
             steps.splice(0..0, rows.note(steps[0].step.phase));
         }
