@@ -2,6 +2,7 @@
 //! [waits](CopiedRows) while there are such rows. So does [a DELETE](deletes).
 
 mod deletes;
+mod own_writes;
 mod postponed;
 mod updated_rows;
 
@@ -376,8 +377,9 @@ impl Copies {
     /// Puts the steps that note the rows before each copy, and those that compare them before its first drop.
     pub(crate) fn guard(&self, drafted: &mut Drafted<'_>, after: &Catalog) {
         self.guard_deletes(drafted);
+        let waiting = self.await_old_release(drafted);
         for (number, source) in self.sources.iter().enumerate() {
-            let Some(loss) = &source.loss else { continue };
+            let Some(loss) = source.loss.as_ref().filter(|_| !waiting.contains(&source.copy)) else { continue };
             let mut writes = drafted[source.copy..loss.drop]
                 .iter()
                 .flat_map(|(statement, _)| Outline::of(self.engine, statement).writes);
