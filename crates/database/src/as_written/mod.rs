@@ -9,6 +9,7 @@ mod cursor;
 mod session_state;
 
 pub(crate) use cursor::Cursor;
+pub(crate) use session_state::Code;
 
 use crate::decision::Begin;
 use crate::error::{Error, beginning};
@@ -67,6 +68,9 @@ pub(crate) trait FileSession: Send {
 
     async fn record(&mut self, cursor: Cursor) -> Result<(), Error>;
 
+    /// The application's routines and triggers.
+    async fn code(&mut self) -> Result<Vec<Code>, Error>;
+
     /// False for a statement that commits by itself.
     fn can_join(&self, sql: &str) -> bool;
 
@@ -90,6 +94,7 @@ pub(crate) struct File<'a> {
     /// True: a transaction lasts until the file commits. False: only from the file's own BEGIN on.
     is_joined: bool,
     cursor: Cursor,
+    code: Vec<Code>,
     /// True when the session has all that the finished statements have left in it.
     has_state: bool,
 }
@@ -101,7 +106,16 @@ impl<'a> File<'a> {
         let wants_autocommit =
             engine == Engine::Postgres && statements.iter().any(|sql| needs_autocommit(engine, sql));
         let is_joined = matches!(job.action, Action::Statements { transactional: true, .. }) && !wants_autocommit;
-        Self { engine, place, job, statements, is_joined, cursor: Cursor::new(statements.len()), has_state }
+        Self {
+            engine,
+            place,
+            job,
+            statements,
+            is_joined,
+            cursor: Cursor::new(statements.len()),
+            code: Vec::new(),
+            has_state,
+        }
     }
 
     /// True when the session should be [kept](KeptSession) after a failure.
@@ -116,6 +130,10 @@ impl<'a> File<'a> {
             database: self.place.to_owned(),
             reason: format!("the cursor of version {} is not readable", self.job.version),
         })?;
+        // One transaction leaves nothing behind when it fails.
+        if self.cursor.done > 0 || self.next_transaction(session).end < self.statements.len() {
+            self.code = session.code().await?;
+        }
         self.resume(session).await?;
         while !self.cursor.is_at_end() {
             session.go_on().await?;
@@ -159,7 +177,7 @@ impl<'a> File<'a> {
     }
 
     fn missing_in_new_session(&self) -> Option<(usize, String)> {
-        session_state::first_missing(self.engine, self.statements, self.cursor.done)
+        session_state::first_missing(self.engine, self.statements, self.cursor.done, &self.code)
     }
 
     /// Runs the next transaction, or the next statement that needs none.

@@ -1,6 +1,6 @@
 //! What the finished statements of a file have left in their session, and whether the rest needs it.
 //!
-//! It goes by words, also within strings and bodies: a needless question is better than a variable that silently reads as NULL.
+//! It goes by words, also within strings, bodies and the database's own code: a needless question is better than a variable that silently reads as NULL.
 
 use lockstep_core::Engine;
 use lockstep_sql::Kind;
@@ -19,20 +19,36 @@ const MYSQL_SETTINGS: [&str; 6] =
 /// Stands for the settings that cannot be repeated. Any statement may depend on them.
 const SETTINGS: &str = "the settings that code has made";
 
+/// A routine or trigger of the database.
+pub(crate) struct Code {
+    /// By which a statement reaches it: that of the routine, or of the trigger's table.
+    pub(crate) name: String,
+    /// `None`: the agent may not read it.
+    pub(crate) text: Option<String>,
+}
+
 /// The statements that give a new session the same settings.
 pub(super) fn settings(engine: Engine, done: &[String]) -> Vec<&String> {
-    follow(engine, done).0
+    follow(engine, done, &[]).0
 }
 
 /// The position of the first statement after `done` that needs something which a new session lacks, and its name.
-pub(super) fn first_missing(engine: Engine, statements: &[String], done: usize) -> Option<(usize, String)> {
-    let mut lost = follow(engine, &statements[..done]).1;
+pub(super) fn first_missing(
+    engine: Engine,
+    statements: &[String],
+    done: usize,
+    code: &[Code],
+) -> Option<(usize, String)> {
+    let mut lost = follow(engine, &statements[..done], code).1;
     if lost.contains(SETTINGS) && done < statements.len() {
         return Some((done, SETTINGS.to_owned()));
     }
     for (position, sql) in statements.iter().enumerate().skip(done) {
         let mut words = words(sql);
         let created = created(&words).map(|at| words.remove(at));
+        words.extend(
+            reached(&words, code).into_iter().flatten().flat_map(self::words).filter(|word| is_variable(word)),
+        );
         if let Some(name) = words.iter().find(|word| lost.contains(*word)) {
             return Some((position, name.clone()));
         }
@@ -44,7 +60,7 @@ pub(super) fn first_missing(engine: Engine, statements: &[String], done: usize) 
 }
 
 /// Returns the settings that can be repeated, and the names of all else that the statements leave in the session.
-fn follow(engine: Engine, done: &[String]) -> (Vec<&String>, BTreeSet<String>) {
+fn follow<'a>(engine: Engine, done: &'a [String], code: &[Code]) -> (Vec<&'a String>, BTreeSet<String>) {
     let (mut settings, mut lost) = (Vec::new(), BTreeSet::new());
     for sql in done {
         let words = words(sql);
@@ -53,13 +69,53 @@ fn follow(engine: Engine, done: &[String]) -> (Vec<&String>, BTreeSet<String>) {
         if is_setting(engine, sql) && is_constant && !words.iter().any(|word| lost.contains(word)) {
             settings.push(sql);
         } else {
-            // Any other statement may assign a variable that it names.
-            lost.extend(variables.into_iter().chain(created(&words).map(|at| words[at].clone())));
             lost.extend(OF_EARLIER_STATEMENTS.map(str::to_owned));
-            lost.extend(may_change_settings(engine, sql).then(|| SETTINGS.to_owned()));
+            lost.extend(left_by(engine, sql));
+        }
+        for text in reached(&words, code) {
+            lost.extend(
+                text.map_or_else(|| vec![SETTINGS.to_owned()], |text| left_by(engine, &format!("; {text}"))),
+            );
         }
     }
+    lost.extend(has_replaced_called_routine(done).then(|| SETTINGS.to_owned()));
     (settings, lost)
+}
+
+/// What a text may leave in the session. It may assign any variable that it names.
+fn left_by(engine: Engine, text: &str) -> Vec<String> {
+    let words = words(text);
+    let names = words.iter().filter(|word| is_variable(word)).chain(created(&words).map(|at| &words[at]));
+    names.cloned().chain(may_change_settings(engine, text).then(|| SETTINGS.to_owned())).collect()
+}
+
+/// The texts of the code that a statement with these words may run, also through other code.
+fn reached<'a>(words: &[String], code: &'a [Code]) -> Vec<Option<&'a str>> {
+    let (mut names, mut rest, mut texts) = (BTreeSet::from_iter(words.to_vec()), Vec::from_iter(code), Vec::new());
+    while let Some(at) = rest.iter().position(|one| self::words(&one.name).iter().all(|word| names.contains(word)))
+    {
+        let text = rest.swap_remove(at).text.as_deref();
+        names.extend(self::words(text.unwrap_or_default()));
+        texts.push(text);
+    }
+    texts
+}
+
+/// True when the statements call a routine that they have not created, and then drop or replace it. Its text is gone.
+fn has_replaced_called_routine(done: &[String]) -> bool {
+    let (mut called, mut defined) = (BTreeSet::new(), BTreeSet::new());
+    done.iter().any(|sql| {
+        let head = words(sql.split('(').next().unwrap_or_default());
+        let is_definition = head.first().is_some_and(|verb| verb == "create" || verb == "drop")
+            && head.iter().any(|word| word == "function" || word == "procedure");
+        match head.iter().rfind(|word| *word != "cascade").filter(|_| is_definition) {
+            Some(name) => defined.insert(name.clone()) && called.contains(name),
+            None => {
+                called.extend(words(sql));
+                false
+            }
+        }
+    })
 }
 
 /// True when a call, a body or a string of the statement may set something for the session.
@@ -105,7 +161,7 @@ fn created(words: &[String]) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
-    use super::{first_missing, settings};
+    use super::{Code, first_missing, settings};
     use lockstep_core::Engine::{Mysql, Postgres};
 
     fn statements(text: &str) -> Vec<String> {
@@ -125,7 +181,7 @@ mod tests {
             ("SET @s = if(1, 'a', 'b'); PREPARE p FROM @s", "SET @s = 'c'; PREPARE p FROM @s; EXECUTE p", None),
             ("SET @old = @@foreign_key_checks; DROP TABLE a", "SET foreign_key_checks = @old", None),
         ] {
-            let found = first_missing(Mysql, &statements(&format!("{done}; {rest}")), statements(done).len());
+            let found = first_missing(Mysql, &statements(&format!("{done}; {rest}")), statements(done).len(), &[]);
             assert_eq!(found.map(|(_, name)| name).as_deref(), expected, "{done} | {rest}");
         }
     }
@@ -142,8 +198,34 @@ mod tests {
             (Mysql, "CREATE PROCEDURE p() BEGIN SET @@sql_mode = ''; END", true),
             (Mysql, "CREATE PROCEDURE p() BEGIN DECLARE a int; SET a = 1; END", false),
         ] {
-            let found = first_missing(engine, &[done.to_owned(), "DELETE FROM t".to_owned()], 1);
+            let found = first_missing(engine, &[done.to_owned(), "DELETE FROM t".to_owned()], 1, &[]);
             assert_eq!(found.is_some(), is_lost, "{done}");
+        }
+    }
+
+    #[test]
+    fn the_rest_needs_what_the_code_of_the_database_has_left() {
+        let code = [
+            ("Inner", Some("SET time_zone = '+01:00'")),
+            ("outer", Some("BEGIN CALL inner(); END")),
+            ("logged", Some("SET @last = NEW.id")),
+            ("reads", Some("UPDATE t SET a = @last")),
+            ("harmless", Some("UPDATE t SET a = 1")),
+            ("hidden", None),
+        ];
+        let code = code.map(|(name, text)| Code { name: name.to_owned(), text: text.map(str::to_owned) });
+        for (done, rest, is_lost) in [
+            ("CALL outer()", "DELETE FROM t", true),
+            ("CALL hidden()", "DELETE FROM t", true),
+            ("CALL harmless()", "DELETE FROM t", false),
+            ("INSERT INTO logged VALUES ()", "CALL reads()", true),
+            ("INSERT INTO logged VALUES ()", "DELETE FROM t", false),
+            ("CALL gone(); DROP PROCEDURE IF EXISTS app.gone", "DELETE FROM t", true),
+            ("CREATE PROCEDURE own() DELETE FROM t; CALL own(); DROP PROCEDURE own", "DELETE FROM t", false),
+        ] {
+            let found =
+                first_missing(Mysql, &statements(&format!("{done}; {rest}")), statements(done).len(), &code);
+            assert_eq!(found.is_some(), is_lost, "{done} | {rest}");
         }
     }
 

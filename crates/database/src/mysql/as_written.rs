@@ -7,7 +7,7 @@ use super::connect::{Server, meaning};
 use super::sql::tokens;
 use super::transaction::{self, Here, Run, Work};
 use super::{engines, statement};
-use crate::as_written::{Cursor, File, FileSession, Repeat, Uncommitted};
+use crate::as_written::{Code, Cursor, File, FileSession, Repeat, Uncommitted};
 use crate::control::Control;
 use crate::decision::Begin;
 use crate::error::Error;
@@ -28,6 +28,12 @@ const NOT_IN_TRANSACTION: [&str; 4] = ["autocommit", "sql_log_bin", "binlog_form
 
 /// First words of the statements that run others.
 const CODE: [&str; 8] = ["call", "begin", "if", "case", "loop", "while", "repeat", "for"];
+
+/// The name and text of each [`Code`].
+const STORED_CODE: &str = "
+    SELECT routine_name, routine_definition FROM information_schema.routines WHERE routine_schema = database()
+    UNION ALL SELECT event_object_table, action_statement FROM information_schema.triggers
+    WHERE trigger_schema = database() AND left(trigger_name, 9) <> 'lockstep_'";
 
 pub(super) async fn execute(
     server: &Server,
@@ -119,6 +125,12 @@ impl FileSession for Session<'_> {
 
     async fn record(&mut self, cursor: Cursor) -> Result<(), Error> {
         self.ledger.write(cursor.row()).await
+    }
+
+    async fn code(&mut self) -> Result<Vec<Code>, Error> {
+        let mut connection = self.ledger.connection.lock().await;
+        let code = connection.query_map(STORED_CODE, |(name, text)| Code { name, text }).await;
+        code.map_err(|error| meaning(&self.ledger.server.place, "reading the routines", &error))
     }
 
     fn can_join(&self, sql: &str) -> bool {

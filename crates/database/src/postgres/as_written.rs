@@ -7,7 +7,7 @@ use super::lock_mode::LockMode;
 use super::logical::publisher::Publisher;
 use super::transaction::{Run, Work};
 use super::{doubt, one_by_one, pipeline};
-use crate::as_written::{Cursor, File, FileSession, Repeat, Uncommitted};
+use crate::as_written::{Code, Cursor, File, FileSession, Repeat, Uncommitted};
 use crate::control::Control;
 use crate::decision::Begin;
 use crate::error::{Error, beginning};
@@ -29,6 +29,13 @@ const AGENT_ROLE: &str = "SET LOCAL role TO DEFAULT";
 
 /// The file's deferred triggers fire under its own role. That role returns when the transaction ends.
 const AS_AGENT: &str = "SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL role TO DEFAULT";
+
+/// The name and text of each [`Code`].
+const CODE: &str = r"
+    SELECT DISTINCT proname::text, coalesce(nullif(prosrc, ''), pg_catalog.pg_get_functiondef(oid)) FROM pg_catalog.pg_proc
+    WHERE oid >= 16384 AND prokind IN ('f', 'p') AND proname NOT LIKE 'lockstep\_%' AND pronamespace::regnamespace::text <> 'lockstep'
+    UNION SELECT relname::text, proname::text FROM pg_catalog.pg_trigger
+    JOIN pg_catalog.pg_class ON pg_class.oid = tgrelid JOIN pg_catalog.pg_proc ON pg_proc.oid = tgfoid WHERE NOT tgisinternal";
 
 /// Errors of a statement that needs an earlier one committed, or no transaction around it.
 const NEEDS_AUTOCOMMIT: [SqlState; 4] = [
@@ -114,6 +121,12 @@ impl FileSession for Session<'_> {
     async fn record(&mut self, cursor: Cursor) -> Result<(), Error> {
         self.run.attempts.next_transaction();
         self.run.write(&AsAgent(cursor.row())).await
+    }
+
+    async fn code(&mut self) -> Result<Vec<Code>, Error> {
+        let rows = self.run.client.query_typed(CODE, &[]).await;
+        let rows = rows.map_err(|error| meaning(&self.run.server.place, "reading the routines", &error))?;
+        Ok(rows.iter().map(|row| Code { name: row.get(0), text: row.get(1) }).collect())
     }
 
     fn can_join(&self, sql: &str) -> bool {

@@ -2,7 +2,7 @@
 
 use super::execute::{self, Run};
 use super::ledger;
-use crate::as_written::{Cursor, FileSession, Repeat, Uncommitted};
+use crate::as_written::{Code, Cursor, FileSession, Repeat, Uncommitted};
 use crate::decision::{Begin, decide};
 use crate::error::Error;
 use crate::ledger_update::Confirm;
@@ -26,6 +26,11 @@ impl FileSession for Run<'_> {
             ledger::write(here, job, state, &reached)
         })
         .await
+    }
+
+    /// A trigger of SQLite can leave nothing in a session.
+    async fn code(&mut self) -> Result<Vec<Code>, Error> {
+        Ok(Vec::new())
     }
 
     fn can_join(&self, sql: &str) -> bool {

@@ -92,6 +92,27 @@ pub(crate) async fn settings_reach_the_rest_of_the_file_and_nothing_else(stand: 
     assert_eq!(one_integer(&plain, COUNTED).await, 2, "a later step has none of them");
 }
 
+pub(crate) async fn a_setting_of_an_older_routine_is_missed_in_a_new_session(stand: Stand) {
+    let (plain, database) = (stand.users(1).await, stand.claimed().await);
+    let (create, call) = match stand.engine {
+        Engine::Postgres => (
+            "CREATE FUNCTION tokyo() RETURNS text LANGUAGE sql AS $$ SELECT set_config('timezone', 'Asia/Tokyo', false) $$",
+            "SELECT tokyo()",
+        ),
+        _ => ("CREATE PROCEDURE tokyo() SET time_zone = '+09:00'", "CALL tokyo()"),
+    };
+    execute(&database, &file(&[create])).await.unwrap();
+    let job = Job {
+        as_written: Some(AsWritten::default()),
+        ..forward(2, statements(&[call, "COMMIT", "DELETE FROM repaired", COUNT]))
+    };
+    execute(&database, &job).await.unwrap_err();
+    plain.batch("CREATE TABLE repaired (id integer)").await.unwrap();
+    let error = execute(&database, &job).await.unwrap_err().to_string();
+    assert!(error.contains("statement 3 needs the settings that code has made"), "{error}");
+    assert_eq!(one_integer(&plain, COUNTED).await, 0);
+}
+
 pub(crate) async fn code_that_may_have_committed_is_never_repeated(stand: Stand) {
     let (plain, database) = (stand.users(1).await, stand.claimed().await);
     let body = format!("BEGIN {COUNT}; COMMIT; DELETE FROM repaired; END");

@@ -229,6 +229,7 @@ macro_rules! conformance {
             locks::what_did_not_begin_is_reverted_without_a_lock
             liveness::a_running_job_is_told_from_one_that_the_server_does_not_know
             liveness::a_long_preflight_counts_as_work
+            as_written::a_setting_of_an_older_routine_is_missed_in_a_new_session
             as_written::code_that_may_have_committed_is_never_repeated
             as_written::a_file_cannot_lift_the_limits_on_locks
             liveness::a_connection_that_has_gone_silent_is_replaced_and_counted
