@@ -390,6 +390,31 @@ async fn a_release_with_two_conflicting_changes_is_refused_with_the_conflict() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_idle_connection_of_pgbouncer_is_no_client() {
+    let mut story = Story::start(Engine::Postgres, false, "500ms").await;
+    let pooler =
+        crate::pgbouncer::Pooler::start(&story.cluster.shards.application_dsn(NODE), "pool_mode = transaction")
+            .await;
+    story.cluster.kill(NODE);
+    story
+        .cluster
+        .start_agent(NODE, &[("LOCKSTEP_DATABASE_POOLER_DSN", &pooler.dsn.replace("=shop", "=pgbouncer"))]);
+    let client = story.connect(&pooler.dsn).await;
+    client.batch("SELECT mail FROM users").await.unwrap();
+    story.shows("connection list", &["shop_app", NODE]).await;
+    story.rename().await;
+    story.approve().await;
+    story.shows("cluster why", &["connection of user shop_app"]).await;
+    drop(client);
+    story.cluster.wait_for(CHANGE, Status::Settled).await;
+    assert_eq!(
+        story.cluster.count(NODE, "SELECT count(*) FROM pg_stat_activity WHERE usename = 'shop_app'").await,
+        1
+    );
+    story.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn idle_clients_of_pgbouncer_are_seen_and_a_console_that_is_down_blocks() {
     let mut story = Story::start(Engine::Postgres, false, "500ms").await;
     story.run("release add shop 1").await;

@@ -27,6 +27,7 @@ use lockstep_database::{Error, plain};
 use lockstep_rehearsal::local_mysql::{LocalMysql, Settings, chosen};
 use lockstep_rehearsal::local_server;
 use std::sync::Arc;
+use std::time::Duration;
 
 fn start_server(engine: Engine) -> LocalMysql {
     let directory = tempfile::Builder::new().prefix("lockstep-mysql-").tempdir().unwrap().keep();
@@ -147,6 +148,24 @@ async fn a_step_has_time_zone_and_mode_of_the_server() {
     Running::start(&database, &job).result.await.unwrap().unwrap();
     let others = "SELECT count(*) FROM zones WHERE zone <> @@global.time_zone OR mode <> @@global.sql_mode";
     assert_eq!(one_integer(&plain, others).await, 0);
+}
+
+#[tokio::test]
+#[ignore = "needs MySQL: `cargo xtask test --all` runs it"]
+async fn mysql_gives_an_older_snapshot_a_moment_to_end() {
+    let server = tokio::task::spawn_blocking(|| start_server(Engine::Mysql)).await.unwrap();
+    let stand = stand_on(&server, "snapshot").await;
+    let (reader, database) = (stand.users(1).await, stand.claimed().await);
+    reader.batch("START TRANSACTION WITH CONSISTENT SNAPSHOT").await.unwrap();
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    let job = forward(1, statements(&["ALTER TABLE users ADD phone text"]));
+    let read = async {
+        tokio::time::sleep(Duration::from_secs(2)).await;
+        reader.batch("SELECT * FROM users; COMMIT").await
+    };
+    let (altered, read) = tokio::join!(execute(&database, &job), read);
+    altered.unwrap();
+    read.unwrap();
 }
 
 /// Such settings belong to the whole server, so this test has its own.

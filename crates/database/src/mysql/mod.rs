@@ -35,6 +35,7 @@ mod ledger;
 mod liveness;
 mod log_copy;
 mod lookout;
+mod older_snapshots;
 mod one_by_one;
 mod open_transactions;
 mod portable;

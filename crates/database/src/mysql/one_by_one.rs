@@ -28,6 +28,7 @@ use guarded::Snapshot;
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
 use lockstep_sql::log_copy::Call;
+use lockstep_sql::session::begins_with_any;
 use mysql_async::prelude::Queryable as _;
 
 /// In the place of a fingerprint, and equal to none.
@@ -68,6 +69,10 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
         database: run.server.place.clone(),
         reason: format!("the cursor of version {} is not readable", run.job.version),
     })?;
+    let alters_table = |sql: &String| begins_with_any(Engine::Mysql, sql, &["alter table"]);
+    if run.server.engine == Engine::Mysql && statements.iter().skip(cursor.done).any(alters_table) {
+        run.await_older_snapshots().await?;
+    }
     let section_at = |position: usize| Section::at(statements.get(position..)?);
     let interrupted_at = cursor.before.is_some().then_some(cursor.done);
     let guards_at = |position: usize| statement::leading_guards(statements.get(position..).unwrap_or_default());

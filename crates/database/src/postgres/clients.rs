@@ -1,20 +1,18 @@
-//! Who is connected, and what they run: `pg_stat_activity`, `pg_stat_statements`, and PgBouncer's console.
+//! Who is connected, and what they run: `pg_stat_activity` and `pg_stat_statements`.
 
 mod counters;
+mod pgbouncer;
 
 pub(super) use self::counters::KnownEntries;
+pub use self::pgbouncer::Pooler;
 use super::Postgres;
-use super::connect::{APPLICATION_NAME, Server, meaning};
+use super::connect::{Server, meaning};
 use crate::census::Census;
-use crate::dsn::DataSource;
 use crate::error::Error;
-use crate::options::Options;
 use crate::statistics::Statement;
 use crate::tenants::{ByDatabase, Reach, ServerCensus};
 use lockstep_core::Engine;
 use lockstep_core::connection::Login;
-use std::collections::BTreeSet;
-use tokio::sync::Mutex;
 use tokio_postgres::{Client, Row, SimpleQueryMessage, SimpleQueryRow};
 
 const LOGINS: &str = "
@@ -143,45 +141,4 @@ pub(super) async fn statements(
         statements.entry(text(&row, "datname")).or_default().extend(sent);
     }
     Ok(statements)
-}
-
-/// The console of a PgBouncer in front of a database. The server cannot see the pooler's idle clients.
-pub struct Pooler {
-    console: Server,
-    /// What the server calls the database.
-    database: String,
-    client: Mutex<Option<Client>>,
-}
-
-impl Pooler {
-    /// Opens nothing yet. `console` is the data source name of the database `pgbouncer`, `database` that of the node.
-    ///
-    /// # Errors
-    ///
-    /// [`Error::InvalidDsn`].
-    pub fn new(console: &DataSource, database: &str) -> Result<Self, Error> {
-        let database = Server::new(database, APPLICATION_NAME)?.database().to_owned();
-        let console = Server::of(console, APPLICATION_NAME, &Options::default())?;
-        Ok(Self { console, database, client: Mutex::default() })
-    }
-
-    /// The clients of all pools that lead to a database of that name.
-    ///
-    /// # Errors
-    ///
-    /// [`Error::Unreachable`] (retryable); [`Error::Refused`] unless the user is one of PgBouncer's `stats_users`.
-    pub async fn logins(&self) -> Result<BTreeSet<Login>, Error> {
-        let mut kept = self.client.lock().await;
-        let client = match kept.take().filter(|client| !client.is_closed()) {
-            Some(client) => client,
-            None => self.console.connect_plain().await?,
-        };
-        let pools = text_rows(&self.console, &client, "SHOW DATABASES").await?;
-        let pools = pools.iter().filter(|pool| text(pool, "database") == self.database);
-        let pools: BTreeSet<String> = pools.map(|pool| text(pool, "name")).collect();
-        let clients = text_rows(&self.console, &client, "SHOW CLIENTS").await?;
-        *kept = Some(client);
-        let own = clients.iter().filter(|row| pools.contains(&text(row, "database")));
-        Ok(own.map(|row| Login { user: text(row, "user"), application: text(row, "application_name") }).collect())
-    }
 }

@@ -16,7 +16,8 @@ use tokio_postgres::types::Type;
 const TABLES: &str = "
 SELECT c.oid::regclass::text, quote_ident(pg_get_userbyid(c.relowner)), pg_has_role(c.relowner, 'USAGE'),
     quote_ident(n.nspname), has_schema_privilege(n.oid, 'CREATE'),
-    (SELECT rolsuper FROM pg_roles WHERE oid = c.relowner)
+    (SELECT rolsuper FROM pg_roles WHERE oid = c.relowner),
+    has_schema_privilege(c.relowner, n.oid, 'CREATE')
 FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
 WHERE c.relkind IN ('r', 'p') AND n.nspname NOT IN ('pg_catalog', 'information_schema', 'lockstep')
     AND c.relpersistence <> 't' AND ($1::text[] IS NULL OR c.oid = ANY (ARRAY(SELECT to_regclass(target)::oid FROM unnest($1) target)))
@@ -128,6 +129,8 @@ pub(super) async fn grants(
     {
         let (table, owner, owns): (&str, &str, bool) = (row.get(0), row.get(1), row.get(2));
         let (schema, may_create, is_superuser): (&str, bool, bool) = (row.get(3), row.get(4), row.get(5));
+        // Membership in the owner brings the owner's rights.
+        let may_create = may_create || (!owns && row.get::<_, bool>(6));
         let owner_lacks = || Grant {
             reason: format!("table {table} belongs to {owner}, and role {role} is no member of it"),
             statement: format!("GRANT {owner} TO {role}"),

@@ -98,7 +98,7 @@ impl Watcher {
     async fn census(&self) -> Result<lockstep_database::census::Census, lockstep_database::Error> {
         let mut census = self.database.census().await?;
         if let Some(pooler) = &self.pooler {
-            census.logins.extend(pooler.logins().await?);
+            pooler.correct(&mut census.logins, &*self.database).await?;
         }
         Ok(census)
     }
