@@ -123,11 +123,23 @@ async fn django_tenants() {
     .unwrap();
     let migrate = format!("sh {}", script.path().display());
     shop.capture(&migrate, 0).await;
+    shop.run("release add shop 1", 0).await;
+    shop.run("release deployed shop 1", 0).await;
     shop.prepare(2).await;
     shop.run("node create newcomer", 0).await;
+    // Each release signs a customer up, whose first row follows as soon as the schema is built.
+    for (schema, migrations) in [("built_by_new", 3), ("built_by_old", 1)] {
+        shop.cluster.create_schema(schema, "").await;
+        shop.on_node(&manage(migrations, &format!("migrate_schemas --schema {schema}"))).await;
+        shop.execute(&format!("INSERT INTO {schema}.shop_customer (mail) VALUES ('a')")).await;
+    }
+    shop.cluster.wait_active(5).await;
+    let notes = |schema: &str| format!("SELECT coalesce(note, 'none') FROM {schema}.shop_customer");
+    assert_eq!(shop.texts(&notes("built_by_new")).await, ["none"], "the UPDATE has not run again");
+    assert_eq!(shop.texts(&notes("built_by_old")).await, ["it's $1 \\ 🛒"]);
 
     assert_eq!(shop.capture(&migrate, 0).await, "the command ran no migration\n");
-    for schema in ["acme", "newcomer"] {
+    for schema in ["acme", "newcomer", "built_by_new", "built_by_old"] {
         shop.on_node(&manage(3, &format!("migrate_schemas --schema {schema} --check"))).await;
         assert_eq!(
             shop.texts(&format!("SELECT name FROM {schema}.auth_permission WHERE codename = 'add_order'")).await,
@@ -139,7 +151,10 @@ async fn django_tenants() {
             "SELECT table_schema::text FROM information_schema.columns WHERE column_name = '{column}' ORDER BY 1"
         )
     };
-    assert_eq!(shop.texts(&schemas_with("note")).await, ["acme", "newcomer", "tenant_template"]);
+    assert_eq!(
+        shop.texts(&schemas_with("note")).await,
+        ["acme", "built_by_new", "built_by_old", "newcomer", "tenant_template"]
+    );
     assert_eq!(shop.texts(&schemas_with("paid_until")).await, ["public"]);
     shop.cluster.finish().await;
 }
@@ -230,13 +245,25 @@ fn a_capture_that_fails_names_the_cause_and_writes_nothing() {
 
 const UNDECIDED: &str = "-- lockstep: undecided";
 
-fn project(path: &str) -> String {
+pub(crate) fn project(path: &str) -> String {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("capture").join(path).display().to_string()
 }
 
 /// `cargo xtask test` installs them.
-fn tool(path: &str) -> String {
+pub(crate) fn tool(path: &str) -> String {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/tools").join(path).display().to_string()
+}
+
+/// A framework's URL for the database of an agent, as a role that may create tables.
+pub(crate) fn url(engine: Engine, dsn: &str) -> String {
+    match engine {
+        Engine::Sqlite => format!("sqlite:///{dsn}"),
+        Engine::Postgres => {
+            let pairs = BTreeMap::from_iter(dsn.split(' ').filter_map(|pair| pair.split_once('=')));
+            format!("postgresql://shop_owner@{}:{}/{}", pairs["host"], pairs["port"], pairs["dbname"])
+        }
+        Engine::Mariadb | Engine::Mysql => dsn.to_owned(),
+    }
 }
 
 /// A cluster of one node, and a folder for its SQL files.
@@ -274,15 +301,7 @@ impl Shop {
 
     /// Runs a command on the node's own database, as a role that may create tables.
     async fn on_node(&self, line: &str) {
-        let dsn = self.cluster.shards.agent_dsn(&node(1));
-        let url = match self.engine {
-            Engine::Sqlite => format!("sqlite:///{dsn}"),
-            Engine::Postgres => {
-                let pairs = BTreeMap::from_iter(dsn.split(' ').filter_map(|pair| pair.split_once('=')));
-                format!("postgresql://shop_owner@{}:{}/{}", pairs["host"], pairs["port"], pairs["dbname"])
-            }
-            Engine::Mariadb | Engine::Mysql => dsn,
-        };
+        let url = url(self.engine, &self.cluster.shards.agent_dsn(&node(1)));
         let words = Vec::from_iter(line.split(' '));
         let ended = tokio::process::Command::new(words[0])
             .args(&words[1..])

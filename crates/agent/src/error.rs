@@ -54,6 +54,12 @@ pub enum Error {
         /// Statements that add what it lacks, as far as there are any.
         repair: Vec<String>,
     },
+    /// A tenant has the schema of a release, but its build may go on.
+    #[error("its migrations may still be running; it joins once its schema and history stop changing")]
+    StillBeingBuilt,
+    /// A tenant has the schema of a release, and cannot get that of the other nodes.
+    #[error(transparent)]
+    NoWayIn(#[from] lockstep_core::plain_schema::NoWayIn),
     /// The data directory may not be used by this user.
     #[error(
         "no permission for data directory {}: {reason}; give the user that runs the agent the right to read and write it, or set \
@@ -310,6 +316,8 @@ impl Error {
                 Class::Usage
             }
             Self::SchemaDiffers { .. }
+            | Self::StillBeingBuilt
+            | Self::NoWayIn(_)
             | Self::NoPermission { .. }
             | Self::Database(lockstep_database::Error::NoPermission { .. }) => Class::Denied,
             Self::AddressInUse { .. }

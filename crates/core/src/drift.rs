@@ -2,7 +2,7 @@
 //!
 //! Deliberately absent: how to fix it. What an object is worth, only a person knows.
 
-use crate::footprint::Scope;
+use crate::footprint::{Object, Scope};
 use crate::ids::Timestamp;
 use crate::objects::{Delta, listed};
 use crate::schema::Schema;
@@ -29,6 +29,14 @@ pub struct Difference {
     pub expected: Option<String>,
 }
 
+impl Difference {
+    /// True for a whole table that the expected schema lacks.
+    #[must_use]
+    pub fn is_new_table(&self) -> bool {
+        self.expected.is_none() && self.object == Object::whole("table", &self.owner).to_string()
+    }
+}
+
 impl fmt::Display for Difference {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let object = &self.object;
@@ -36,6 +44,7 @@ impl fmt::Display for Difference {
         match (self.found.as_deref(), self.expected.as_deref()) {
             (None, None | Some("")) => write!(formatter, "{object} is missing"),
             (None, Some(expected)) => write!(formatter, "{object} is missing (expected {expected})"),
+            (Some(_), None) if self.is_new_table() => write!(formatter, "{} is a new table", self.owner),
             (Some(""), None) => write!(formatter, "{object} is not expected"),
             (Some(found), None) => write!(formatter, "{object} is not expected (it is {found})"),
             (Some(""), Some(expected)) => write!(formatter, "{object} is not {expected}"),
@@ -65,9 +74,12 @@ pub struct Drift {
 }
 
 impl Drift {
-    /// With as many of the differences as go into the log.
+    /// With as many of the differences as go into the log. A new table is one difference.
     #[must_use]
     pub fn new(objects: Delta, mut differences: Vec<Difference>) -> Self {
+        let new_tables: BTreeSet<String> =
+            differences.iter().filter(|one| one.is_new_table()).map(|table| table.owner.clone()).collect();
+        differences.retain(|one| one.is_new_table() || !new_tables.contains(&one.owner));
         let left_out = differences.len().saturating_sub(DIFFERENCES_MAX);
         differences.truncate(DIFFERENCES_MAX);
         for difference in &mut differences {
@@ -198,6 +210,12 @@ mod tests {
             ]
         );
         assert_eq!((listed(drift.objects.keys()).as_str(), drift.left_out), ("users", 0));
+    }
+
+    #[test]
+    fn a_new_table_is_one_difference() {
+        let found = schema((0..30).map(|number| column(&format!("c{number}"), "int")).collect(), Some("(c1)"));
+        assert_eq!(Drift::of(&found, &Schema::default()).to_string(), "drift in users: users is a new table");
     }
 
     #[test]

@@ -36,6 +36,7 @@ pub mod notice;
 pub mod objects;
 pub mod own_indexes;
 pub mod parking;
+pub mod plain_schema;
 mod position;
 pub mod progress;
 pub mod rehearsal;

@@ -1,8 +1,10 @@
 //! What running changes on an empty copy of the schema shows, before anybody submits them.
 
 use crate::comparison::Comparison;
+use crate::schema::Schema;
 use crate::step::{Prediction, Step};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::fmt;
 
 /// A change to rehearse.
@@ -54,6 +56,18 @@ pub struct Outcome {
     pub predictions: Vec<Predicted>,
     /// How both releases fare at the meeting point of the first change. `None`: it has none, or fails, or its statements do.
     pub comparison: Option<Comparison>,
+    /// Of the first change, if it has a meeting point. They stay with the agent that has rehearsed.
+    #[serde(skip)]
+    pub schemas: Option<Schemas>,
+}
+
+/// Schemas that the copies had.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Schemas {
+    /// Before and after the statements.
+    pub plain: [Schema; 2],
+    /// The objects that a step without a revert changes after the meeting point, before and after it, by the step's position.
+    pub drops: BTreeMap<usize, [Schema; 2]>,
 }
 
 /// What a step will take.

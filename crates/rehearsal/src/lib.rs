@@ -22,13 +22,14 @@ pub use stage::Refusal;
 pub use trial::try_file;
 
 use copy::{Copy, Look};
-use lockstep_core::rehearsal::{Change, Finding, Outcome, Problem};
+use lockstep_core::Schema;
+use lockstep_core::rehearsal::{Change, Finding, Outcome, Problem, Schemas};
 use lockstep_core::step::{Action, Assertion, Step};
 use lockstep_database::{Database, Error};
 use place::Place;
 use releases::{Catalog, Upgrade, seed};
 use stage::Stage;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
@@ -147,10 +148,14 @@ async fn run(
     options: &Options<'_>,
 ) -> Result<Outcome, Impossible> {
     let mut copy = Copy::of(stage).await?;
-    let mut findings = Vec::new();
+    let (mut findings, mut schemas) = (Vec::new(), None);
     for (position, (change, wanted)) in changes.iter().zip(wanted).enumerate() {
         let releases = wanted.as_ref().and_then(|wanted| wanted.releases.as_ref());
-        let mut found = one(&mut copy, change, releases.map_or(&[], |catalogs| catalogs)).await?;
+        let mut drops = BTreeMap::new();
+        let mut found = one(&mut copy, change, releases.map_or(&[], |catalogs| catalogs), &mut drops).await?;
+        if let Some(catalogs) = releases.filter(|_| position == 0) {
+            schemas = Some(Schemas { plain: catalogs.each_ref().map(|catalog| catalog.schema.clone()), drops });
+        }
         if found.iter().any(|problem| matches!(problem, Problem::LeavesTraces { .. }))
             && !found.iter().any(Problem::is_failure)
         {
@@ -171,7 +176,7 @@ async fn run(
         return Ok(Outcome { findings, ..Outcome::default() });
     }
     if options.sample_rows == 0 {
-        return Ok(Outcome { findings, ..Outcome::default() });
+        return Ok(Outcome { findings, schemas, ..Outcome::default() });
     }
     let predictions = match sample::predict(stage, original, changes, options).await? {
         Ok(predictions) => predictions,
@@ -180,7 +185,7 @@ async fn run(
             Vec::new()
         }
     };
-    Ok(Outcome { findings, predictions, comparison: None })
+    Ok(Outcome { findings, predictions, comparison: None, schemas })
 }
 
 /// Fails if a step may have failed only because the copy lacks something.
@@ -222,7 +227,13 @@ async fn as_they_stand(stage: &mut Stage, changes: &mut [Change]) -> Result<Vec<
 }
 
 /// Forward as far as there is a way back, back, and forward to the end. The meeting point must have the schemas of the `releases`.
-async fn one(copy: &mut Copy, change: &Change, releases: &[Catalog]) -> Result<Vec<Problem>, Impossible> {
+/// `drops` gets [`Schemas::drops`].
+async fn one(
+    copy: &mut Copy,
+    change: &Change,
+    releases: &[Catalog],
+    drops: &mut BTreeMap<usize, [Schema; 2]>,
+) -> Result<Vec<Problem>, Impossible> {
     let turn = change.steps.iter().position(Step::blocks_rollback).unwrap_or(change.steps.len());
     let (there_and_back, _) = change.steps.split_at(turn);
     // What a rollback leaves on purpose is no trace. Such a step fails here if it needs an earlier one, and then goes with that.
@@ -252,8 +263,25 @@ async fn one(copy: &mut Copy, change: &Change, releases: &[Catalog]) -> Result<V
     }
     let missing = copy.missing(releases).await?;
     problems.extend((!missing.is_empty()).then_some(Problem::MissingAtMeetingPoint { differences: missing }));
-    problems.extend(forward(copy, finish).await?);
+    for (position, step) in (prepare.len()..).zip(finish) {
+        let is_drop = !releases.is_empty() && step.revert.is_none() && step.changes_schema();
+        let before = if is_drop { Some(copy.database().schema().await?) } else { None };
+        if let Some(failure) = forward(copy, std::slice::from_ref(step)).await? {
+            problems.push(failure);
+            break;
+        }
+        if let Some(before) = before {
+            drops.insert(position, differing([before, copy.database().schema().await?]));
+        }
+    }
     Ok(problems)
+}
+
+/// Without the objects that are the same in both.
+fn differing(mut schemas: [Schema; 2]) -> [Schema; 2] {
+    let delta = schemas[0].hashed().delta_from(&schemas[1].hashed());
+    schemas.iter_mut().for_each(|schema| schema.retain(|name| delta.contains_key(name)));
+    schemas
 }
 
 /// Executes steps up to the first one that fails.

@@ -352,7 +352,7 @@ pub(crate) fn json_bytes(value: &impl Serialize) -> usize {
 }
 
 /// Adds to each plan what its rehearsal showed, and to each step what it will take if rows were copied.
-pub(crate) fn add_rehearsal(plans: &mut [Plan], Outcome { mut findings, predictions, comparison }: Outcome) {
+pub(crate) fn add_rehearsal(plans: &mut [Plan], Outcome { mut findings, predictions, comparison, .. }: Outcome) {
     if let (Some(first), Some(mut comparison)) = (plans.first_mut(), comparison) {
         let is_announced = |one: &Difference| first.analysis().is_some_and(|analysis| analysis.announces(one));
         let is_named = |one: &Difference| first.analysis().is_some_and(|analysis| analysis.names(one));

@@ -1,5 +1,6 @@
 //! The databases of an agent: each becomes a node if it is none yet, and gets a reconciler. One that fails holds up no other.
 
+use super::built_tenant::Sighting;
 use super::clients::Watcher;
 use super::duties::Surroundings;
 use super::fleet::{Listing, Wanted};
@@ -21,7 +22,8 @@ use tokio::task::JoinSet;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-/// Between two attempts to read the cluster's state, and the first pause after a database could not join.
+/// Between two attempts to read the cluster's state, and the shortest pause after a database could not join. That pause
+/// grows while the database does not change.
 const PAUSE: Duration = Duration::from_millis(250);
 const PAUSE_MAX: Duration = Duration::from_secs(30);
 
@@ -165,8 +167,8 @@ impl Databases {
         wanted: &Wanted,
         mut database: Option<Arc<dyn Database>>,
     ) -> (NodeId, Arc<dyn Database>, Option<Pooler>) {
-        let (name, mut pause, mut failures) =
-            (self.config.node_name(&wanted.settings), PAUSE, Repeated::default());
+        let (name, mut sighting, mut failures) =
+            (self.config.node_name(&wanted.settings), Sighting::new(), Repeated::default());
         loop {
             let attempt = async {
                 let database = match database.take().map(Ok).or_else(|| wanted.tenant(name)) {
@@ -174,7 +176,7 @@ impl Databases {
                     None => self.config.connect(&wanted.settings)?,
                 };
                 let pooler = wanted.settings.pooler()?;
-                Ok::<_, Error>((self.try_join(wanted, &*database).await?, database, pooler))
+                Ok::<_, Error>((self.try_join(wanted, &*database, &mut sighting).await?, database, pooler))
             };
             let joined = attempt.await;
             self.teller.of(name).tell(|told| {
@@ -186,13 +188,13 @@ impl Databases {
             });
             match joined {
                 Ok(joined) => return joined,
+                Err(Error::StillBeingBuilt) => {}
                 Err(error) if failures.is_due(Instant::now()) => {
                     tracing::warn!(node = name, %error, "the database cannot join; trying again")
                 }
                 Err(_) => {}
             }
-            tokio::time::sleep(pause).await;
-            pause = PAUSE_MAX.min(pause * 2);
+            tokio::time::sleep((sighting.since.elapsed() / 4).clamp(PAUSE, PAUSE_MAX)).await;
         }
     }
 

@@ -1,23 +1,17 @@
 //! How a database becomes a node of an agent that is a member.
 
 use super::admission;
+use super::built_tenant::{INHERITED, Sighting, Tenant};
 use super::databases::Databases;
 use super::fleet::Wanted;
 use crate::Error;
 use lockstep_core::command::FLEETS_FORMAT;
 use lockstep_core::message::JoinProblem;
 use lockstep_core::node::{Candidate, Role};
-use lockstep_core::step::Action;
 use lockstep_core::tenant_schema::{TenantSchema, is_in};
-use lockstep_core::version::Entry;
-use lockstep_core::{
-    AgentId, Command, Drift, Engine, Fence, NodeId, Objects, Position, Refusal, Schema, State, Version,
-};
-use lockstep_database::{Control, Database, Host, Job, Kind, Patience, Subscribers};
-use tokio::sync::watch;
-
-/// The step's name in the ledger rows of versions that a database had when it joined.
-const INHERITED: &str = "(present when it joined)";
+use lockstep_core::{AgentId, Command, Drift, Engine, NodeId, Objects, Position, Refusal, Schema, State, Version};
+use lockstep_database::{Database, Host};
+use std::collections::BTreeSet;
 
 /// They are part of every report of the agent.
 const REPAIR_STATEMENTS_MAX: usize = 20;
@@ -42,7 +36,12 @@ impl Offer {
 
 impl Databases {
     /// One attempt. A failed one leaves the database unclaimed: it may be another agent's.
-    pub(super) async fn try_join(&self, wanted: &Wanted, database: &dyn Database) -> Result<NodeId, Error> {
+    pub(super) async fn try_join(
+        &self,
+        wanted: &Wanted,
+        database: &dyn Database,
+        sighting: &mut Sighting,
+    ) -> Result<NodeId, Error> {
         let (consensus, agent) = (&self.around.consensus, AgentId(self.identity.node_id));
         let name = self.config.node_name(&wanted.settings);
         self.check_subscriber(wanted, database)?;
@@ -61,7 +60,7 @@ impl Databases {
         let _permit = self.joining.acquire().await;
         let _visit = database.visit();
 
-        let is_copy = wanted.is_found && self.is_copy_of_template(wanted, database).await?;
+        let is_copy = wanted.is_found && self.is_copy_of_template(wanted, database, sighting).await?;
         if let Some(node) = known.take_if(|_| is_copy || wanted.tenant_schema().is_some()) {
             self.around.propose_and_await(Command::ReportDropped { node }).await?;
         }
@@ -71,7 +70,7 @@ impl Databases {
         if let Some(node) = known {
             return Ok(node);
         }
-        let mut candidate = self.candidate(wanted, database).await?;
+        let mut candidate = self.candidate(wanted, database, sighting).await?;
         candidate.objects.summarise_if_large();
         let command = match wanted.tenant_schema() {
             Some(schema) => Command::AddSchema { agent, candidate, schema },
@@ -97,14 +96,17 @@ impl Databases {
     }
 
     /// Fails for a database without a ledger whose schema or grants do not fit. It gets no ledger: it may be half restored, or no tenant at all.
-    async fn is_copy_of_template(&self, wanted: &Wanted, database: &dyn Database) -> Result<bool, Error> {
+    async fn is_copy_of_template(
+        &self,
+        wanted: &Wanted,
+        database: &dyn Database,
+        sighting: &mut Sighting,
+    ) -> Result<bool, Error> {
         let (consensus, settings) = (&self.around.consensus, &wanted.settings);
         let id = match database.ledger().await {
             Err(lockstep_database::Error::NoLedger { .. }) => {
                 let offer = Offer::of(wanted, self.config.ignored().strip(database.schema().await?));
-                let can_join = consensus
-                    .with_state(|state| has_first_schema(state, &offer) || history(state, &offer).is_some());
-                if !can_join {
+                if self.inheritance(database, &offer, sighting).await?.is_none() {
                     return Err(self.differences(&offer).await);
                 }
                 return self.check_grants(wanted, database).await.map(|()| false);
@@ -140,7 +142,12 @@ impl Databases {
     }
 
     /// Fails unless the cluster would admit it: retries must not fill the log.
-    async fn candidate(&self, wanted: &Wanted, database: &dyn Database) -> Result<Candidate, Error> {
+    async fn candidate(
+        &self,
+        wanted: &Wanted,
+        database: &dyn Database,
+        sighting: &mut Sighting,
+    ) -> Result<Candidate, Error> {
         let (consensus, agent) = (&self.around.consensus, AgentId(self.identity.node_id));
         let read = || async {
             let read = admission::candidate(
@@ -153,7 +160,7 @@ impl Databases {
             read.await.map(|(candidate, schema)| (candidate, Offer::of(wanted, schema)))
         };
         let (mut candidate, mut offer) = read().await?;
-        if wanted.settings.role == Role::Primary && self.inherit_history(database, &offer).await? {
+        if wanted.settings.role == Role::Primary && self.inherit_history(database, &offer, sighting).await? {
             (candidate, offer) = read().await?;
         }
         let checked = consensus.with_state(|state| {
@@ -175,18 +182,39 @@ impl Databases {
         }
     }
 
-    /// Writes the settled versions into the ledger of a database that has today's schema and has executed nothing. True if it is one.
-    async fn inherit_history(&self, database: &dyn Database, offer: &Offer) -> Result<bool, Error> {
-        if database.ledger_rows(Version::BASELINE, u32::MAX).await?.iter().any(|row| row.step_name != INHERITED) {
+    fn tenant<'a>(&'a self, database: &'a dyn Database, offer: &'a Offer) -> Tenant<'a> {
+        Tenant { database, name: &offer.name, schema_of: offer.tenant.as_ref(), consensus: &self.around.consensus }
+    }
+
+    /// The versions that a database has although it has executed nothing. `None` if its schema fits no place in the log.
+    async fn inheritance(
+        &self,
+        database: &dyn Database,
+        offer: &Offer,
+        sighting: &mut Sighting,
+    ) -> Result<Option<BTreeSet<Version>>, Error> {
+        let built = self.tenant(database, offer).recognise(&offer.schema, sighting).await?;
+        Ok(built.or_else(|| self.around.consensus.with_state(|state| inheritance_by_schema(state, offer))))
+    }
+
+    /// Gives such a database its versions. True if that has changed its ledger.
+    async fn inherit_history(
+        &self,
+        database: &dyn Database,
+        offer: &Offer,
+        sighting: &mut Sighting,
+    ) -> Result<bool, Error> {
+        let (tenant, rows) =
+            (self.tenant(database, offer), database.ledger_rows(Version::BASELINE, u32::MAX).await?);
+        if tenant.resume(&rows).await? {
+            return Ok(true);
+        }
+        if rows.iter().any(|row| row.step_name != INHERITED) {
             return Ok(false);
         }
-        let Some(jobs) = self.around.consensus.with_state(|state| history(state, offer)) else {
-            return Ok(false);
-        };
-        for job in jobs {
-            database.execute(&job, &watch::Sender::default(), &Control::default()).await?;
-        }
-        Ok(true)
+        let versions = self.inheritance(database, offer, sighting).await?.filter(|versions| !versions.is_empty());
+        let Some(versions) = versions else { return Ok(false) };
+        tenant.inherit(&versions).await.map(|()| true)
     }
 
     /// The error for a new database whose schema does not fit.
@@ -199,17 +227,18 @@ impl Databases {
         let half_done = self.around.consensus.with_state(|state| half_done(state).cloned());
         let is_half_done = half_done.is_some();
         let refusal = match half_done {
-            Some(change) => format!(
-                "change {change} has not ended, so it needs the cluster's first schema, or to be a copy of the template"
-            ),
-            None => "it has neither today's schema nor the cluster's first".to_owned(),
+            Some(change) => {
+                format!("its schema and history are those of no known release, and change {change} has not ended")
+            }
+            None => "it has neither today's schema, nor the schema and history of a known release".to_owned(),
         };
         expected.retain(|name| offer.covers(name));
-        let Drift { differences, left_out, .. } = Drift::of(&to_blame(&offer.schema, &expected), &expected);
+        let Drift { mut differences, left_out, .. } = Drift::of(&to_blame(&offer.schema, &expected), &expected);
         let mut repair = lockstep_planner::repair_statements(first.engine, &offer.schema, &expected);
         repair.truncate(if is_half_done { 0 } else { REPAIR_STATEMENTS_MAX });
         if let Some(schema) = &offer.tenant {
             repair.iter_mut().for_each(|sql| *sql = schema.qualify(sql, &offer.name));
+            differences.iter_mut().for_each(|one| one.object = schema.qualify(&one.object, &offer.name));
         }
         Error::SchemaDiffers {
             refusal,
@@ -263,31 +292,13 @@ fn half_done(state: &State) -> Option<&String> {
     state.unfinished_changes().find(|change| change.is_in_effect()).map(|change| &change.name)
 }
 
-/// Jobs that only record the settled versions, if the schema shows that a database has them all.
-fn history(state: &State, offer: &Offer) -> Option<Vec<Job>> {
-    if half_done(state).is_some()
-        || has_first_schema(state, offer)
-        || without_own_indexes(state, offer, state.objects()) != *state.objects()
-    {
-        return None;
+/// No version for the cluster's first schema, and all settled ones for today's.
+fn inheritance_by_schema(state: &State, offer: &Offer) -> Option<BTreeSet<Version>> {
+    if has_first_schema(state, offer) {
+        return Some(BTreeSet::new());
     }
-    let record = |entry: &Entry| {
-        Some(Job {
-            version: entry.version,
-            base: entry.base,
-            hash: entry.hash.clone(),
-            step_name: INHERITED.to_owned(),
-            kind: Kind::Forward,
-            action: Action::Nothing,
-            targets: Vec::new(),
-            part: None,
-            substeps: Vec::new(),
-            subscribers: Subscribers::None,
-            as_written: None,
-            scope: state.scope_of(entry.change),
-            fence: Fence(state.confirmation(entry)?.0),
-            patience: Patience::default(),
-        })
-    };
-    state.version_log().iter().filter(|entry| entry.is_settled()).map(record).collect()
+    let has_all =
+        half_done(state).is_none() && without_own_indexes(state, offer, state.objects()) == *state.objects();
+    let settled = state.version_log().iter().filter(|entry| entry.is_settled());
+    has_all.then(|| settled.map(|entry| entry.version).collect())
 }

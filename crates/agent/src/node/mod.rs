@@ -2,6 +2,7 @@
 
 mod admin_token;
 mod admission;
+mod built_tenant;
 mod clients;
 mod comparison;
 mod databases;

@@ -76,7 +76,7 @@ impl ChangeService for Changes {
         let files = convert::list("files", files).map_err(|error| status::invalid(&error))?;
         check_rehearsed(&self.context, &spec).await?.map_err(|reason| status::not_rehearsed(&reason))?;
         let defaults = self.context.own.defaults.clone();
-        let command = Command::SubmitUpgrade { spec, files, approves_preparation, defaults };
+        let command = Command::SubmitUpgrade { spec, files, approves_preparation, defaults, plain_schemas: None };
         let (change, revision) = self.context.submit(request_id, caller, command).await?;
         Ok(Response::new(v1::SubmitUpgradeResponse { change_id: change.0, revision: revision.0 }))
     }

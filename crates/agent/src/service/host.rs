@@ -154,7 +154,13 @@ impl Host for Local {
         }
         let command = match plan.files.is_empty() {
             true => Command::SubmitChange { spec, defaults },
-            false => Command::SubmitUpgrade { spec, files: plan.files.clone(), approves_preparation, defaults },
+            false => Command::SubmitUpgrade {
+                spec,
+                files: plan.files.clone(),
+                approves_preparation,
+                defaults,
+                plain_schemas: None,
+            },
         };
         let (change, revision) =
             self.context.submit(self.request_id.clone(), self.caller.clone(), command).await?;

@@ -45,6 +45,7 @@ use crate::leases::Leases;
 use crate::node::Fleet;
 use crate::view::Surroundings;
 use lockstep_consensus::{Committed, Consensus, Proposal};
+use lockstep_core::command::PLAIN_SCHEMAS_FORMAT;
 use lockstep_core::{ChangeId, Command, LogIndex, Reply, RequestId, State};
 use lockstep_database::{DataSource, Database};
 use lockstep_proto::{convert, limits, status};
@@ -68,6 +69,8 @@ pub(crate) struct Own {
     copies_by_log: bool,
     /// The patterns of `drift.ignore`.
     ignored: Vec<String>,
+    /// Set where each tenant has a schema.
+    template_schema: Option<String>,
     /// For the changes that this agent receives.
     pub(crate) defaults: lockstep_core::change::Defaults,
 }
@@ -82,6 +85,7 @@ impl Own {
             queue_wait_max: config.locks.queue_wait_max,
             copies_by_log: config.copy.by_log,
             ignored: config.drift.ignore.clone(),
+            template_schema: config.database[0].template_schema.clone(),
             defaults: config.change_defaults(),
         };
         own.set_databases(config);
@@ -275,6 +279,11 @@ impl Context {
         if let Command::RollbackChange { change, drops_data, .. } = &mut command {
             self.read().await?;
             *drops_data = self.consensus.with_state(|state| rollback::steps_that_drop_data(state, change));
+        }
+        if let Command::SubmitUpgrade { spec, plain_schemas, .. } = &mut command
+            && self.consensus.with_state(State::format) >= PLAIN_SCHEMAS_FORMAT
+        {
+            *plain_schemas = self.rehearsed.plain_schemas(spec);
         }
         let proposed =
             self.consensus.propose(Proposal { request, actor: caller.actor, proof: caller.proof, command }).await;

@@ -7,7 +7,8 @@ use lockstep_core::Engine;
 use lockstep_core::as_written::Trial;
 use lockstep_core::change::Spec;
 use lockstep_core::command::Role;
-use lockstep_core::rehearsal::{Change, Outcome, Problem, Recording, Script};
+use lockstep_core::drift::Ignored;
+use lockstep_core::rehearsal::{Change, Outcome, Problem, Recording, Schemas, Script};
 use lockstep_proto::{limits, status};
 use lockstep_rehearsal::{Impossible, Options};
 use tonic::Status;
@@ -21,7 +22,15 @@ pub(super) async fn rehearse(context: &Context, changes: &[Change], sample_rows:
     let options =
         Options { sample_rows: sample_rows.min(limits::SAMPLE_ROWS_MAX), ..options(node, shadow.as_deref()) };
     let outcome = attempt(context, lockstep_rehearsal::rehearse(&**database, changes, options)).await?;
-    Ok(outcome.inspect(|outcome| context.rehearsed.record(changes, outcome)))
+    Ok(outcome.map(|mut outcome| {
+        let ignored = Ignored { patterns: context.own.ignored.clone() };
+        let plain = outcome.schemas.take().map(|schemas| {
+            let schemas = Schemas { plain: schemas.plain.map(|schema| ignored.strip(schema)), ..schemas };
+            lockstep_planner::plain_schemas(database.engine(), &schemas, context.own.template_schema.as_deref())
+        });
+        context.rehearsed.record(changes, &outcome, plain);
+        outcome
+    }))
 }
 
 /// See [`lockstep_rollout::driver::Host::try_file`].

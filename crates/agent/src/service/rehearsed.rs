@@ -1,8 +1,9 @@
-//! The setting `rehearsal.required`: an agent accepts only steps that passed a rehearsal on it.
+//! The changes that have passed a rehearsal on this agent. With `rehearsal.required`, it accepts no others.
 //!
 //! Deliberately absent: replication and storage. After a restart, or at another agent, the client rehearses again.
 
 use lockstep_core::change::Spec;
+use lockstep_core::plain_schema::PlainSchemas;
 use lockstep_core::rehearsal::{Change, Outcome};
 use lockstep_core::step::{Action, Step};
 use sha2::{Digest as _, Sha256};
@@ -26,17 +27,17 @@ impl ActionsHash {
 
 /// The changes that passed a rehearsal on this agent.
 #[derive(Debug, Default)]
-pub(super) struct Rehearsed(Mutex<VecDeque<ActionsHash>>);
+pub(super) struct Rehearsed(Mutex<VecDeque<(ActionsHash, Option<PlainSchemas>)>>);
 
 impl Rehearsed {
-    /// Remembers the changes before the first one that failed.
-    pub(super) fn record(&self, changes: &[Change], outcome: &Outcome) {
+    /// Remembers the changes before the first one that failed. `plain_schemas` are those of the first change.
+    pub(super) fn record(&self, changes: &[Change], outcome: &Outcome, mut plain_schemas: Option<PlainSchemas>) {
         let has_failed = |change: &Change| {
             outcome.findings.iter().any(|finding| finding.change == change.name && finding.problem.is_failure())
         };
         let passed = changes.iter().take_while(|change| !has_failed(change));
         let mut hashes = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        hashes.extend(passed.map(|change| ActionsHash::of(&change.steps)));
+        hashes.extend(passed.map(|change| (ActionsHash::of(&change.steps), plain_schemas.take())));
         let excess = hashes.len().saturating_sub(REMEMBERED_MAX);
         hashes.drain(..excess);
     }
@@ -46,6 +47,12 @@ impl Rehearsed {
         let actions = spec.steps.iter().flat_map(|step| [Some(&step.forward), step.revert.as_ref()]);
         let hash = ActionsHash::of(&spec.steps);
         actions.flatten().all(|action| *action == Action::Nothing)
-            || self.0.lock().unwrap_or_else(PoisonError::into_inner).contains(&hash)
+            || self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().any(|(known, _)| *known == hash)
+    }
+
+    /// From the newest rehearsal of these steps.
+    pub(super) fn plain_schemas(&self, spec: &Spec) -> Option<PlainSchemas> {
+        let (hash, passed) = (ActionsHash::of(&spec.steps), self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        passed.iter().rfind(|(known, _)| *known == hash)?.1.clone()
     }
 }

@@ -131,9 +131,10 @@ fn warnings(state: &State, around: &Surroundings, members: &[&Member]) -> Vec<Wa
                     "agent {} lists database {name}, but another agent has the node of that name",
                     member.agent.name
                 ),
-                None => format!("database {name} is not a node and gets no changes: {problem}"),
+                None => format!("{name} is not a node and gets no changes: {problem}"),
             };
-            let remedy = format!("fix that, or take it out of the configuration of agent {}", member.agent.name);
+            let remedy =
+                format!("fix that, or have the settings of agent {} no longer select it", member.agent.name);
             let mut remedy = Advice::from(remedy);
             if state.node_named(name).is_none() && lockstep_core::node::is_name(name) {
                 remedy = remedy.then("; see ").then(RemedyKind::RepairNode.of(name));

@@ -86,6 +86,7 @@ pub(crate) fn prepared() -> State {
         Command::Subscribe { channel: Channel::Webhook, occasions: [Occasion::NeedsApproval].into() },
         Command::AddRelease { release, declaration: Declaration::new(compatibility) },
         Command::SubmitUpgrade {
+            plain_schemas: None,
             spec: serde_json::from_value(spec).unwrap(),
             files: vec![UpgradeFile::new("0001", Source::of("0001.sql", b""))],
             approves_preparation: false,

@@ -42,6 +42,9 @@ pub const FORWARD_ROLLBACKS_FORMAT: u32 = 17;
 /// The first format that has [`crate::Step::is_as_written`].
 pub const AS_WRITTEN_FORMAT: u32 = 18;
 
+/// The first format that has [`crate::change::Change::plain_schemas`].
+pub const PLAIN_SCHEMAS_FORMAT: u32 = 18;
+
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
 
@@ -81,6 +84,7 @@ impl Command {
             Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. } if spec.has_file_as_written() => {
                 AS_WRITTEN_FORMAT
             }
+            Self::SubmitUpgrade { plain_schemas: Some(_), .. } => PLAIN_SCHEMAS_FORMAT,
             Self::RetryFrom { .. } => AS_WRITTEN_FORMAT,
             Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
                 if spec.steps.iter().any(|step| step.stays_after_rollback) =>

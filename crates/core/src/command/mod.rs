@@ -29,7 +29,7 @@ pub(crate) use breach::judge_canary;
 pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired};
 pub use format::{
     AS_WRITTEN_FORMAT, DEFERRED_INDEXES_FORMAT, FLEETS_FORMAT, FORMAT, FORWARD_ROLLBACKS_FORMAT,
-    LARGE_FLEETS_FORMAT, MERGED_STEPS_FORMAT, OLDEST_FORMAT, STAYING_STEPS_FORMAT,
+    LARGE_FLEETS_FORMAT, MERGED_STEPS_FORMAT, OLDEST_FORMAT, PLAIN_SCHEMAS_FORMAT, STAYING_STEPS_FORMAT,
 };
 pub(crate) use recover::note_proved;
 
@@ -44,6 +44,7 @@ use crate::message::{Refusal, Situation};
 use crate::node::{Addresses, Candidate};
 use crate::notice::{Channel, Occasion};
 use crate::objects::Delta;
+use crate::plain_schema::PlainSchemas;
 use crate::position::Position;
 use crate::release::{Declaration, Mark, ReleaseName};
 pub use crate::role::Role;
@@ -367,6 +368,9 @@ pub enum Command {
         /// For what the spec does not set.
         #[serde(default)]
         defaults: Defaults,
+        /// From the receiving agent's own rehearsal, never from the submitter. Needs format 18.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        plain_schemas: Option<PlainSchemas>,
     },
     /// An operator consents to a step of a change.
     ApproveStep {
@@ -744,9 +748,14 @@ impl Command {
                 breach::report(state, context, *node, *version, breach)
             }
             Self::SubmitChange { spec, defaults } => change::submit(state, context, spec, defaults),
-            Self::SubmitUpgrade { spec, files, approves_preparation, defaults } => {
-                upgrade::submit(state, context, spec, files, *approves_preparation, defaults)
-            }
+            Self::SubmitUpgrade { spec, files, approves_preparation, defaults, plain_schemas } => upgrade::submit(
+                state,
+                context,
+                spec,
+                (files, plain_schemas.as_ref()),
+                *approves_preparation,
+                defaults,
+            ),
             Self::ApproveStep { change, step, now } => {
                 change::approve(state, context, change, step.as_deref(), now.as_deref())
             }

@@ -3,6 +3,7 @@
 use super::{Reply, change};
 use crate::change::{Change, Defaults, Spec};
 use crate::message::Refusal;
+use crate::plain_schema::PlainSchemas;
 use crate::state::{Context, State};
 use crate::upgrade::{self, UpgradeFile};
 
@@ -10,11 +11,15 @@ pub(super) fn submit(
     state: &mut State,
     context: &mut Context<'_>,
     spec: &Spec,
-    files: &[UpgradeFile],
+    (files, plain_schemas): (&[UpgradeFile], Option<&PlainSchemas>),
     approves_preparation: bool,
     defaults: &Defaults,
 ) -> Result<Reply, Refusal> {
-    let change = Change { files: files.to_vec(), ..change::checked(state, context, spec, defaults)? };
+    let change = Change {
+        files: files.to_vec(),
+        plain_schemas: plain_schemas.cloned(),
+        ..change::checked(state, context, spec, defaults)?
+    };
     if let Some(problem) = upgrade::problem(&spec.name, files) {
         return Err(Refusal::InvalidChange { name: spec.name.clone(), problem });
     }

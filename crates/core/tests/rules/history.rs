@@ -285,7 +285,13 @@ impl Numbers<'_> {
         let approves_preparation = self.first.is_multiple_of(2);
         (
             Role::Operator,
-            Command::SubmitUpgrade { spec, files, approves_preparation, defaults: Default::default() },
+            Command::SubmitUpgrade {
+                spec,
+                files,
+                approves_preparation,
+                defaults: Default::default(),
+                plain_schemas: None,
+            },
         )
     }
 

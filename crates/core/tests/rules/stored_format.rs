@@ -211,6 +211,7 @@ fn an_upgrade_is_read_as_it_was_written() {
         files: ["a=one", "b=two"].map(make::upgrade_file).into(),
         approves_preparation: true,
         defaults: Default::default(),
+        plain_schemas: None,
     };
     let read: Command =
         serde_json::from_str(&read("commands-12.json", &written)).expect("the golden file is readable");

@@ -686,6 +686,7 @@ fn upgrade(words: &Words<'_>) -> Command {
     let of_spec = words.words.iter().copied().take_while(|word| !["approved", "of"].contains(word)).collect();
     let files = words.after("of").into_iter().flat_map(|files| files.split(','));
     Command::SubmitUpgrade {
+        plain_schemas: None,
         spec: spec(&Words { words: of_spec, ..*words }),
         files: files.map(make::upgrade_file).collect(),
         approves_preparation: words.flag("approved"),

@@ -212,6 +212,7 @@ fn the_files_of_an_upgrade_are_checked() {
 #[test]
 fn an_upgrade_stays_out_of_the_log_until_the_format_is_raised() {
     let upgrade = Command::SubmitUpgrade {
+        plain_schemas: None,
         spec: make::spec("up", vec![make::step("expand")]),
         files: vec![make::upgrade_file("a")],
         approves_preparation: false,

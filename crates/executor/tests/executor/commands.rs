@@ -187,7 +187,13 @@ pub(crate) fn upgrade(spec: Spec) -> Command {
     };
     let files = vec![file(spec.name.clone()), file(format!("{}_more", spec.name))];
     let spec = Spec { name: format!("upgrade-{}", spec.name), ..spec };
-    Command::SubmitUpgrade { spec, files, approves_preparation: true, defaults: Default::default() }
+    Command::SubmitUpgrade {
+        spec,
+        files,
+        approves_preparation: true,
+        defaults: Default::default(),
+        plain_schemas: None,
+    }
 }
 
 pub(crate) fn submission(spec: Spec) -> Command {

@@ -57,6 +57,40 @@ pub fn only_records(step: &Step) -> bool {
     !step.targets.is_empty() && step.targets.iter().all(|table| is_of_tool(table))
 }
 
+/// The rows by which a tool's table shows that the tool has run the files of a change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Recorded {
+    /// As the catalog names them.
+    pub tables: Vec<String>,
+    /// Each selects one of the rows.
+    pub queries: Vec<String>,
+    /// How many of them it then has. A table of heads keeps only the newest.
+    pub rows_min: usize,
+}
+
+impl Recorded {
+    /// From the checks that keep a change from running after the tool. `None` if it has no such check.
+    #[must_use]
+    pub fn by(steps: &[&Step]) -> Option<Self> {
+        let records = Vec::from_iter(steps.iter().filter(|step| only_records(step)));
+        let tables = Vec::from_iter(records.iter().flat_map(|step| step.targets.clone()));
+        let beginnings = Vec::from_iter(tables.iter().map(|table| rows_where(table)));
+        let checks = steps.iter().flat_map(|step| &step.preconditions).map(|check| &check.violations_query);
+        let queries =
+            Vec::from_iter(checks.filter(|query| beginnings.iter().any(|one| query.starts_with(one))).cloned());
+        let has_only_heads = records.iter().any(|step| replaced_version_table(step).is_some());
+        (!queries.is_empty()).then(|| Self {
+            rows_min: if has_only_heads { 1 } else { queries.len() },
+            tables,
+            queries,
+        })
+    }
+}
+
+fn rows_where(table: &str) -> String {
+    format!("SELECT * FROM {table} WHERE ")
+}
+
 /// The writes of one change, in order.
 #[derive(Default)]
 pub(crate) struct Bookkeeping {
@@ -123,7 +157,7 @@ impl Bookkeeping {
         let is_own = |row: &&String| self.entries.iter().any(|earlier| earlier.adds.as_ref() == Some(*row));
         let is_absent = entry.adds.as_ref().map(|row| assertion(
             format!("{table} has no row with {row} (if the tool has run that file: cancel this change, and use `lockstep change baseline`)"),
-            format!("SELECT * FROM {table} WHERE {row}"),
+            format!("{}{row}", rows_where(table)),
         ));
         let is_present = entry.removes.as_ref().filter(|row| !is_own(row)).map(|row| assertion(
             format!("{table} has a row with {row} (apply the earlier migrations first, or correct that table)"),

@@ -16,6 +16,42 @@ pub fn repair_statements(engine: Engine, found: &Schema, expected: &Schema) -> V
     expected.tables.iter().filter_map(of_table).flatten().collect()
 }
 
+/// For all that `found` lacks, also a plain table of PostgreSQL with its sequence. `None` if the two would still differ afterwards.
+pub(crate) fn restoration(engine: Engine, found: &Schema, expected: &Schema) -> Option<Vec<String>> {
+    let (mut found, mut statements) = (found.clone(), Vec::new());
+    let sequences = expected.objects.get("sequence").into_iter().flatten();
+    let mut sequences =
+        sequences.filter(|(name, _)| found.definitions_of(name).is_empty()).collect::<Vec<_>>().into_iter();
+    for (name, table) in expected.tables.iter().filter(|_| engine == Engine::Postgres) {
+        let own = found.tables.entry(name.clone()).or_insert_with(|| {
+            statements.push(format!("CREATE TABLE {name} ()"));
+            Table::default()
+        });
+        for column in &table.columns {
+            let is_serial = column.default.as_ref().is_some_and(|default| default.starts_with("nextval("));
+            let identity = Attributes::of(column).identity;
+            if (!is_serial && identity.is_none()) || own.columns.iter().any(|known| known.name == column.name) {
+                continue;
+            }
+            let ((sequence, definition), quoted, data_type) =
+                (sequences.next()?, quote(&column.name), &column.data_type);
+            let add = format!("ALTER TABLE {name} ADD COLUMN {quoted} {data_type}");
+            statements.extend(match identity {
+                Some(when) => vec![format!("{add} GENERATED {when} AS IDENTITY (SEQUENCE NAME {sequence})")],
+                None => vec![
+                    format!("CREATE SEQUENCE {sequence} AS {data_type}"),
+                    format!("{add} NOT NULL DEFAULT {}", column.default.as_ref()?),
+                    format!("ALTER SEQUENCE {sequence} OWNED BY {name}.{quoted}"),
+                ],
+            });
+            own.columns.push(column.clone());
+            found.objects.entry("sequence".to_owned()).or_default().insert(sequence.clone(), definition.clone());
+        }
+    }
+    let parts = repair_statements(engine, &found, expected);
+    (parts.len() == found.differences(expected).len()).then(|| [statements, parts].concat())
+}
+
 struct Repair<'a> {
     engine: Engine,
     /// The table, as a schema names it.

@@ -86,6 +86,9 @@ pub const APPROVAL: &str = "approval";
 /// The code of a `-- lockstep: revert` directive.
 pub const REVERT_BY_HAND: &str = "revert_by_hand";
 
+/// The code of the decision to end the retention of an earlier change. No directive accepts it.
+pub const ENDS_RETENTION: &str = "ends_retention";
+
 /// True for a code that can be accepted.
 pub(crate) fn is_code_of_decision(code: &str) -> bool {
     [APPROVAL, REVERT_BY_HAND].contains(&code) || codes().any(|(kind, known)| kind == "hazard" && known == code)

@@ -1,6 +1,6 @@
 //! Writes `docs/reference/codes.md`.
 
-use super::{APPROVAL, GapCause, Hazard, Notice, REVERT_BY_HAND, Refused, statements};
+use super::{APPROVAL, ENDS_RETENTION, GapCause, Hazard, Notice, REVERT_BY_HAND, Refused, statements};
 use std::path::Path;
 
 fn table<const N: usize>(
@@ -34,8 +34,8 @@ fn page() -> String {
         format!(
             "# Codes of plans\n\n`cargo xtask fix` writes this page. Codes stay the same in later releases; sentences may change. \
              A plan fills in the parts in braces.\n\n\
-             `--allow` takes the codes of hazards, `{APPROVAL}` for any other step that needs approval, and `{REVERT_BY_HAND}` for a \
-             `-- lockstep: revert` directive.\n"
+             `--allow` takes the codes of hazards, `{APPROVAL}` for any other step that needs approval, `{REVERT_BY_HAND}` for a \
+             `-- lockstep: revert` directive, and `{ENDS_RETENTION}` to end the retention of a finished release that is in the way.\n"
         ),
         table("Hazards", "code", ["kind", "message"], hazards),
         table("Refusals", "code", ["reason", "remedy"], refusals),

@@ -73,6 +73,7 @@ impl TryFrom<v1::RehearseChangesResponse> for Outcome {
             findings: list("findings", message.findings)?,
             predictions: list("predictions", message.predictions)?,
             comparison: optional("comparison", message.comparison)?,
+            schemas: None,
         })
     }
 }
