@@ -38,6 +38,7 @@ mod rehearsal;
 mod released;
 mod releases;
 mod sample;
+mod slips;
 mod stories;
 mod two_am;
 mod two_clients;

@@ -31,7 +31,8 @@ pub struct Command<'a> {
 }
 
 impl Command<'_> {
-    pub(crate) async fn run(self, address: &Address) -> Result<(), Error> {
+    /// Returns its standard output.
+    pub(crate) async fn run(self, address: &Address) -> Result<String, Error> {
         let placeholders = address.placeholders();
         // `env PYTHONPATH=...` would hide our modules.
         let python_folders =
@@ -56,7 +57,7 @@ impl Command<'_> {
 
         let ended = command.output().await.map_err(|source| Error::NotStarted { program, source })?;
         if ended.status.success() {
-            return Ok(());
+            return Ok(String::from_utf8_lossy(&ended.stdout).into_owned());
         }
         let printed = [ended.stdout, ended.stderr].map(|bytes| last_lines(&String::from_utf8_lossy(&bytes)));
         Err(Error::CommandFailed { status: ended.status, output: printed.join("\n").trim().to_owned() })

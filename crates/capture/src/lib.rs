@@ -17,6 +17,7 @@ mod error;
 mod folder;
 mod job;
 mod migration;
+mod pending;
 mod permissions;
 mod recording;
 mod sandbox;
@@ -28,6 +29,7 @@ pub use command::Command;
 pub use error::Error;
 pub use folder::{File, State};
 pub use job::{Job, NewColumn};
+pub use pending::Question;
 
 use draft::{Draft, terminated};
 use folder::Folder;

@@ -140,6 +140,11 @@ impl Context {
     }
 
     /// Flags before environment before the usual files; within each, today's names before the deprecated ones.
+    /// True when the command line, the environment or a usual file has a token.
+    pub(crate) fn has_token(&self) -> Result<bool, Failure> {
+        Ok(self.token()?.is_some())
+    }
+
     fn token(&self) -> Result<Option<String>, Failure> {
         let Global { token, token_file, deprecated, .. } = &self.global;
         for flags in [(token, token_file), (&deprecated.operator_token, &deprecated.operator_token_file)] {

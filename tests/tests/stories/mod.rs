@@ -26,6 +26,7 @@ pub(crate) mod restored;
 mod schemas;
 pub(crate) mod secrets;
 mod shop;
+mod sign_ups;
 mod subscribers;
 pub(crate) mod tenants;
 pub(crate) mod upgrades;

@@ -178,7 +178,7 @@ impl<'a> Job<'a> {
         ]);
         let locked_tables = || std::fs::read(folder.path().join(LOCKED_TABLES));
         let outcome = loop {
-            let (before, outcome) = (locked_tables()?, command.run(&hidden).await);
+            let (before, outcome) = (locked_tables()?, command.run(&hidden).await.map(drop));
             if locked_tables()? == before {
                 break outcome;
             }

@@ -7,6 +7,7 @@ mod postgres;
 mod sqlite;
 
 use crate::address::{Address, ruby_requiring};
+use crate::draft::terminated;
 use crate::effect::Names;
 use crate::syntax::Tokens;
 use crate::{Base, Error};
@@ -74,15 +75,30 @@ pub(crate) struct Sandbox {
     log: PathBuf,
 }
 
+impl Base {
+    /// The statements that a throwaway database gets.
+    fn statements(&self) -> Result<Vec<script::Text>, Error> {
+        let mut statements = Vec::new();
+        for text in &self.scripts {
+            statements.extend(script::split(self.engine, text).map_err(|error| Error::Schema(error.to_string()))?);
+        }
+        statements.retain(|text| !is_left_out(&Tokens::of(self.engine, &text.sql)));
+        Ok(statements)
+    }
+
+    /// Its statements as one file, without owners and rights.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::Schema`].
+    pub fn script(&self) -> Result<String, Error> {
+        Ok(self.statements()?.iter().map(|text| terminated(self.engine, text) + "\n").collect())
+    }
+}
+
 impl Server {
     pub(crate) async fn start(base: &Base) -> Result<Self, Error> {
-        let mut statements = Vec::new();
-        for text in &base.scripts {
-            let split = script::split(base.engine, text).map_err(|error| Error::Schema(error.to_string()))?;
-            statements.extend(split.into_iter().map(|text| text.sql));
-        }
-        statements.retain(|sql| !is_left_out(&Tokens::of(base.engine, sql)));
-
+        let statements = Vec::from_iter(base.statements()?.into_iter().map(|text| text.sql));
         let folder = tempfile::Builder::new().prefix("lockstep-capture-").tempdir()?;
         // The server may run as a user of its own.
         std::fs::set_permissions(folder.path(), Permissions::from_mode(0o711))?;
@@ -209,13 +225,16 @@ impl Sandbox {
     }
 
     /// The statements of the connections that are opened during `work`.
-    pub(crate) async fn log_of(&self, work: impl Future<Output = Result<(), Error>>) -> Result<Vec<Entry>, Error> {
+    pub(crate) async fn log_of<T>(
+        &self,
+        work: impl Future<Output = Result<T, Error>>,
+    ) -> Result<Vec<Entry>, Error> {
         // MariaDB and MySQL begin a new log.
         let known = if is_mysql(self.address.engine) { 0 } else { self.read_log().await?.len() };
         self.start_log().await?;
         let outcome = work.await;
         let mut log = self.read_log().await?;
-        outcome.map(|()| log.split_off(known))
+        outcome.map(|_| log.split_off(known))
     }
 
     async fn start_log(&self) -> Result<(), Error> {

@@ -7,7 +7,7 @@ pub(crate) mod completions;
 pub(crate) mod config;
 pub(crate) mod connection;
 pub(crate) mod init;
-mod left_out;
+pub(crate) mod left_out;
 mod list;
 pub(crate) mod manual;
 pub(crate) mod node;

@@ -7,6 +7,7 @@ mod target;
 pub(crate) use target::{Target, Verdict, awaits_clients};
 
 use crate::command::change::job;
+use crate::command::left_out;
 use crate::context::{Context, now};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -112,7 +113,7 @@ impl Follow<'_> {
                         if let Some(job) = target::awaited_job(&view).filter(|_| self.is_new) {
                             return Ok(End::Job(job.to_owned()));
                         }
-                        if let Some(exit) = self.judge(context, &view, screen) {
+                        if let Some(exit) = self.judge(context, client, &view, screen).await {
                             return Ok(End::Exit(exit));
                         }
                         screen.show(&Snapshot::of(&view, now()));
@@ -151,26 +152,28 @@ impl Follow<'_> {
         context.output.print_next(view, |_| String::new())
     }
 
-    fn judge(&self, context: &Context, view: &Change, screen: &mut Screen) -> Option<Exit> {
+    async fn judge(&self, context: &Context, client: &Client, view: &Change, screen: &mut Screen) -> Option<Exit> {
         let exit = match self.target.verdict(view) {
             Verdict::Open => return None,
             Verdict::Reached => Exit::Ok,
             Verdict::Missed => Exit::Failed,
         };
         screen.clear();
-        context.output.say(&snapshot::ending(view, self.target));
+        let is_everywhere = !view.status.is_final() || !left_out::exists(client).await;
+        context.output.say(&snapshot::ending(view, self.target, is_everywhere));
         Some(exit)
     }
 
     /// Asks once more: a silent watch may mean that nothing has happened, or that its agent cannot answer.
     async fn out_of_time(&self, context: &Context, screen: &mut Screen) -> Result<Exit, Failure> {
         screen.clear();
-        let mut view = context.last_client().await?.change(self.name).await.map_err(|error| self.lost(error))?;
+        let client = context.last_client().await?;
+        let mut view = client.change(self.name).await.map_err(|error| self.lost(error))?;
         if self.target.verdict(&view) != Verdict::Open {
             self.print(context, &view)?;
         }
         view.gate = view.gate.map(|gate| gate.by_clock(now()));
-        if let Some(exit) = self.judge(context, &view, screen) {
+        if let Some(exit) = self.judge(context, &client, &view, screen).await {
             return Ok(exit);
         }
         let snapshot = Snapshot::of(&view, now());

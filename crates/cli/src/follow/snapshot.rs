@@ -223,8 +223,9 @@ fn left(view: &Change) -> String {
     }
 }
 
-/// Why the wait for `target` has ended, in one line.
-pub(crate) fn ending(view: &Change, target: Target) -> String {
+/// Why the wait for `target` has ended, in one line. `is_everywhere` is false while some database is left out.
+pub(crate) fn ending(view: &Change, target: Target, is_everywhere: bool) -> String {
+    let nodes = if is_everywhere { "every node" } else { "the active nodes" };
     let is_reached = |state: Target| target == state && target.verdict(view) == Verdict::Reached;
     let name = &view.change.name;
     let title = lockstep_presentation::title(name, view.release.as_deref());
@@ -234,7 +235,7 @@ pub(crate) fn ending(view: &Change, target: Target) -> String {
         _ => None,
     });
     match view.status {
-        Status::Settled => format!("{title} settled: {total} of {total} steps, on every node and every client"),
+        Status::Settled => format!("{title} settled: {total} of {total} steps, on {nodes} and every client"),
         Status::Reverted | Status::Cancelled
             if is_reached(Target::RolledBack) || is_reached(Target::RollbackParked) =>
         {
@@ -252,7 +253,7 @@ pub(crate) fn ending(view: &Change, target: Target) -> String {
         Status::Accepted => {
             format!("{title} was accepted: every database stays as it is, and later steps do not run")
         }
-        Status::RolledBack => format!("{title} was rolled back: its steps are reverted on every node"),
+        Status::RolledBack => format!("{title} was rolled back: its steps are reverted on {nodes}"),
         _ if view.change.awaits_housekeeping() => {
             let needs_approval = view.change.steps.iter().any(|record| record.awaits_approval());
             let approval = sentence!(OnceApproved { name });

@@ -159,7 +159,7 @@ fn endings_say_what_became_of_it() {
              --reason ... reverts them)",
         ),
     ] {
-        assert_eq!(ending(&view, Target::Settled), expected);
+        assert_eq!(ending(&view, Target::Settled, true), expected);
     }
 }
 
@@ -167,14 +167,14 @@ fn endings_say_what_became_of_it() {
 fn no_rollback_is_offered_after_an_irreversible_step() {
     let mut view = reverted_view();
     view.change.steps[0].step.revert = None;
-    let ending = ending(&view, Target::Settled);
+    let ending = ending(&view, Target::Settled, true);
     assert!(ending.contains("cannot be reverted") && !ending.contains("change rollback"), "{ending}");
 }
 
 #[test]
 fn a_failed_rollback_ends_as_one() {
     let view = Change { has_failed_rollback: true, ..reverted_view() };
-    assert!(ending(&view, Target::RolledBack).starts_with("the rollback of 0042_users_email failed"));
+    assert!(ending(&view, Target::RolledBack, true).starts_with("the rollback of 0042_users_email failed"));
 }
 
 #[test]
@@ -182,14 +182,14 @@ fn an_ending_names_the_state_that_was_waited_for() {
     let mut view = reverted_view();
     view.change.steps[0].status = StepStatus::Cancelled;
     assert_eq!(
-        ending(&view, Target::RolledBack),
+        ending(&view, Target::RolledBack, true),
         "0042_users_email has ended, and none of its steps is in effect"
     );
     let mut view = change_view();
     for record in &mut view.change.steps[..5] {
         record.status = StepStatus::Settled { version: Version(7), at: sample::NOW };
     }
-    assert!(ending(&view, Target::Usable).starts_with("0042_users_email is usable: "));
+    assert!(ending(&view, Target::Usable, true).starts_with("0042_users_email is usable: "));
 }
 
 #[test]

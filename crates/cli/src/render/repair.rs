@@ -18,6 +18,12 @@ pub(crate) fn repair(node: &Node, statements: &[String]) -> String {
             );
         }
     };
+    if drift.left_out == 0
+        && drift.differences.len() == drift.objects.len()
+        && drift.differences.iter().all(Difference::is_new_table)
+    {
+        return sentence!(AcceptNewTables { name, tables: lockstep_core::objects::listed(drift.objects.keys()) });
+    }
     let mut lines = vec![format!("{name} has drift; in its database:")];
     let any = |holds: fn(&Difference) -> bool| drift.differences.iter().any(holds);
     if any(|one| one.found.is_none()) && any(|one| one.expected.is_none()) {

@@ -17,6 +17,7 @@ pub const COMMENT_INCOMPLETE: &str = "\n\n**This comment does not show all of th
 pub const COMMENT_SHORTENED: &str = "`lockstep change plan --statements` shows everything.*";
 pub const FIX_NODES_AND_REPEAT: &str = "lockstep cluster status says why; fix that, and repeat this command";
 pub const LIST_ALL_NODES: &str = "lockstep node list shows all";
+pub const CAPTURE_WITHOUT_CLUSTER: &str = "to capture without a token, let an operator run `lockstep init` again and commit lockstep-schema.sql; or pass --engine and --schema";
 pub const NAME_CAPTURE_COMMAND: &str =
     "name the folder and the command: lockstep change capture FOLDER -- COMMAND";
 pub const NAME_RELEASE_FOLDER: &str = "name all three: lockstep release prepare APP VERSION FOLDER";

@@ -23,6 +23,9 @@ pub const USE_ANOTHER_TOKEN: &str = "use another token: --token-file FILE, or LO
      makes one with `lockstep token create`";
 
 sentences! {
+    AcceptNewTables { name, tables }:
+        "{name} has new tables: {tables}\nif the application creates them on every node, accept them: \
+         lockstep node accept {name} --reason ...\notherwise drop them, after you have checked their rows";
     AcceptDrift { name }:
         "its agent looks again every few seconds. If the change is to stay: make it on every node, then: \
          lockstep node accept {name} --reason ...";

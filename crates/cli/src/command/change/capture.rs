@@ -1,13 +1,18 @@
 //! `lockstep change capture`: the SQL of a framework's pending migrations, as files.
 
-use super::files;
+use super::renumbering::Renumbering;
+use super::{capture_base, cluster, files};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::{engine_version, render};
 use lockstep_capture::{Base, Code, Command, Error, File, State};
 use lockstep_core::Engine;
+use lockstep_core::change::Status;
+use lockstep_planner::source::Change;
 use lockstep_presentation::wording;
+use lockstep_rollout::known::file_names;
+use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
@@ -37,18 +42,26 @@ pub(crate) struct Arguments {
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     let (folder, command) = folder_and_command(arguments, context)?;
-    let existing = files::read_if_any(folder)?;
+    let (existing, renumbering) = existing_files(folder, arguments, context).await?;
     let base = base(arguments, context).await?;
     context.output.say(&format!("running `{}` on a throwaway copy of the schema", command.words.join(" ")));
     let is_of_project = arguments.command.is_empty() && context.project()?.is_some_and(|own| own.folder == folder);
     let code = if is_of_project { Code::Job } else { Code::Undecided };
     let captured = lockstep_capture::capture(&base, command, code, &existing).await;
-    let captured = captured.map_err(|error| failure(&error, arguments))?;
+    let mut captured = captured.map_err(|error| failure(&error, arguments))?;
+    let moves = renumbering.end(&mut captured.files);
     captured.warnings.iter().for_each(|warning| context.output.say(&format!("warning: {warning}")));
 
     let outdated = Vec::from_iter(captured.files.iter().filter(|file| file.state != State::UpToDate));
     if !arguments.check {
-        outdated.iter().try_for_each(|file| write(folder, file))?;
+        // From the last one on, since a file may take the path of the next.
+        for file in outdated.iter().rev() {
+            if let Some(old) = moves.get(&file.path) {
+                renumber(folder, old, &file.path)?;
+                context.output.say(&format!("renumbered {old}: a file of another branch comes before it"));
+            }
+            write(folder, file)?;
+        }
     }
     context.output.print(&captured.files, |look| render::captured(folder, &captured.files, look))?;
 
@@ -58,11 +71,37 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             Failure::new(Exit::Failed, message).hint("run this command without --check, and commit the files")
         );
     }
+    // Two applied files, or two that were written by hand, may still share a number.
+    files::read_if_any(folder)?;
     if captured.files.iter().all(|file| file.undecided.is_none()) {
         return Ok(Exit::Ok);
     }
     context.output.say("needs a decision: replace each `-- lockstep: undecided` line with SQL, `-- lockstep: job NAME` or `-- lockstep: skip REASON`");
     Ok(Exit::NeedsDecision)
+}
+
+/// The changes of the folder, with provisional numbers if two files share one.
+async fn existing_files(
+    folder: &Path,
+    arguments: &Arguments,
+    context: &Context,
+) -> Result<(Vec<Change>, Renumbering), Failure> {
+    let mut renumbering = Renumbering::default();
+    if let Ok(changes) = files::read_if_any(folder) {
+        return Ok((changes, renumbering));
+    }
+    let mut submitted = BTreeSet::new();
+    if arguments.engine.is_none()
+        && context.has_token()?
+        && let Ok(client) = context.client().await
+    {
+        let changes = cluster::changes(&client).await.unwrap_or_default();
+        submitted.extend(
+            changes.iter().filter(|change| change.status != Status::RolledBack).flat_map(file_names).cloned(),
+        );
+    }
+    let changes = files::read_edited(folder, |files| renumbering = Renumbering::begin(files, &submitted))?;
+    Ok((changes, renumbering))
 }
 
 /// The project's own command runs in the project's directory.
@@ -93,18 +132,22 @@ async fn base(arguments: &Arguments, context: &Context) -> Result<Base, Failure>
         let scripts = Vec::from_iter(arguments.schema.as_deref().map(files::text).transpose()?);
         return Ok(Base { engine, version, scripts, may_be_incomplete: false, template_schema: None });
     }
-    let dump = async { Ok::<_, Failure>(context.client().await?.schema_dump().await?) }.await;
-    let dump = dump.map_err(|failure| match failure.exit {
-        Exit::NoQuorum => failure.hint("--engine and --schema capture without a cluster"),
+    if !context.has_token()?
+        && let Some(base) = context.project()?.map(capture_base::of_project).transpose()?.flatten()
+    {
+        return Ok(base);
+    }
+    let base = async { capture_base::of_cluster(&context.client().await?).await }.await;
+    base.map_err(|failure| match failure.exit {
+        Exit::NoQuorum | Exit::Denied => failure.hint(wording::CAPTURE_WITHOUT_CLUSTER),
         _ => failure,
-    })?;
-    Ok(Base {
-        engine: dump.engine,
-        version: Some(dump.engine_version),
-        scripts: dump.scripts,
-        may_be_incomplete: true,
-        template_schema: dump.template_schema,
     })
+}
+
+fn renumber(folder: &Path, old: &str, new: &str) -> Result<(), Failure> {
+    let old = folder.join(old);
+    std::fs::rename(&old, folder.join(new))
+        .map_err(|error| Failure::new(Exit::Failed, format!("cannot rename {}: {error}", old.display())))
 }
 
 /// A file is either whole or unchanged.

@@ -26,10 +26,17 @@ pub(crate) fn load(paths: &[PathBuf], name: Option<&str>) -> Result<Migrations, 
 
 /// The changes of a folder that may be empty, or may not exist yet.
 pub(crate) fn read_if_any(path: &Path) -> Result<Vec<Change>, Failure> {
+    read_edited(path, |_| {})
+}
+
+/// The same, after `edit` has changed the files in memory.
+pub(super) fn read_edited(path: &Path, edit: impl FnOnce(&mut [MigrationFile])) -> Result<Vec<Change>, Failure> {
     if !path.exists() {
         return check_named(path).map(|()| Vec::new());
     }
-    match of_path(&folder(path)?) {
+    let mut found = folder(path)?;
+    edit(&mut found.files);
+    match of_path(&found) {
         Err(source::Error::Empty(_)) => Ok(Vec::new()),
         found => found.map_err(|error| Failure::usage(error.to_string())),
     }

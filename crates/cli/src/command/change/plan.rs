@@ -20,8 +20,9 @@ const CLUSTER_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
-    /// SQL files, plan files (TOML), or folders of them, in the order in which they would be submitted
-    #[arg(value_name = "FILE", required = true)]
+    /// SQL files, plan files (TOML), or folders of them, in the order in which they would be submitted [default: the folder in
+    /// lockstep.toml]
+    #[arg(value_name = "FILE")]
     files: Vec<PathBuf>,
     /// Plan for this engine (postgres, mariadb, mysql, sqlite) without asking the cluster
     #[arg(long, value_name = "ENGINE")]
@@ -57,6 +58,16 @@ pub(crate) struct Arguments {
 }
 
 impl Arguments {
+    fn paths(&self, context: &Context) -> Result<Vec<PathBuf>, Failure> {
+        if !self.files.is_empty() {
+            return Ok(self.files.clone());
+        }
+        let project = context
+            .project()?
+            .ok_or_else(|| Failure::usage("name the files: no lockstep.toml here names a folder"))?;
+        Ok(vec![project.folder.clone()])
+    }
+
     fn options(&self, context: &Context) -> Result<PlanOptions, Failure> {
         Ok(PlanOptions {
             grouping: grouping(self.as_upgrade, self.until_usable),
@@ -132,7 +143,7 @@ fn refuse(plans: &[Plan], until_usable: bool) -> Result<(), Failure> {
 }
 
 async fn plans(arguments: &Arguments, context: &Context) -> Result<Planned, Failure> {
-    let migrations = files::load(&arguments.files, None)?;
+    let migrations = files::load(&arguments.paths(context)?, None)?;
     let changes = lockstep_rollout::files::changes(&migrations)?;
     if arguments.offline || arguments.engine.is_some() {
         offline(arguments, context, &changes)
@@ -191,7 +202,7 @@ async fn look(
     // There is a cluster: from here on it gets as much time as for any other command.
     let client = &context.client().await?;
     let plans = agent::plan(context, client, migrations, &arguments.options(context)?).await?;
-    Ok((plans, missing::find(client, &arguments.files, changes).await?))
+    Ok((plans, missing::find(client, &arguments.paths(context)?, changes).await?))
 }
 
 /// Names the gaps of plans that may be submitted all the same.

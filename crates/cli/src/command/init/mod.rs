@@ -13,7 +13,7 @@ mod schemas;
 mod settings;
 mod url;
 
-use super::change::{baseline, cluster, files, known};
+use super::change::{baseline, capture_base, cluster, files, known};
 use crate::context::{Context, collect};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -100,6 +100,9 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let own = context.for_agent(endpoint, local.admin_token());
     let client = agent::ensure_running(&local, &config, &own, output).await?;
     let applied = mark_applied(&client, files, &project, &own, context).await?;
+    if !project.migrate.is_empty() && !capture_base::path(&project).exists() {
+        write_capture_base(&client, &project, context).await?;
+    }
     let release = arguments.release.clone().map(|version| ReleaseName { app: project.app.clone(), version });
     match (release, &applied) {
         (Some(release), Some(applied)) => declare(&client, release, applied, &project.users, context).await?,
@@ -114,6 +117,23 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     };
     output.say(&format!("\n{}", render::next_steps(&next)));
     Ok(Exit::Ok)
+}
+
+/// A cluster is usable without the file, so a schema that cannot be read is only a warning.
+async fn write_capture_base(client: &Client, project: &Project, context: &Context) -> Result<(), Failure> {
+    let path = capture_base::path(project);
+    match capture_base::of_cluster(client).await.and_then(|base| capture_base::text(&base)) {
+        Ok(text) => {
+            std::fs::write(&path, text).map_err(|error| settings::unwritable(&path, &error))?;
+            context
+                .output
+                .say(&format!("wrote {}: commit it, so that a capture needs no cluster", path.display()));
+        }
+        Err(failure) => {
+            context.output.say(&format!("warning: {} is not written: {}", path.display(), failure.message))
+        }
+    }
+    Ok(())
 }
 
 /// Checks the databases, and writes the settings of their agent.

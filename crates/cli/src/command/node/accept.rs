@@ -25,6 +25,16 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             "the agents compare their schemas now; if you have just changed one by hand, repeat this command";
         return took_effect(context, "had no known drift", name, revision, next);
     }
-    let next = "a node that is brought up from an older version needs the same change by hand";
-    took_effect(context, "accepted", name, revision, next)
+    let Some(left) = client.node(name).await?.node.drift else {
+        let next = "a node that is brought up from an older version needs the same change by hand";
+        return took_effect(context, "accepted", name, revision, next);
+    };
+    context.output.say(&format!("warning: only a part was accepted; {name} still has {left}"));
+    took_effect(
+        context,
+        "accepted",
+        name,
+        revision,
+        &format!("repeat this command to learn why, or see: lockstep node repair {name}"),
+    )
 }

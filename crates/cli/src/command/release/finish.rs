@@ -3,6 +3,7 @@
 use super::add::share_users;
 use super::{Name, is_live, late_writes, lineage, needed_changes, older, refuse_request_id};
 use crate::command::change::{approve, ask, job, missing};
+use crate::command::left_out;
 use crate::context::{Context, now};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -105,6 +106,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let unknown = connections.into_iter().filter(Connections::are_unknown).map(|unknown| unknown.login).collect();
     let finished = Finished { release: name, approved, retired, unconfirmed, unknown, missed, waiting };
     context.output.print(&finished, |look| render::finished(&finished, look, now()))?;
+    left_out::warn(context, &client).await;
     Ok(if needs_repair { Exit::Blocked } else { Exit::Ok })
 }
 

@@ -1,7 +1,7 @@
 //! `lockstep release deployed`, `released` and `retire`
 
 use super::{Name, late_writes, lineage, needed_changes};
-use crate::command::took_effect;
+use crate::command::{left_out, took_effect};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -29,6 +29,9 @@ pub(crate) async fn run(name: &Name, mark: Mark, reason: &str, context: &Context
         Mark::Deployed => catch_up(&client, &release, context).await.unwrap_or_default(),
         Mark::Released => String::new(),
     };
+    if mark == Mark::Deployed {
+        left_out::warn(context, &client).await;
+    }
     took_effect(context, &mark.to_string(), format!("release {release}"), revision, &next)
 }
 

@@ -9,7 +9,9 @@ mod mark;
 mod name;
 mod older;
 mod prepare;
+mod retention;
 mod rollback;
+mod uncaptured;
 
 use super::change::cluster;
 use crate::context::{Context, collect};

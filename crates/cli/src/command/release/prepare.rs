@@ -3,10 +3,12 @@
 //! The submission carries all approvals that the deployment waits for, so the upgrade goes on if this command is killed.
 
 use super::add::{DeclarationFlags, logins, share_users};
-use super::{Name, check, refuse_request_id, releases};
+use super::retention::Kept;
+use super::{Name, check, refuse_request_id, releases, uncaptured};
 use crate::command::change::attempt::{Attempt, follow};
 use crate::command::change::flags::Flags;
 use crate::command::change::{approve, confirm, files, housekeeping, is_interactive, known, missing};
+use crate::command::left_out;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -18,6 +20,7 @@ use crate::view::{Plan, Prepared, Upgrade};
 use lockstep_client::Client;
 use lockstep_core::release::ReleaseName;
 use lockstep_core::upgrade::steps_before_deployment;
+use lockstep_planner::ENDS_RETENTION;
 use lockstep_planner::source::Change;
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{Driver, Migrations, PlanOptions, RehearsalMode};
@@ -27,7 +30,7 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// For a tenant that is signing up just now.
-const JOIN_TIMEOUT: Duration = Duration::from_secs(10);
+const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Repeating the command is safe: it follows the same upgrade again.
 #[derive(clap::Args, Debug)]
@@ -103,10 +106,14 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         None => project_files(&release, context)?,
     };
     let (files, client) = (&lockstep_rollout::files::changes(&migrations)?, &context.client().await?);
-    for name in missing::find(client, &[folder], files).await? {
+    for name in missing::find(client, std::slice::from_ref(&folder), files).await? {
         missing::warn(context, &name);
     }
     let project = context.project()?.filter(|project| project.app == release.app);
+    let is_own_folder = |project: &Project| project.folder.canonicalize().ok() == folder.canonicalize().ok();
+    if let Some(project) = project.filter(|project| !project.migrate.is_empty() && is_own_folder(project)) {
+        uncaptured::refuse(context, client, project, files).await?;
+    }
     let options = &arguments.options(project)?;
     loop {
         let report = Prepared { release: release.clone(), can_start: false, blockers: Vec::new(), upgrade: None };
@@ -201,6 +208,10 @@ impl Preparation<'_> {
     async fn decide(&mut self, attempt: &Attempt<'_>, pending: &[Change]) -> Result<Plan, Failure> {
         let Arguments { yes, flags, .. } = self.arguments;
         let mut plans = self.plan(attempt, pending).await?;
+        while let Some(kept) = Kept::in_the_way_of(self.client, &plans[0]).await? {
+            kept.end(self.context, self.client, &self.options.allow, self.arguments.asks()).await?;
+            plans = self.plan(attempt, pending).await?;
+        }
         if housekeeping::make_room(self.context, self.client, &plans, *yes).await? {
             plans = self.plan(attempt, pending).await?;
         }
@@ -227,11 +238,17 @@ impl Preparation<'_> {
             obstacles::refuse_gap(&upgrade.plan)?;
         }
 
-        let undecided = upgrade.undecided(&self.options.allow);
+        let mut undecided = upgrade.undecided(&self.options.allow);
         if undecided.is_empty() || self.arguments.asks() {
             return Ok(plans);
         }
         self.show(&upgrade);
+        if let Some(kept) = Kept::in_the_way_of(self.client, &upgrade.plan).await? {
+            self.context.output.say(&kept.text());
+            undecided.extend(
+                Some(ENDS_RETENTION).filter(|code| self.options.allow.iter().all(|allowed| allowed != code)),
+            );
+        }
         let problem = format!(
             "the upgrade needs a decision, and nothing was changed; to accept it, add: --allow {}",
             undecided.join(",")
@@ -277,7 +294,7 @@ impl Preparation<'_> {
     }
 
     async fn check_start(&mut self) -> Result<Exit, Failure> {
-        let begun = Instant::now();
+        let (begun, mut awaited) = (Instant::now(), None);
         let start = loop {
             let start = check::check(self.client, &self.report.release, self.arguments.hold).await?;
             // Parking a node is the decision to go on without it.
@@ -285,6 +302,12 @@ impl Preparation<'_> {
                 start.warnings.iter().filter(|warning| ["not_joined", "catching_up"].contains(&&*warning.kind));
             let left_out = Vec::from_iter(left_out.map(|warning| warning.message.as_str()));
             if left_out.is_empty() || !start.blockers.is_empty() {
+                break start;
+            }
+            // Customers keep signing up, so only the tenants of the first look are waited for.
+            if let Some(names) = left_out::names(self.client).await.filter(|names| !names.is_empty())
+                && names.is_disjoint(awaited.get_or_insert_with(|| names.clone()))
+            {
                 break start;
             }
             if begun.elapsed() >= JOIN_TIMEOUT {

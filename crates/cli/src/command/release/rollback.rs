@@ -37,7 +37,13 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let (name, client) = (arguments.name.release(context)?, context.client().await?);
     let (releases, position) = lineage(&client, &name).await?;
     let (newer, release, older) = (&releases[..position], &releases[position], &releases[position + 1..]);
-    let previous = previous(&client, &name, older).await?;
+    // The release that runs today may have been declared after this one was prepared.
+    let needs = &release.declaration.compatibility.needs;
+    let precedes = |other: &&view::Release| {
+        other.declaration.compatibility.needs.is_subset(needs) && other.declaration.compatibility.needs != *needs
+    };
+    let candidates = Vec::from_iter(older.iter().chain(newer.iter().filter(precedes)).cloned());
+    let previous = previous(&client, &name, &candidates).await?;
 
     let mut changes = Vec::new();
     for change in own_changes(needed_changes(&client, release).await?, &previous.name, &previous.declaration)? {

@@ -1,0 +1,84 @@
+//! An earlier release is finished, and only keeps its old columns and tables. A person may end that retention for a release that needs them gone.
+
+use crate::command::change::attempt::follow;
+use crate::command::change::{approve, ask};
+use crate::context::Context;
+use crate::exit::Exit;
+use crate::failure::Failure;
+use crate::follow::Target;
+use crate::render::time::point;
+use crate::view::Plan;
+use lockstep_client::{Client, view};
+use lockstep_core::Timestamp;
+use lockstep_core::blocker::Subject;
+use lockstep_core::change::StepRecord;
+use lockstep_core::objects::listed;
+use lockstep_planner::ENDS_RETENTION;
+
+/// A change in the way that waits for nothing but its retention time.
+pub(super) struct Kept {
+    change: lockstep_core::change::Change,
+    until: Timestamp,
+}
+
+impl Kept {
+    /// Of the changes that a plan must wait for, the first such one.
+    pub(super) async fn in_the_way_of(client: &Client, plan: &Plan) -> Result<Option<Self>, Failure> {
+        let queued_behind = plan.cluster.iter().flat_map(|check| &check.queued_behind);
+        for name in plan.conflict().map(|conflict| &conflict.change).into_iter().chain(queued_behind) {
+            if let Some(kept) = Self::of(client.change(name).await?) {
+                return Ok(Some(kept));
+            }
+        }
+        Ok(None)
+    }
+
+    /// An older release that is live, kept or connected would be another blocker.
+    fn of(view::Change { change, gate, .. }: view::Change) -> Option<Self> {
+        let is_finished = !change.steps.iter().any(StepRecord::awaits_approval);
+        let [blocker] = &gate?.gate.blockers[..] else { return None };
+        let until = Timestamp(blocker.since.0.saturating_add(change.retention_ms));
+        (is_finished && matches!(blocker.subject, Subject::Time(_)) && !change.gives_way())
+            .then_some(Self { change, until })
+    }
+
+    /// The decision, for a screen.
+    pub(super) fn text(&self) -> String {
+        let removed = self.change.footprint.iter().flat_map(|footprint| footprint.removed());
+        let dropped = listed(removed.filter(|object| ["table", "column"].contains(&object.kind.as_str())));
+        let dropped = if dropped.is_empty() { "the old objects".to_owned() } else { dropped };
+        format!(
+            "{ENDS_RETENTION}: {name} is in the way at least until {until}; to go on now, its retention ends: that drops {dropped}, and {name} may no longer roll back",
+            name = self.change.name,
+            until = point(self.until)
+        )
+    }
+
+    /// Ends the retention, if `--allow` or a person says so. `asks` is true if there is a person.
+    pub(super) async fn end(
+        &self,
+        context: &Context,
+        client: &Client,
+        allow: &[String],
+        asks: bool,
+    ) -> Result<(), Failure> {
+        let (name, is_allowed) = (&self.change.name, allow.iter().any(|code| code == ENDS_RETENTION));
+        context.output.say(&self.text());
+        if !(is_allowed || (asks && ask(&format!("end the retention of {name}")) == Some(true))) {
+            return Err(Failure::new(
+                Exit::Blocked,
+                format!("nothing was changed; to accept it, add: --allow {ENDS_RETENTION}"),
+            )
+            .hint(format!("or repeat this command after {}", point(self.until))));
+        }
+        for step in approve::waiting(&self.change, true) {
+            client
+                .approve_step(name, Some(step.to_owned()), Some("a later release needs the room".to_owned()))
+                .await?;
+        }
+        match follow(name, Target::Settled, context).await? {
+            Exit::Ok => Ok(()),
+            exit => Err(Failure::new(exit, format!("{name} has not settled"))),
+        }
+    }
+}

@@ -1,0 +1,122 @@
+//! What happens to every team in its first weeks, and the way out that the messages offer.
+
+use crate::capture::{project, tool};
+use crate::project::{Shop, check};
+use lockstep_core::Engine;
+use lockstep_tests::wait;
+use std::fs;
+
+const ALLOW: &str = "--allow prepared_select_all,two_forms,insert_of_both_names,approval";
+
+/// Accepts the decisions that it is asked for.
+fn prepare(shop: &Shop, version: u32) {
+    let line = format!("release prepare {version} --retention 1h");
+    let asked = shop.command().args(line.split(' ')).output().unwrap().stderr;
+    let flags = String::from_utf8(asked).unwrap();
+    let flags =
+        flags.lines().find_map(|line| line.split_once("to accept it, add: ")).map_or("", |(_, flags)| flags);
+    shop.run(&format!("{line} {flags}"), 0, "may start");
+}
+
+#[tokio::test]
+async fn a_forgotten_capture_stops_the_release_and_a_fresh_clone_can_make_it() {
+    for engine in [Engine::Sqlite, Engine::Postgres] {
+        let mut shop = Shop::new(engine, &["eu"]).await;
+        let (python, manage) = (tool("python-frameworks/bin/python"), project("django/manage.py"));
+        shop.variables = vec![("MIGRATIONS", "1".to_owned())];
+        let mut migrate = std::process::Command::new(&python);
+        migrate
+            .args([&manage, "migrate"])
+            .env("MIGRATIONS", "1")
+            .env("DATABASE_URL", crate::capture::url(engine, &shop.urls[0]));
+        check(&mut migrate, 0, "Applying shop.0001_initial");
+        shop.init(&["--release", "1", "--", &python, &manage, "migrate"], 0, "wrote lockstep-schema.sql");
+        assert!(!shop.read("lockstep-schema.sql").contains("@Example.org"), "it has no rows of users");
+
+        shop.variables = vec![("MIGRATIONS", "2".to_owned())];
+        shop.run("release prepare 2", 2, "has no file for shop.0002_orders");
+        let clone = shop.root.with_file_name("clone");
+        fs::create_dir_all(clone.join(".git")).unwrap();
+        for file in ["lockstep.toml", "lockstep-schema.sql"] {
+            fs::copy(shop.root.join(file), clone.join(file)).unwrap();
+        }
+        check(shop.command().current_dir(&clone).args(["change", "capture"]), 0, "0001_shop_0002_orders.sql");
+        fs::remove_dir_all(shop.root.join("sql-migrations")).unwrap();
+        fs::rename(clone.join("sql-migrations"), shop.root.join("sql-migrations")).unwrap();
+        shop.run("change capture --check", 0, "up to date");
+        shop.run("change plan", 0, "0001_shop_0002_orders");
+        prepare(&shop, 2);
+
+        // Another branch has given its file the same number.
+        shop.variables = vec![("MIGRATIONS", "3".to_owned())];
+        shop.run("change capture", 0, "0003_shop_0003_notes.sql");
+        let folder = shop.root.join("sql-migrations");
+        let text = shop.read("sql-migrations/0003_shop_0003_notes.sql") + "-- edited\n";
+        fs::remove_file(folder.join("0003_shop_0003_notes.sql")).unwrap();
+        shop.write("sql-migrations/0001_a.sql", &text);
+        shop.run("change capture --check", 1, "out of date");
+        shop.run("change capture", 0, "renumbered 0001_a.sql");
+        assert_eq!(shop.read("sql-migrations/0003_a.sql"), text);
+        assert_eq!(fs::read_dir(folder).unwrap().count(), 3);
+
+        shop.variables.clear();
+        shop.run(
+            "release prepare 3 --no-rehearsal",
+            8,
+            "warning: not checked whether all migrations are captured",
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_finished_release_gives_way_only_by_its_own_decision() {
+    let shop = Shop::new(Engine::Postgres, &["eu"]).await;
+    shop.init(&["--release", "1"], 0, "");
+    shop.run("connection ignore --user postgres --reason test", 0, "");
+    shop.write("migrations/1_email.sql", "ALTER TABLE users RENAME mail TO email");
+    prepare(&shop, 2);
+    shop.run("release deployed 2", 0, "");
+    shop.write("migrations/2_index.sql", "CREATE INDEX by_email ON users (email)");
+    let said = shop.run("release prepare 3 --allow ends_retention", 4, "has not settled yet");
+    assert!(!said.contains("ends_retention"), "release 1 is kept: {said}");
+
+    shop.run("release finish 2 --old-release-stopped", 0, "");
+    let said =
+        shop.run(&format!("release prepare 3 --yes {ALLOW}"), 4, "to accept it, add: --allow ends_retention");
+    assert!(
+        said.contains("drops column public.users.mail") && said.contains("repeat this command after 20"),
+        "{said}"
+    );
+    shop.sql(&["eu"], "SELECT mail FROM users").await;
+    shop.run("release prepare 3 --allow ends_retention", 0, "shop 3 may start");
+    shop.sql(&["eu"], "DROP INDEX by_email").await;
+}
+
+#[tokio::test]
+async fn a_release_rolls_back_to_one_that_was_declared_later() {
+    let shop = Shop::new(Engine::Sqlite, &["eu"]).await;
+    shop.init(&[], 0, "");
+    shop.write("migrations/1_phone.sql", "ALTER TABLE users ADD phone text");
+    prepare(&shop, 2);
+    shop.run("release add shop 1", 0, "");
+    shop.run("release deployed 1", 0, "");
+    shop.run("release rollback 2 --yes --reason test", 0, "rolled back");
+}
+
+#[tokio::test]
+async fn tables_that_the_application_creates_are_accepted() {
+    let shop = Shop::new(Engine::Sqlite, &["eu", "us"]).await;
+    shop.init(&[], 0, "");
+    shop.sql(&["eu", "us"], "CREATE TABLE sessions (id int PRIMARY KEY, data text)").await;
+    shop.sql(&["eu"], "CREATE TABLE locks (id int)").await;
+    shop.run("node accept eu --reason compare", 0, "");
+    for node in ["eu", "us"] {
+        let has_drift = async || {
+            let output = shop.command().args(["node", "repair", node]).output().unwrap();
+            let said = String::from_utf8(output.stdout).unwrap();
+            if said.contains("has new tables") && said.contains("node accept") { Ok(()) } else { Err(said) }
+        };
+        wait::until("the tables are named", has_drift).await;
+    }
+    shop.run("node accept eu --reason sessions", 0, "still has drift in locks: locks is a new table");
+}
