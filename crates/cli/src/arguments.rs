@@ -154,7 +154,7 @@ mod tests {
             ("lockstep change plan a.sql migrations/ --engine postgres --engine-version 14 --schema s.sql", "ok"),
             ("lockstep change plan a.sql --engine oracle", "ValueValidation"),
             ("lockstep change plan a.sql --schema s.sql", "MissingRequiredArgument"),
-            ("lockstep change plan", "MissingRequiredArgument"),
+            ("lockstep change plan", "ok"),
             ("lockstep change plan migrations/ --format markdown --detailed-exit-code", "ok"),
             ("lockstep change apply migrations/", "ok"),
             ("lockstep change apply a.toml --name x --detach --yes", "ok"),

@@ -197,7 +197,6 @@ fn change(revision: u64, status: Status) -> view::Change {
         canary: None,
         waves: Vec::new(),
         heavy_steps_max: 1,
-        plain_schemas: None,
         files: Vec::new(),
         submitted_by: "tester".into(),
         submitted_at: Timestamp(1),

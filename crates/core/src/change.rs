@@ -7,7 +7,6 @@ use crate::ids::{ChangeId, Timestamp, Version};
 use crate::in_flight::{Measurement, RevertReason};
 use crate::limits::Limits;
 use crate::message::{Flaw, Reason};
-use crate::plain_schema::PlainSchemas;
 use crate::source::Source;
 use crate::step::{ClientRequirement, Phase, Step};
 use crate::text;
@@ -100,9 +99,6 @@ pub struct Change {
     /// The files of an upgrade, in their order. Empty for any other change.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<UpgradeFile>,
-    /// Of an upgrade that the receiving agent had rehearsed. Needs format 18.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub plain_schemas: Option<PlainSchemas>,
     /// As submitted.
     #[serde(default, skip_serializing_if = "Limits::is_empty")]
     pub limits: Limits,

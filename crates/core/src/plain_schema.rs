@@ -96,22 +96,15 @@ impl Change {
         let has = |step: &Step| in_effect.get(&self.id).is_some_and(|names| names.contains(&*step.name));
         self.submitted_steps().all(|(_, step)| !step.is_needed_by_new_release() || has(step))
     }
-
-    /// What takes a tenant back before a step.
-    fn way_back(&self, position: usize, step: &Step) -> Option<Action> {
-        let writes_rows = step.phase == Phase::Backfill && step.revert != Some(Action::Nothing);
-        if writes_rows || step.job.is_some() {
-            return None;
-        }
-        let mut restorations = self.plain_schemas.iter().flat_map(|plain| &plain.restorations);
-        let restored = restorations.find(|one| one.position == position);
-        let restored =
-            restored.map(|one| Action::Statements { statements: one.statements.clone(), transactional: false });
-        step.revert.clone().or(restored)
-    }
 }
 
 impl State {
+    /// Those of an upgrade that the receiving agent had rehearsed.
+    #[must_use]
+    pub fn plain_schemas(&self, change: ChangeId) -> Option<&PlainSchemas> {
+        self.plain_schemas.get(&change)
+    }
+
     /// The releases whose plain schema has this fingerprint, newest first. Only its history says which of them has built a tenant.
     #[must_use]
     pub fn builders_of(&self, fingerprint: &Fingerprint) -> Vec<Builder<'_>> {
@@ -123,7 +116,7 @@ impl State {
             .filter(|change| has_run.contains(&change.id) || self.open_changes.contains(&change.id));
         let (changes, mut builders) = (Vec::from_iter(changes), Vec::new());
         for (at, change) in changes.iter().enumerate().rev() {
-            let Some(plain) = &change.plain_schemas else { continue };
+            let Some(plain) = self.plain_schemas(change.id) else { continue };
             if plain.after == *fingerprint {
                 builders.push(Builder { newest: Some(change), later: changes[at + 1..].to_vec() });
             }
@@ -189,10 +182,23 @@ impl State {
             {
                 let irreversible =
                     || NoWayIn::Irreversible { change: change.name.clone(), step: step.name.clone() };
-                way.push((change, step, change.way_back(position, step).ok_or_else(irreversible)?));
+                way.push((change, step, self.way_back(change.id, position, step).ok_or_else(irreversible)?));
             }
         }
         Ok(way)
+    }
+
+    /// What takes a tenant back before a step.
+    fn way_back(&self, change: ChangeId, position: usize, step: &Step) -> Option<Action> {
+        let writes_rows = step.phase == Phase::Backfill && step.revert != Some(Action::Nothing);
+        if writes_rows || step.job.is_some() {
+            return None;
+        }
+        let mut restorations = self.plain_schemas(change).into_iter().flat_map(|plain| &plain.restorations);
+        let restored = restorations.find(|one| one.position == position);
+        let restored =
+            restored.map(|one| Action::Statements { statements: one.statements.clone(), transactional: false });
+        step.revert.clone().or(restored)
     }
 
     /// In the order in which the nodes have executed them.

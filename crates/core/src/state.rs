@@ -17,6 +17,7 @@ use crate::node::{Agent, Fingerprint, Node};
 use crate::nodes::Nodes;
 use crate::notice::{self, Channel, Noticed, Outbox};
 use crate::objects::{Adoption, Delta, Objects, Patch};
+use crate::plain_schema::PlainSchemas;
 use crate::release::Release;
 use crate::request;
 use crate::session::{Session, Usage};
@@ -80,6 +81,9 @@ pub struct State {
     /// For each file that runs as written, the newest decision for each node on which it has stopped. Needs format 18.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) resumptions: BTreeMap<Version, BTreeMap<NodeId, Resumption>>,
+    /// See [`State::plain_schemas`]. Needs format 18.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) plain_schemas: BTreeMap<ChangeId, PlainSchemas>,
     /// See [`State::in_doubt`].
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) versions_in_doubt: BTreeMap<NodeId, BTreeSet<Version>>,

@@ -300,7 +300,6 @@ fn change(status: Status, stage: Stage) -> view::Change {
             canary: Some(lockstep_core::canary::Canary { node: Some("a".into()), soak_ms: 5, pauses: true }),
             waves: vec![Wave::Label("internal".into()), Wave::Percent(10)],
             heavy_steps_max: 2,
-            plain_schemas: None,
             files: vec![lockstep_core::upgrade::UpgradeFile::new("0041", Source::of("0041.sql", b"SELECT 2"))],
             submitted_by: "deploy-bot".into(),
             submitted_at: Timestamp(1),

@@ -2,11 +2,14 @@
 //! bring the tenant into the version log.
 
 use crate::Error;
+use lockstep_consensus::Consensus;
+use lockstep_core::change::Change;
+use lockstep_core::footprint::Scope;
 use lockstep_core::node::Fingerprint;
 use lockstep_core::plain_schema::Builder;
 use lockstep_core::step::Action;
 use lockstep_core::tenant_schema::{Part, TenantSchema};
-use lockstep_core::version::Entry;
+use lockstep_core::version::{Entry, GENESIS_HASH};
 use lockstep_core::{Fence, Schema, State, Step, Version};
 use lockstep_database::ledger::Row;
 use lockstep_database::{Control, Database, Job, Kind, Patience, Subscribers};
@@ -58,7 +61,7 @@ pub(super) struct Tenant<'a> {
     pub(super) name: &'a str,
     /// Set if it is a schema.
     pub(super) schema_of: Option<&'a TenantSchema>,
-    pub(super) consensus: &'a lockstep_consensus::Consensus,
+    pub(super) consensus: &'a Consensus,
 }
 
 impl Tenant<'_> {
@@ -106,12 +109,13 @@ impl Tenant<'_> {
         let later = builder.later.iter().filter_map(|change| Recorded::by(&steps(change)));
         // The files of a release that was rolled back may have been submitted again.
         let lacks = later.filter(|recorded| !has.contains(recorded)).collect();
+        // Neither the schema nor the history shows whether a tenant has such a change.
         let is_invisible = |change| {
             let steps = steps(change);
-            let same_schema = change.plain_schemas.as_ref().is_none_or(|plain| plain.before == plain.after);
+            let same_schema = state.plain_schemas(change.id).is_none_or(|plain| plain.before == plain.after);
             Recorded::by(&steps).is_none() && !steps.is_empty() && same_schema
         };
-        let newest_with_plain = builder.newest.filter(|change| change.plain_schemas.is_some());
+        let newest_with_plain = builder.newest.filter(|change| state.plain_schemas(change.id).is_some());
         let is_ambiguous = newest_with_plain.into_iter().chain(builder.later.first().copied()).any(is_invisible);
         let quiet =
             if builder.later.iter().any(|change| change.is_usable()) { QUIET_OF_OLDER_RELEASE } else { QUIET };
@@ -168,14 +172,13 @@ impl Tenant<'_> {
         let mut jobs = self.consensus.with_state(|state| {
             let mut way = state.way_back_to(versions, |step| self.runs(step))?;
             way.retain(|(.., action)| *action != Action::Nothing);
-            let job =
-                |((change, step, action), version): ((&lockstep_core::change::Change, &Step, Action), u64)| Job {
-                    action,
-                    targets: step.targets.clone(),
-                    part: step.part.clone(),
-                    scope: state.scope_of(change.id),
-                    ..ledger_only(Version(version), STEPPING_BACK)
-                };
+            let job = |((change, step, action), version): ((&Change, &Step, Action), u64)| Job {
+                action,
+                targets: step.targets.clone(),
+                part: step.part.clone(),
+                scope: state.scope_of(change.id),
+                ..ledger_only(Version(version), STEPPING_BACK)
+            };
             Ok::<_, Error>(Vec::from_iter(way.into_iter().zip(mark.0 + 1..).map(job)))
         })?;
         let Some(last) = jobs.last().map(|job| job.version) else { return Ok(()) };
@@ -200,7 +203,7 @@ impl Tenant<'_> {
     }
 }
 
-fn own_steps(change: &lockstep_core::change::Change, runs: impl Fn(&Step) -> bool) -> Vec<&Step> {
+fn own_steps(change: &Change, runs: impl Fn(&Step) -> bool) -> Vec<&Step> {
     change.planned().map(|position| &change.steps[position].step).filter(|step| runs(step)).collect()
 }
 
@@ -223,7 +226,7 @@ fn ledger_only(version: Version, step_name: &str) -> Job {
     Job {
         version,
         base: Version::BASELINE,
-        hash: lockstep_core::version::GENESIS_HASH.to_owned(),
+        hash: GENESIS_HASH.to_owned(),
         step_name: step_name.to_owned(),
         kind: Kind::Forward,
         action: Action::Nothing,
@@ -232,7 +235,7 @@ fn ledger_only(version: Version, step_name: &str) -> Job {
         substeps: Vec::new(),
         subscribers: Subscribers::None,
         as_written: None,
-        scope: lockstep_core::footprint::Scope::default(),
+        scope: Scope::default(),
         fence: Fence::default(),
         patience: Patience::default(),
     }

@@ -66,7 +66,6 @@ pub(super) fn checked(
         heavy_steps_max: defaults.heavy_steps_max,
         source: spec.source.clone(),
         files: Vec::new(),
-        plain_schemas: None,
         limits: spec.limits.clone(),
         footprint: spec.footprint.clone(),
         is_urgent: spec.is_urgent,

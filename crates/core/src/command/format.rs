@@ -42,7 +42,7 @@ pub const FORWARD_ROLLBACKS_FORMAT: u32 = 17;
 /// The first format that has [`crate::Step::is_as_written`].
 pub const AS_WRITTEN_FORMAT: u32 = 18;
 
-/// The first format that has [`crate::change::Change::plain_schemas`].
+/// The first format that has [`State::plain_schemas`].
 pub const PLAIN_SCHEMAS_FORMAT: u32 = 18;
 
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.

@@ -15,11 +15,7 @@ pub(super) fn submit(
     approves_preparation: bool,
     defaults: &Defaults,
 ) -> Result<Reply, Refusal> {
-    let change = Change {
-        files: files.to_vec(),
-        plain_schemas: plain_schemas.cloned(),
-        ..change::checked(state, context, spec, defaults)?
-    };
+    let change = Change { files: files.to_vec(), ..change::checked(state, context, spec, defaults)? };
     if let Some(problem) = upgrade::problem(&spec.name, files) {
         return Err(Refusal::InvalidChange { name: spec.name.clone(), problem });
     }
@@ -27,6 +23,7 @@ pub(super) fn submit(
         change::require_free_name(state, &file.name, Some(&file.source))?;
     }
     let id = change::insert(state, context, change)?;
+    state.plain_schemas.extend(plain_schemas.map(|schemas| (id, schemas.clone())));
 
     if approves_preparation && !state.requires_second_person {
         for index in 0..upgrade::steps_before_deployment(&spec.steps) {

@@ -7,7 +7,8 @@ use crate::table::World;
 use lockstep_core::command::{Command, FORMAT, OLDEST_FORMAT, Role, Stamped};
 use lockstep_core::in_flight::Preparation;
 use lockstep_core::limits::Kind;
-use lockstep_core::node::Candidate;
+use lockstep_core::node::{Candidate, Fingerprint};
+use lockstep_core::plain_schema::{PlainSchemas, Restoration};
 use lockstep_core::session::Compatibility;
 use lockstep_core::{
     AgentId, Difference, Drift, LogIndex, NodeId, RequestId, SessionId, Source, State, Timestamp, Version,
@@ -216,6 +217,23 @@ fn an_upgrade_is_read_as_it_was_written() {
     let read: Command =
         serde_json::from_str(&read("commands-12.json", &written)).expect("the golden file is readable");
     assert_eq!(read, written);
+}
+
+#[test]
+fn plain_schemas_are_read_as_they_were_written_and_need_format_18() {
+    let restorations =
+        vec![Restoration { position: 0, statements: vec!["ALTER TABLE users ADD fax text".to_owned()] }];
+    let [before, after] = ["a", "b"].map(|hash| Fingerprint(hash.to_owned()));
+    let written = Command::SubmitUpgrade {
+        spec: make::spec("upgrade-b", vec![make::step("expand?")]),
+        files: vec![make::upgrade_file("a=one")],
+        approves_preparation: true,
+        defaults: Default::default(),
+        plain_schemas: Some(PlainSchemas { before, after, restorations }),
+    };
+    let read: Command =
+        serde_json::from_str(&read("commands-18.json", &written)).expect("the golden file is readable");
+    assert_eq!((read.format(), read), (18, written));
 }
 
 #[test]

@@ -79,7 +79,7 @@ impl Recorded {
         let queries =
             Vec::from_iter(checks.filter(|query| beginnings.iter().any(|one| query.starts_with(one))).cloned());
         let has_only_heads = records.iter().any(|step| replaced_version_table(step).is_some());
-        (!queries.is_empty()).then(|| Self {
+        (!queries.is_empty()).then_some(Self {
             rows_min: if has_only_heads { 1 } else { queries.len() },
             tables,
             queries,

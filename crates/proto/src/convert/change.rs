@@ -194,7 +194,6 @@ impl TryFrom<v1::Change> for view::Change {
             canary: message.canary.map(Into::into),
             waves: waves(&message.waves)?,
             heavy_steps_max: message.heavy_steps_max,
-            plain_schemas: None,
             submitted_by: message.submitted_by,
             submitted_at: Timestamp(message.submitted_at_ms),
             steps: list("steps", message.steps)?,

@@ -44,7 +44,6 @@ pub(crate) fn change_view() -> Change {
             canary: None,
             waves: Vec::new(),
             heavy_steps_max: 1,
-            plain_schemas: None,
             files: Vec::new(),
             submitted_by: "dana".to_owned(),
             submitted_at: ago(300),
