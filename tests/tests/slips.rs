@@ -1,6 +1,6 @@
 //! What happens to every team in its first weeks, and the way out that the messages offer.
 
-use crate::capture::{project, tool};
+use crate::capture::{project, tool, url};
 use crate::project::{Shop, check};
 use lockstep_core::Engine;
 use lockstep_tests::wait;
@@ -25,10 +25,7 @@ async fn a_forgotten_capture_stops_the_release_and_a_fresh_clone_can_make_it() {
         let (python, manage) = (tool("python-frameworks/bin/python"), project("django/manage.py"));
         shop.variables = vec![("MIGRATIONS", "1".to_owned())];
         let mut migrate = std::process::Command::new(&python);
-        migrate
-            .args([&manage, "migrate"])
-            .env("MIGRATIONS", "1")
-            .env("DATABASE_URL", crate::capture::url(engine, &shop.urls[0]));
+        migrate.args([&manage, "migrate"]).env("MIGRATIONS", "1").env("DATABASE_URL", url(engine, &shop.urls[0]));
         check(&mut migrate, 0, "Applying shop.0001_initial");
         shop.init(&["--release", "1", "--", &python, &manage, "migrate"], 0, "wrote lockstep-schema.sql");
         assert!(!shop.read("lockstep-schema.sql").contains("@Example.org"), "it has no rows of users");
@@ -119,4 +116,40 @@ async fn tables_that_the_application_creates_are_accepted() {
         wait::until("the tables are named", has_drift).await;
     }
     shop.run("node accept eu --reason sessions", 0, "still has drift in locks: locks is a new table");
+}
+
+#[tokio::test]
+async fn a_loop_over_rows_runs_for_each_tenant() {
+    let mut shop = Shop::new(Engine::Postgres, &["eu"]).await;
+    let manage = format!("{} {}", tool("python-frameworks/bin/python"), project("django/manage.py"));
+    let migrate =
+        |schema: &str| format!("{manage} migrate_schemas --shared && {manage} migrate_schemas --schema {schema}");
+    let release = |migrations: &str| vec![("TENANTS", "1".to_owned()), ("MIGRATIONS", migrations.to_owned())];
+    for schema in ["tenant_template", "acme", "zeta"] {
+        shop.sql(&["eu"], &format!("CREATE SCHEMA {schema} AUTHORIZATION shop_owner")).await;
+        let mut build = std::process::Command::new("sh");
+        build.args(["-c", &migrate(schema)]).envs(release("3"));
+        check(build.env("DATABASE_URL", url(Engine::Postgres, &shop.urls[0])), 0, "0003_notes");
+    }
+    let customers = ["acme", "zeta"]
+        .map(|schema| format!("INSERT INTO {schema}.shop_customer (mail) VALUES ('Ann@{schema}')"));
+    shop.sql(&["eu"], &customers.join("; ")).await;
+    shop.variables = release("4");
+    shop.variables.push(("LOCKSTEP_JOB_URL", url(Engine::Postgres, &shop.urls[0])));
+    let administrator = shop.shards.dsn("postgres");
+    let flags = ["--template-schema", "tenant_template", "--admin-url", &administrator, "--release", "1"];
+    shop.init(&[&flags[..], &["--", "sh", "-c", &migrate("tenant_template")]].concat(), 0, "");
+    let are_active = async || {
+        Some(shop.run("node list", 0, ""))
+            .filter(|nodes| nodes.matches(" active ").count() != 3)
+            .map_or(Ok(()), Err)
+    };
+    wait::until("all tenants are active", are_active).await;
+
+    shop.run("release prepare 2", 2, "has no file for shop.0004_lower");
+    shop.run("change capture", 0, "runs the migration's code as a job");
+    prepare(&shop, 2);
+    let mails = "SELECT mail FROM acme.shop_customer UNION ALL SELECT mail FROM zeta.shop_customer";
+    let mails = shop.shards.connect("eu").await.query(mails, &[]).await.unwrap().concat();
+    assert_eq!(Vec::from_iter(mails.iter().filter_map(|mail| mail.as_text())), ["ann@acme", "ann@zeta"]);
 }

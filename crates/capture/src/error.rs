@@ -38,6 +38,9 @@ pub enum Error {
     /// The command has ended without running a job's migration.
     #[error("the command has not loaded the runner, which needs Django, Alembic or Rails on this machine")]
     NoRunner,
+    /// The job has run, but not in the schema that it was given.
+    #[error("only django-tenants can run a migration's code in a tenant's schema")]
+    NoTenantRunner,
     /// A job was about to overwrite a value that had changed since the job started.
     #[error(
         "a client wrote {column} while the job ran, so the job stopped before writing that row\n\

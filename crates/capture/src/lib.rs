@@ -124,14 +124,15 @@ pub async fn capture(
     for draft in drafts.iter_mut().filter(|draft| !draft.is_decided) {
         let obstacle = match (code, &base.template_schema, &draft.job) {
             (Code::Undecided, ..) => "the folder or the command is not that of lockstep.toml",
-            (_, Some(_), _) => "the command would run it for many schemas",
+            (_, Some(_), None) => "it uses rows of a shared schema, or in several places",
             (.., None) => "it uses rows in several places, with DDL between them",
             _ => continue,
         };
         warnings.push(draft.give_up_job(obstacle));
     }
     if drafts.iter().any(|draft| draft.job.is_some()) {
-        warnings.extend(job::trial::try_all(&server.sandbox(Ids::Usual).await?, command, &mut drafts).await?);
+        let (sandbox, part) = (server.sandbox(Ids::Usual).await?, parts[parts.len() - 1]);
+        warnings.extend(job::trial::try_all(&sandbox, command, part, &mut drafts).await?);
     }
     drafts.into_iter().try_for_each(|draft| folder.add_migration(draft))?;
     folder.add_permissions(&last_writes);

@@ -3,6 +3,7 @@
 use crate::Error;
 use crate::draft::{Draft, terminated};
 use crate::effect::{Effect, Names};
+use crate::job::trial::Candidate;
 use crate::sandbox::{Entry, Event};
 use crate::syntax::Tokens;
 use lockstep_core::Engine::Postgres;
@@ -10,6 +11,9 @@ use lockstep_core::Schema;
 use lockstep_core::tenant_schema::is_in;
 use lockstep_planner::script;
 use std::collections::BTreeMap;
+
+/// In a file, the tenants' statements follow it.
+pub(crate) const END_OF_SHARED_PART: &str = "RESET search_path;";
 
 /// A part of the database.
 #[derive(Clone, Copy)]
@@ -69,22 +73,36 @@ impl<'a> Part<'a> {
     pub(crate) fn enclose(self, statements: &str) -> String {
         match self {
             Self::Shared { .. } => {
-                format!("SET search_path = public;\n{}\nRESET search_path;\n", statements.trim_end())
+                format!("SET search_path = public;\n{}\n{END_OF_SHARED_PART}\n", statements.trim_end())
             }
             Self::Whole | Self::Tenants { .. } => statements.to_owned(),
         }
     }
 
-    /// Adds a migration of this part to those of the parts before it.
+    /// Adds a migration of this part to those of the parts before it. Only the tenants' part can have a job.
     pub(crate) fn add(self, drafts: &mut Vec<Draft>, draft: Draft) {
-        let (body, definitions) = (self.enclose(&draft.body), self.enclose(&draft.definitions));
+        let [body, definitions, records] =
+            [&draft.body, &draft.definitions, &draft.records].map(|sql| self.enclose(sql));
         let same = drafts.iter_mut().find(|earlier| earlier.migration == draft.migration);
         match same.filter(|_| matches!(self, Self::Tenants { .. })) {
             Some(shared) => {
+                let job = draft.job.filter(|_| shared.is_decided);
+                shared.job =
+                    job.map(|job| Candidate { before: format!("{}\n{}", shared.body, job.before), ..job });
+                shared.is_decided &= draft.is_decided;
                 shared.body.extend(["\n", &body]);
                 shared.definitions.push_str(&definitions);
+                shared.records.push_str(&records);
             }
-            None => drafts.push(Draft { body, definitions, ..draft }),
+            None => {
+                let job = draft.job.filter(|_| matches!(self, Self::Whole));
+                drafts.push(Draft { body, definitions, records, job, ..draft });
+            }
         }
+    }
+
+    /// The schema in which this part's job is tried.
+    pub(crate) fn schema(self) -> Option<&'a str> {
+        if let Self::Tenants { template } = self { Some(template) } else { None }
     }
 }

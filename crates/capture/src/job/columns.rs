@@ -36,12 +36,17 @@ impl NewColumn {
         self.becomes_required
     }
 
-    /// Those of the `columns` that have a NULL in the database at `dsn`, which is a URL or SQLite's path.
+    /// Those of the `columns` that have a NULL in the database at `dsn`, which is a URL or SQLite's path. `schema` is a tenant's.
     ///
     /// # Errors
     ///
     /// [`Error::Database`].
-    pub async fn with_nulls(columns: &[Self], engine: Engine, dsn: &str) -> Result<Vec<Self>, Error> {
+    pub async fn with_nulls(
+        columns: &[Self],
+        engine: Engine,
+        dsn: &str,
+        schema: Option<&str>,
+    ) -> Result<Vec<Self>, Error> {
         // Under the job's name, the connection does not count as an unknown client.
         let separator = if dsn.contains('?') { '&' } else { '?' };
         let dsn = match engine {
@@ -49,6 +54,11 @@ impl NewColumn {
             _ => dsn.to_owned(),
         };
         let (connection, mut found) = (plain::connect(engine, &dsn).await?, Vec::new());
+        if let Some(schema) = schema {
+            connection
+                .batch(&format!("SET search_path = {}, public", lockstep_sql::quote(engine, schema)))
+                .await?;
+        }
         for column in columns {
             let table = match engine {
                 // A tenant's table is on the search path.

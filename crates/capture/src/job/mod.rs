@@ -23,6 +23,7 @@ pub use columns::NewColumn;
 
 use crate::address::{Address, ruby_requiring};
 use crate::effect::keywords_of_data;
+use crate::tenant_schemas::END_OF_SHARED_PART;
 use crate::{Command, Error, folder};
 use lockstep_core::{Engine, Source};
 use lockstep_planner::source::Change;
@@ -124,14 +125,26 @@ impl<'a> Job<'a> {
         )
     }
 
-    /// Runs it on the database at `address`. No client writes the `unused` columns.
+    /// True when it belongs to the tenants' schemas, and not to the shared ones.
+    #[must_use]
+    pub fn is_of_tenants(self) -> bool {
+        self.text.split_once(COMMENT).is_some_and(|(before, _)| before.contains(END_OF_SHARED_PART))
+    }
+
+    /// Runs it on the database at `address`, in a tenant's `schema` or else where the command would. No client writes the `unused` columns.
     ///
     /// # Errors
     ///
     /// [`Error::NotStarted`], [`Error::CommandFailed`], [`Error::NoRunner`], [`Error::WriteConflict`], [`Error::UncheckedWrite`].
-    pub async fn run(self, command: Command<'_>, address: &Address, unused: &[NewColumn]) -> Result<(), Error> {
+    pub async fn run(
+        self,
+        command: Command<'_>,
+        address: &Address,
+        schema: Option<&str>,
+        unused: &[NewColumn],
+    ) -> Result<(), Error> {
         let is_confirmed = std::env::var(WRITERS_STOPPED).is_ok_and(|job| job == name(self.migration));
-        self.run_with(command, address, if is_confirmed { Guard::Off } else { Guard::On(unused) }).await
+        self.run_with(command, address, schema, if is_confirmed { Guard::Off } else { Guard::On(unused) }).await
     }
 
     /// Runs it again, and keeps only the values that it gives to the NULLs of these columns.
@@ -143,12 +156,19 @@ impl<'a> Job<'a> {
         self,
         command: Command<'_>,
         address: &Address,
+        schema: Option<&str>,
         columns: &[NewColumn],
     ) -> Result<(), Error> {
-        self.run_with(command, address, Guard::CatchUp(columns)).await
+        self.run_with(command, address, schema, Guard::CatchUp(columns)).await
     }
 
-    async fn run_with(self, command: Command<'_>, address: &Address, guard: Guard<'_>) -> Result<(), Error> {
+    async fn run_with(
+        self,
+        command: Command<'_>,
+        address: &Address,
+        schema: Option<&str>,
+        guard: Guard<'_>,
+    ) -> Result<(), Error> {
         let (mode, columns) = match guard {
             Guard::Off => ("off", &[][..]),
             Guard::On(columns) => ("on", columns),
@@ -176,6 +196,9 @@ impl<'a> Job<'a> {
             ("LOCKSTEP_JOB_DATABASE", address.database.clone().into()),
             ("LOCKSTEP_JOB_NO_DATABASE", no_database.into()),
         ]);
+        hidden
+            .variables
+            .extend(self.is_of_tenants().then(|| ("LOCKSTEP_JOB_TENANT", schema.unwrap_or_default().into())));
         let locked_tables = || std::fs::read(folder.path().join(LOCKED_TABLES));
         let outcome = loop {
             let (before, outcome) = (locked_tables()?, command.run(&hidden).await.map(drop));
@@ -194,6 +217,9 @@ impl<'a> Job<'a> {
         }
         match outcome {
             Ok(()) if !folder.path().join("ran").exists() => Err(Error::NoRunner),
+            Ok(()) if schema.is_some() && !folder.path().join("chose_schema").exists() => {
+                Err(Error::NoTenantRunner)
+            }
             Err(Error::CommandFailed { output, .. }) if output.contains(NO_DATABASE) => Err(Error::NoRunner),
             outcome => outcome,
         }

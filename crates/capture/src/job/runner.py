@@ -103,10 +103,24 @@ def guard_django(own: Any, *, is_atomic: bool) -> "Guard | None":
     return guard
 
 
+def enter_tenant(connection: Any) -> None:
+    """Ends the command for the shared schema. That for the template goes on, in the tenant's schema if there is one."""
+    tenant = os.environ.get("LOCKSTEP_JOB_TENANT")
+    if tenant is None or not hasattr(connection, "set_schema"):
+        return
+    if connection.schema_name == "public":
+        sys.exit(0)
+    connection.set_schema(tenant or connection.schema_name)
+    # A cursor of django-tenants sets the search path, which the guard's own statements need too.
+    connection.cursor().close()
+    (FOLDER / "chose_schema").touch()
+
+
 def run_django(executor: Any, *_arguments: Any, **_options: Any) -> None:
     def skip_ddl(execute: Callable[..., Any], sql: Any, *rest: Any) -> Any:
         return None if is_skipped(str(sql)) else execute(sql, *rest)
 
+    enter_tenant(executor.connection)
     key = tuple(MIGRATION.split(".", 1))
     migration, state = executor.loader.graph.nodes[key], django_state(executor, key)
     connection, db = executor.connection, import_module("django.db")

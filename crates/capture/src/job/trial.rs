@@ -6,6 +6,7 @@ use crate::effect::Effect;
 use crate::migration::{is_of_tool, names_recording_table};
 use crate::recording::{self, Statement};
 use crate::sandbox::Sandbox;
+use crate::tenant_schemas::Part;
 use crate::{Command, Error};
 use lockstep_planner::bookkeeping::PERMISSION_TABLES;
 
@@ -30,6 +31,7 @@ impl Candidate {
 pub(crate) async fn try_all(
     sandbox: &Sandbox,
     command: Command<'_>,
+    part: Part<'_>,
     drafts: &mut [Draft],
 ) -> Result<Vec<String>, Error> {
     let mut warnings = Vec::new();
@@ -46,7 +48,7 @@ pub(crate) async fn try_all(
             continue;
         };
         run(&candidate.before).await?;
-        let outcome = try_one(sandbox, command, migration, candidate).await;
+        let outcome = try_one(sandbox, command, part, migration, candidate).await;
         run(&candidate.rest).await?;
         warnings.extend(outcome.err().map(|error| draft.give_up_job(error)));
     }
@@ -56,14 +58,15 @@ pub(crate) async fn try_all(
 async fn try_one(
     sandbox: &Sandbox,
     command: Command<'_>,
+    part: Part<'_>,
     migration: &str,
     candidate: &Candidate,
 ) -> Result<(), Error> {
     let (engine, text) = (sandbox.address.engine, candidate.body());
     // The queries that guard against other writers would count as a difference.
-    let run = Job { migration, text: &text }.run_with(command, &sandbox.address, Guard::Off);
+    let run = Job { migration, text: &text }.run_with(command, &sandbox.address, part.schema(), Guard::Off);
     let log = sandbox.log_of(run).await?;
-    let sent = recording::read(engine, &log, sandbox.names().await?)?;
+    let sent = recording::read(engine, &part.entries_of(&log)?, sandbox.names().await?)?;
     let changes_schema = sent.iter().any(|statement| statement.effect == Effect::Definition);
     let own = sent.iter().skip_while(|statement| !names_recording_table(engine, statement));
     let own = own.map(|Statement { effect, .. }| effect);

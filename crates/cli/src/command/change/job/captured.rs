@@ -8,6 +8,7 @@ use crate::local_agent::LocalAgent;
 use crate::project::Project;
 use lockstep_capture::{Address, Command, Error, Job, NewColumn};
 use lockstep_core::Engine;
+use lockstep_core::node::Node;
 use lockstep_planner::source::Change;
 use lockstep_presentation::sentence;
 
@@ -57,7 +58,8 @@ impl<'a> Captured<'a> {
     }
 
     /// The node's data source name, and the same for a framework.
-    fn address(&self, engine: Engine, node: &str) -> Result<(String, Address), Failure> {
+    fn address(&self, engine: Engine, node: &Node) -> Result<(String, Address), Failure> {
+        let node = database_of(node);
         let given = self.url().map(|url| url.replace(super::NODE_PLACEHOLDER, node));
         let problem = match given.or_else(|| self.local.as_ref()?.dsn(node)) {
             None => "agents hand out no address of a database".to_owned(),
@@ -72,36 +74,56 @@ impl<'a> Captured<'a> {
     }
 
     /// No client writes the `unused` columns.
-    pub(super) async fn run(&self, engine: Engine, node: &str, unused: &[NewColumn]) -> Result<(), Failure> {
+    pub(super) async fn run(&self, engine: Engine, node: &Node, unused: &[NewColumn]) -> Result<(), Failure> {
         let (_, address) = self.address(engine, node)?;
-        self.job().run(self.command(), &address, unused).await.map_err(|error| self.failure(node, &error))
+        self.job()
+            .run(self.command(), &address, schema_of(node), unused)
+            .await
+            .map_err(|error| self.failure(node, &error))
     }
 
     /// Fills the NULLs of these columns, if the node has any. Announces the columns that have some.
     pub(super) async fn catch_up(
         &self,
         engine: Engine,
-        node: &str,
+        node: &Node,
         columns: &[NewColumn],
         announce: impl FnOnce(&[NewColumn]),
     ) -> Result<(), Failure> {
+        let schema = schema_of(node);
+        // No client writes the template.
+        if schema.is_none() && self.job().is_of_tenants() {
+            return Ok(());
+        }
         let (dsn, address) = self.address(engine, node)?;
         let filled = async {
-            let missing = NewColumn::with_nulls(columns, engine, &dsn).await?;
+            let missing = NewColumn::with_nulls(columns, engine, &dsn, schema).await?;
             if missing.is_empty() {
                 return Ok(true);
             }
             announce(&missing);
-            self.job().catch_up(self.command(), &address, &missing).await?;
-            Ok(NewColumn::with_nulls(&missing, engine, &dsn).await?.is_empty())
+            self.job().catch_up(self.command(), &address, schema, &missing).await?;
+            Ok(NewColumn::with_nulls(&missing, engine, &dsn, schema).await?.is_empty())
         };
         match filled.await.map_err(|error| self.failure(node, &error))? {
             true => Ok(()),
-            false => Err(Failure::new(Exit::Failed, sentence!(CatchUpIncomplete { job: self.name, node }))),
+            false => {
+                Err(Failure::new(Exit::Failed, sentence!(CatchUpIncomplete { job: self.name, node: node.name })))
+            }
         }
     }
 
-    fn failure(&self, node: &str, error: &Error) -> Failure {
-        Failure::new(Exit::Failed, format!("job {} failed on {node}: {error}", self.name))
+    fn failure(&self, node: &Node, error: &Error) -> Failure {
+        Failure::new(Exit::Failed, format!("job {} failed on {}: {error}", self.name, node.name))
     }
+}
+
+/// The name of the node whose database it is in.
+pub(super) fn database_of(node: &Node) -> &str {
+    node.tenant_schema.as_ref().map_or(&node.name, |schema| &schema.host)
+}
+
+/// Set for a tenant that is a schema.
+fn schema_of(node: &Node) -> Option<&str> {
+    node.tenant_schema.as_ref().map(|_| node.name.as_str())
 }

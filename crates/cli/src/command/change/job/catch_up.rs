@@ -52,9 +52,9 @@ async fn fill(
     let primaries = super::primaries(status);
     Arguments::of(job).check_nodes(&primaries, Some(captured))?;
     let mut outcome = Ok(());
-    for node in primaries.iter().filter(|node| node.is_active()).map(|node| &node.name) {
+    for node in primaries.iter().filter(|node| node.is_active()) {
         let announce = |missing: &[NewColumn]| {
-            context.output.say(&sentence!(CatchingUp { job, node, columns: listed(missing) }))
+            context.output.say(&sentence!(CatchingUp { job, node: node.name, columns: listed(missing) }))
         };
         outcome = outcome.and(captured.catch_up(status.engine, node, columns, announce).await);
     }

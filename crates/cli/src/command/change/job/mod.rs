@@ -193,8 +193,7 @@ impl Arguments {
 
     /// A command that ignores the node would change one database again and again, and all would count as done.
     fn check_nodes(&self, primaries: &[&Node], captured: Option<&Captured<'_>>) -> Result<(), Failure> {
-        let primaries = Vec::from_iter(primaries.iter().map(|node| &node.name));
-        if let Some(unknown) = self.node.iter().find(|name| !primaries.contains(name)) {
+        if let Some(unknown) = self.node.iter().find(|name| primaries.iter().all(|node| node.name != **name)) {
             return Err(
                 Failure::usage(format!("no primary node is named `{unknown}`")).hint(wording::LIST_ALL_NODES)
             );
@@ -204,7 +203,11 @@ impl Arguments {
             Some(captured) => captured.url().is_none_or(|url| url.contains(NODE_PLACEHOLDER)),
             None => self.command.iter().any(|word| word.contains(NODE_PLACEHOLDER)),
         };
-        if !names_node && primaries.iter().filter(|name| self.selects(name)).count() > 1 {
+        // The runner of a captured job finds a tenant's schema by itself.
+        let selected = primaries.iter().filter(|node| self.selects(&node.name));
+        let places =
+            selected.map(|node| if captured.is_some() { captured::database_of(node) } else { &node.name });
+        if !names_node && places.collect::<BTreeSet<_>>().len() > 1 {
             let (source, hint) = match captured {
                 Some(_) => (URL_VARIABLE, "for example: postgres://USER@HOST/{node}"),
                 None => (
@@ -303,7 +306,7 @@ impl Runner<'_> {
 
     async fn execute(self, node: &str) -> Result<(), Failure> {
         match self.captured {
-            Some(captured) => captured.run(self.engine, node, self.unused).await,
+            Some(captured) => captured.run(self.engine, &self.client.node(node).await?.node, self.unused).await,
             None => self.arguments.execute(node).await,
         }
     }
