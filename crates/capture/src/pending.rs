@@ -6,6 +6,7 @@ use crate::sandbox::{Ids, Server};
 use crate::{Base, Command, Error, applied_migrations, folder};
 use lockstep_planner::source::Change;
 use std::collections::BTreeSet;
+use std::path::Path;
 
 /// A command of a framework that only lists migrations.
 struct Listing {
@@ -14,8 +15,10 @@ struct Listing {
     migrate: &'static [&'static [&'static str]],
     /// What takes the place of those words.
     list: &'static [&'static str],
-    /// The migration that a line of its output names as not applied.
-    pending: fn(&str) -> Option<&str>,
+    /// The migration that a line of its output names.
+    migration: fn(&str) -> Option<&str>,
+    /// True: it names all migrations, newest first, and the tool's table has only the newest applied ones. False: it names the pending ones.
+    lists_all: bool,
 }
 
 const LISTINGS: [Listing; 4] = [
@@ -24,25 +27,29 @@ const LISTINGS: [Listing; 4] = [
         // With django-tenants, the shared schema's history has the migrations of all applications.
         migrate: &[&["migrate"], &["migrate_schemas", "--shared"], &["migrate_schemas"]],
         list: &["showmigrations", "--plan", "--skip-checks"],
-        pending: |line| line.strip_prefix("[ ]")?.split_whitespace().next(),
+        migration: |line| line.strip_prefix("[ ]")?.split_whitespace().next(),
+        lists_all: false,
     },
     Listing {
         program: "alembic",
         migrate: &[&["upgrade", "head"], &["upgrade", "heads"]],
-        list: &["heads"],
-        pending: |line| line.ends_with("(head)").then(|| line.split_whitespace().next())?,
+        list: &["history"],
+        migration: |line| line.split_once(" -> ")?.1.split([' ', ',']).next(),
+        lists_all: true,
     },
     Listing {
         program: "rails",
         migrate: &[&["db:migrate"]],
         list: &["db:migrate:status"],
-        pending: |line| line.trim_start().strip_prefix("down ")?.split_whitespace().next(),
+        migration: |line| line.trim_start().strip_prefix("down ")?.split_whitespace().next(),
+        lists_all: false,
     },
     Listing {
         program: "knex",
         migrate: &[&["migrate:latest"]],
         list: &["migrate:list"],
-        pending: |line| Some(line.trim()).filter(|name| name.contains('.') && !name.contains(' ')),
+        migration: |line| Some(line.trim()).filter(|name| name.contains('.') && !name.contains(' ')),
+        lists_all: false,
     },
 ];
 
@@ -87,35 +94,37 @@ impl Question {
     /// # Errors
     ///
     /// See [`Error`].
-    pub async fn uncaptured(
-        &self,
-        base: &Base,
-        directory: &std::path::Path,
-        files: &[Change],
-    ) -> Result<Vec<String>, Error> {
+    pub async fn uncaptured(&self, base: &Base, directory: &Path, files: &[Change]) -> Result<Vec<String>, Error> {
         let mut server = Server::start(base).await?;
         let sandbox = server.sandbox(Ids::Usual).await?;
-        let mut known: BTreeSet<String> = applied_migrations(&sandbox, &sandbox.schema().await?).await?;
-        known.extend(files.iter().filter_map(folder::migration_of).map(str::to_owned));
-
+        let applied = applied_migrations(&sandbox, &sandbox.schema().await?).await?;
         let output = Command { words: &self.words, directory }.run(&sandbox.address).await?;
-        // A file that was written by hand may record the migration itself.
-        let is_recorded = |migration: &str| {
-            let quoted = format!(
-                "'{}'",
-                migration
-                    .split_once('.')
-                    .filter(|_| self.listing.program == "manage.py")
-                    .map_or(migration, |(_, name)| name)
-            );
-            files.iter().any(|change| folder::migration_of(change).is_none() && change.file.text.contains(&quoted))
-        };
-        let pending = output.lines().filter_map(self.listing.pending);
-        Ok(pending
-            .filter(|migration| !known.contains(*migration) && !is_recorded(migration))
+        Ok(self
+            .pending(&output, &applied)
+            .into_iter()
+            .filter(|migration| !has_file(migration, files))
             .map(str::to_owned)
             .collect())
     }
+
+    fn pending<'a>(&self, output: &'a str, applied: &BTreeSet<String>) -> Vec<&'a str> {
+        let mut migrations = Vec::from_iter(output.lines().filter_map(self.listing.migration));
+        if self.listing.lists_all && !applied.is_empty() {
+            // If it names no applied one, a newer release has migrated the database.
+            migrations.truncate(migrations.iter().position(|migration| applied.contains(*migration)).unwrap_or(0));
+        }
+        migrations.retain(|migration| !applied.contains(*migration));
+        migrations
+    }
+}
+
+/// A file that was written by hand may record the migration itself, Django's without its application.
+fn has_file(migration: &str, files: &[Change]) -> bool {
+    let names = [migration, migration.split_once('.').map_or(migration, |(_, name)| name)];
+    files.iter().any(|change| match folder::migration_of(change) {
+        Some(captured) => captured == migration,
+        None => names.iter().any(|name| change.file.text.contains(&format!("'{name}'"))),
+    })
 }
 
 #[cfg(test)]
@@ -126,7 +135,7 @@ mod tests {
     fn a_question_never_migrates() {
         for (migrate, expected) in [
             ("python|manage.py|migrate|--noinput", Some("python|manage.py|showmigrations|--plan|--skip-checks")),
-            ("env|A=1|alembic|-c|a.ini|upgrade|head", Some("env|A=1|alembic|-c|a.ini|heads")),
+            ("env|A=1|alembic|-c|a.ini|upgrade|head", Some("env|A=1|alembic|-c|a.ini|history")),
             ("bin/rails|db:migrate", Some("bin/rails|db:migrate:status")),
             ("npx|knex|migrate:latest", Some("npx|knex|migrate:list")),
             (
@@ -139,6 +148,27 @@ mod tests {
         ] {
             let question = Question::for_command(&Vec::from_iter(migrate.split('|').map(str::to_owned)));
             assert_eq!(question.map(|question| question.words.join("|")).as_deref(), expected, "{migrate}");
+        }
+    }
+
+    #[test]
+    fn each_framework_names_its_pending_migrations() {
+        let history = "b, x -> c (head) (mergepoint), merge\na -> b, a -> b in words\n<base> -> a, first";
+        for (migrate, output, applied, expected) in [
+            ("manage.py migrate", "[X]  shop.0001\n[ ]  shop.0002", "shop.0001", "shop.0002"),
+            ("alembic upgrade head", history, "a", "c b"),
+            ("alembic upgrade head", history, "c", ""),
+            ("alembic upgrade head", history, "of a newer release", ""),
+            ("rails db:migrate", " Status   Migration ID\n   up     1  A\n  down    2  B", "1", "2"),
+            (
+                "knex migrate:latest",
+                "Found 1 Completed Migration file/files.\n1_a.js\n2_b.js\n",
+                "1_a.js",
+                "2_b.js",
+            ),
+        ] {
+            let question = Question::for_command(&Vec::from_iter(migrate.split(' ').map(str::to_owned))).unwrap();
+            assert_eq!(question.pending(output, &[applied.to_owned()].into()).join(" "), expected, "{migrate}");
         }
     }
 }
