@@ -44,7 +44,10 @@ impl fmt::Display for Difference {
         match (self.found.as_deref(), self.expected.as_deref()) {
             (None, None | Some("")) => write!(formatter, "{object} is missing"),
             (None, Some(expected)) => write!(formatter, "{object} is missing (expected {expected})"),
-            (Some(_), None) if self.is_new_table() => write!(formatter, "{} is a new table", self.owner),
+            // Its definition is `a table`, and any options.
+            (Some(found), None) if self.is_new_table() => {
+                write!(formatter, "{} is a new {}", self.owner, found.trim_start_matches("a "))
+            }
             (Some(""), None) => write!(formatter, "{object} is not expected"),
             (Some(found), None) => write!(formatter, "{object} is not expected (it is {found})"),
             (Some(""), Some(expected)) => write!(formatter, "{object} is not {expected}"),

@@ -95,11 +95,9 @@ async fn what_is_ignored_is_no_drift() {
     cluster.submit("email", vec![leave_a_trace("email")]);
     cluster.settled(1).await;
     cluster.sql(1, "CREATE TABLE events_2026 (id INTEGER)").await;
-    let unexpected = ["events_2026 is a new table"];
     cluster
         .until("the table that is not ignored is named, and nothing else", |state| {
-            let drift = drift(state, "node-1");
-            drift.len() == 2 && unexpected.iter().all(|line| drift.iter().any(|found| found == line))
+            drift(state, "node-1") == ["events_2026 is a new table"]
         })
         .await;
 }

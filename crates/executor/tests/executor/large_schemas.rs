@@ -64,8 +64,9 @@ async fn a_plan_is_compared_with_the_whole_schema_once_if_its_objects_can_have_d
 async fn drift_is_checked_less_often_and_still_found() {
     let cluster = large_node(Duration::from_secs(1)).await;
     counted(&cluster.nodes[0].wires.looks, 1).await;
-    cluster.sql(0, "DROP VIEW view_7").await;
     tokio::time::sleep(Duration::from_secs(8)).await;
     assert_eq!(*cluster.nodes[0].wires.looks.borrow(), 1);
+    // The paused clock leaps while a statement runs, so this comes last.
+    cluster.sql(0, "DROP VIEW view_7").await;
     cluster.until("the view is missed", |state| drift(state, "node-0").concat().contains("view_7")).await;
 }
