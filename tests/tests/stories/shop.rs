@@ -37,7 +37,7 @@ impl Shop {
 
     /// Runs the program, checks its exit code, and returns what it has printed.
     pub(super) async fn run(&self, line: &str, expected: i32) -> String {
-        let line = format!("{line} --timeout 180s").replace("FOLDER", &self.folder.path().display().to_string());
+        let line = format!("{line} --timeout 60s").replace("FOLDER", &self.folder.path().display().to_string());
         let (code, said) = self.cluster.program(&line.split(' ').collect::<Vec<_>>()).await;
         assert_eq!(code, Some(expected), "{line}: {said}");
         said
