@@ -10,10 +10,11 @@ use std::path::Path;
 
 /// A command of a framework that only lists migrations.
 struct Listing {
-    /// The end of the migrate command's first word that is no interpreter, and the words behind it.
+    /// The end of the program's path.
     program: &'static str,
+    /// The ways in which a migrate command may end.
     migrate: &'static [&'static [&'static str]],
-    /// What takes the place of those words.
+    /// The arguments that replace that ending.
     list: &'static [&'static str],
     /// The migration that a line of its output names.
     migration: fn(&str) -> Option<&str>,

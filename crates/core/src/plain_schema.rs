@@ -31,7 +31,7 @@ pub struct PlainSchemas {
 /// How to add again what a step drops, without the values.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Restoration {
-    /// The step's position in the change as it was submitted.
+    /// The step's position among the submitted steps.
     pub position: usize,
     /// In order.
     pub statements: Vec<String>,
