@@ -13,6 +13,7 @@ mod dashboard;
 mod decisions;
 mod demo;
 mod deploy;
+mod django_sign_ups;
 mod docs;
 mod driver;
 mod each_step;
@@ -28,6 +29,7 @@ mod killed;
 mod late_rows;
 mod log_copy;
 mod managed;
+mod migrated;
 mod node_partitions;
 #[path = "../../crates/database/tests/postgres/pgbouncer.rs"]
 mod pgbouncer;

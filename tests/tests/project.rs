@@ -83,6 +83,23 @@ impl Shop {
         check(self.command().args(line.split_whitespace()), code, expected)
     }
 
+    /// Repeats a command with the flags that its messages offer, until it succeeds. Returns the output of each attempt.
+    #[track_caller]
+    pub(crate) fn accepting(&self, line: &str) -> Vec<String> {
+        let (mut line, mut said) = (line.to_owned(), Vec::new());
+        loop {
+            let output = self.command().args(line.split_whitespace()).output().unwrap();
+            let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+            let flags = text.lines().find_map(|line| Some(line.split_once("to accept it, add: ")?.1.to_owned()));
+            said.push(text);
+            match flags.filter(|flags| !line.contains(flags)) {
+                _ if output.status.success() => return said,
+                Some(flags) => line = format!("{line} {flags}"),
+                None => panic!("{line}: {}\n{}", output.status, said.join("\n")),
+            }
+        }
+    }
+
     #[track_caller]
     pub(crate) fn init(&self, more: &[&str], code: i32, expected: &str) -> String {
         check(self.command().arg("init").args(&self.urls).args(more), code, expected)

@@ -8,14 +8,8 @@ use std::fs;
 
 const ALLOW: &str = "--allow prepared_select_all,two_forms,insert_of_both_names,approval";
 
-/// Accepts the decisions that it is asked for.
 fn prepare(shop: &Shop, version: u32) {
-    let line = format!("release prepare {version} --retention 1h");
-    let asked = shop.command().args(line.split(' ')).output().unwrap().stderr;
-    let flags = String::from_utf8(asked).unwrap();
-    let flags =
-        flags.lines().find_map(|line| line.split_once("to accept it, add: ")).map_or("", |(_, flags)| flags);
-    shop.run(&format!("{line} {flags}"), 0, "may start");
+    shop.accepting(&format!("release prepare {version} --retention 1h"));
 }
 
 #[tokio::test]

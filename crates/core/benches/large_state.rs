@@ -124,6 +124,7 @@ fn change(number: usize) -> Spec {
         substeps: Vec::new(),
         stays_after_rollback: false,
         is_as_written: false,
+        ahead: None,
         part: None,
         job: None,
         can_follow_release: false,

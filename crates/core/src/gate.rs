@@ -6,7 +6,7 @@
 use crate::blocker::Subject;
 use crate::canary::Trial;
 use crate::change::StepStatus;
-use crate::command::{adopt_leftovers, adopt_where_allowed, judge_canary, note_proved, note_repaired};
+use crate::command::{adopt_leftovers, review_drift, adopt_where_allowed, judge_canary, note_proved, note_repaired};
 use crate::event::Event;
 use crate::ids::{ChangeId, LogIndex, Version};
 use crate::in_flight::{InFlight, RevertReason, Stage};
@@ -121,9 +121,9 @@ pub(crate) fn start_trial(state: &mut State, flight: &InFlight, wave: usize) {
     let record = &change.steps[flight.step];
     let writes = matches!(record.step.forward, Action::Statements { .. } | Action::Backfill(_));
     let Some(canary) = change.canary.as_ref().filter(|_| writes && !record.is_rollback()) else { return };
-    let mut untouched = Vec::from_iter(
-        state.nodes.values().filter(|node| node.is_primary() && node.counts() && !node.skips(&record.step)),
-    );
+    let primaries = state.nodes.values().filter(|node| node.is_primary() && node.counts());
+    let mut untouched =
+        Vec::from_iter(primaries.filter(|node| !node.skips(&record.step) && !record.step.is_replaced_on(node)));
     let primaries = untouched.len();
     untouched.retain(|node| change.waves.is_empty() || !node.position.holds(flight.version));
     untouched.sort_by_key(|node| (Some(&node.name) != canary.node.as_ref(), &node.name));
@@ -186,11 +186,19 @@ fn moved(flight: &InFlight, to: &str) -> Event {
 
 fn settle(state: &mut State, context: &mut Context<'_>, flight: &InFlight, confirm: LogIndex) {
     let (&InFlight { change, step, version, .. }, at) = (flight, context.at);
+    let adopted = state.step_of(flight).ahead.as_ref().map(|ahead| ahead.adopts.clone()).unwrap_or_default();
+    let has_adopted = !adopted.is_empty();
+    if has_adopted {
+        state.patches.insert(version, state.objects.patch_to(adopted));
+    }
     let after = state.patches.entry(version).or_default().after.clone();
     state.change_objects(context, &after);
     let outcome = Outcome::Settled { at, confirm, fingerprint: state.objects.fingerprint() };
     end(state, flight, StepStatus::Settled { version, at }, outcome);
     context.events.push(moved(flight, "settled"));
+    if has_adopted {
+        review_drift(state, context);
+    }
     if let Some((index, made)) = state.changes[&change].undone_step(step) {
         state.record_mut(change, index).status = StepStatus::RolledBack { version: made, by: version };
         state.demanding.remove(&made);

@@ -37,7 +37,9 @@ impl State {
     /// The job that must run before a node may execute a version that its ledger lacks. A replica gets the rows by replication.
     #[must_use]
     pub fn awaited_job(&self, node: &Node, version: Version) -> Option<&str> {
-        self.job_of(version).filter(|_| node.is_primary() && !self.job_runs.contains(&(node.id, version)))
+        let step = &self.record_of(self.entry(version)?).step;
+        let has_run = || step.is_replaced_on(node) || self.job_runs.contains(&(node.id, version));
+        step.job.as_deref().filter(|_| node.is_primary() && !has_run())
     }
 
     /// The database may have lost the job's writes.

@@ -9,6 +9,7 @@
 //! progress of long work (soft state), data source names (never replicated).
 
 pub mod advice;
+pub mod ahead;
 pub mod as_written;
 pub mod audit;
 pub mod blocker;

@@ -163,6 +163,9 @@ impl State {
                 delta.retain(|name, _| !scope.owns(name));
             }
         }
+        if !delta.is_empty() {
+            self.half_adopted(position).for_each(|adopted| delta.retain(|name, _| !adopted.contains_key(name)));
+        }
         delta
     }
 }

@@ -1,5 +1,6 @@
 //! A step: the smallest unit that a cluster executes, settles or reverts as one.
 
+use crate::ahead::Ahead;
 use crate::message::Flaw;
 use crate::substep::Substep;
 use crate::tenant_schema::Part;
@@ -116,6 +117,9 @@ pub struct Step {
     /// Needs format 18.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub is_as_written: bool,
+    /// Set if some nodes have its effect already. Needs format 18.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ahead: Option<Box<Ahead>>,
 }
 
 /// What a step takes of one node's database, projected from what it took on a sample of that node's rows.
@@ -153,6 +157,7 @@ impl Step {
             part: None,
             substeps: Vec::new(),
             is_as_written: false,
+            ahead: None,
             job: None,
             can_follow_release: false,
             is_housekeeping: false,
@@ -299,7 +304,7 @@ impl Step {
         {
             return Some(Flaw::AsWritten);
         }
-        actions.iter().flatten().find_map(|action| action.problem())
+        actions.into_iter().flatten().chain(self.ahead.iter().map(|ahead| &ahead.action)).find_map(Action::problem)
     }
 }
 

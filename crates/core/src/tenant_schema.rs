@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 const TEMPLATE: &str = "template of tenants";
 
 /// The part of such a database that a step changes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Part {
     /// The shared schemas. Tenants only record the step, after their host has executed it.

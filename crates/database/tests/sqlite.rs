@@ -69,6 +69,7 @@ fn nothing() -> lockstep_core::Step {
         substeps: Vec::new(),
         stays_after_rollback: false,
         is_as_written: false,
+        ahead: None,
         part: None,
         job: None,
         can_follow_release: false,

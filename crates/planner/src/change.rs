@@ -148,6 +148,8 @@ fn read(target: Target, change: &Change, is_as_written: bool) -> Result<(Script,
         }),
     };
     let mut script = script.map_err(|error| Error::invalid(shown, error))?;
+    script.statements.retain(|statement| change.selection.has(&statement.sql));
+    script.as_written.take_if(|_| !is_as_written);
     let blank = if change.in_folder.is_checkpoint { "a checkpoint of the files before it" } else { "empty" };
     let mut remarks =
         Vec::from_iter(script.is_blank.then(|| format!("{shown} is {blank}, and counts as applied")));

@@ -3,6 +3,7 @@
 //! Pure: text and a [`Catalog`] in, a [`Plan`] out. [`plan()`] takes plain DDL; a [`plan_file`] has the steps written by hand.
 //! Deliberately absent: reading files, and any knowledge of a running cluster.
 
+pub mod applied;
 mod as_written;
 pub mod bookkeeping;
 pub mod catalog;
@@ -31,4 +32,4 @@ pub use plain_schema::plain_schemas;
 pub use plan::{Plan, Target, plan};
 pub use replay::{replay, replay_all};
 pub use rules::repair::repair_statements;
-pub use wording::{APPROVAL, Condition, ENDS_RETENTION, Hazard, Notice, REVERT_BY_HAND, Summary, codes};
+pub use wording::{ALREADY_MIGRATED, DATA_COUNTS_AS_DONE, APPROVAL, Condition, ENDS_RETENTION, Hazard, Notice, REVERT_BY_HAND, Summary, codes};

@@ -77,7 +77,7 @@ pub(crate) fn words_in(text: &str) -> Vec<&str> {
 }
 
 /// The words of some files, which show the objects that they may be about.
-#[derive(Debug)]
+#[derive(Clone, Debug, serde::Deserialize, serde::Serialize)]
 pub struct Words(BTreeSet<String>);
 
 impl Words {

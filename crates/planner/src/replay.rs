@@ -36,7 +36,11 @@ pub fn replay_all<'a>(
     catalog: &mut Catalog,
 ) -> Result<Vec<String>, Error> {
     let mut skipped = Vec::new();
-    files.into_iter().try_for_each(|file| read(target, &file.shown, &file.text, catalog, Some(&mut skipped)))?;
+    for File { shown, text, .. } in files {
+        let mut own = Vec::new();
+        read(target, shown, text, catalog, Some(&mut own))?;
+        skipped.extend(own.iter().map(|statement| format!("{shown}: line {}", statement.line)));
+    }
     catalog.end_change();
     Ok(skipped)
 }
@@ -47,13 +51,23 @@ fn read(
     file: &str,
     text: &str,
     catalog: &mut Catalog,
-    mut skipped: Option<&mut Vec<String>>,
+    skipped: Option<&mut Vec<Statement>>,
 ) -> Result<(), Error> {
     let Script { mut statements, as_written, .. } = plan::read(target, file, text)?;
     let is_of_session = |sql: &str| Control::of(target.engine, sql).is_some() || is_setting(target.engine, sql);
     statements.retain(|statement| as_written.is_none() || !is_of_session(&statement.sql));
     Resolver::new(catalog).resolve(&mut statements);
-    let mut rest = &statements[..];
+    apply(target, file, &statements, catalog, skipped)
+}
+
+/// As [`read`], for statements whose names are resolved.
+pub(crate) fn apply(
+    target: Target,
+    file: &str,
+    mut rest: &[Statement],
+    catalog: &mut Catalog,
+    mut skipped: Option<&mut Vec<Statement>>,
+) -> Result<(), Error> {
     while let Some(statement) = rest.first() {
         let (taken, drafts) = rules::plan(target, rest, catalog);
         match drafts {
@@ -63,7 +77,7 @@ fn read(
                     catalog.create_table(&table, Table::default());
                     continue;
                 }
-                (Some(skipped), _) => skipped.push(format!("{file}: line {}", statement.line)),
+                (Some(skipped), _) => skipped.push(statement.clone()),
             },
             // A block that cannot be opened is taken to have run those of its renames that fit the schema.
             Err(_) if name::first_word(&statement.sql) == "do" => {

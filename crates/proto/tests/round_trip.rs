@@ -91,6 +91,7 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
         substeps: vec![lockstep_core::substep::Substep { forward: 1, revert: 2, targets: vec![0] }],
         stays_after_rollback: true,
         is_as_written: false,
+        ahead: None,
         part: Some(Part::Tenants { template: "template".into() }),
         job: Some("fill_slugs".to_owned()),
         can_follow_release: true,

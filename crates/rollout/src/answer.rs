@@ -1,7 +1,7 @@
 //! An agent's answer to a client that sends the files of a release.
 
 use crate::obstacles::{
-    refuse_conflicts, refuse_differences, refuse_gap, refuse_too_large, refuse_unfit, refuse_unrehearsed,
+    refuse_conflicts, refuse_differences, refuse_gap, refuse_nodes_ahead, refuse_too_large, refuse_unfit, refuse_unrehearsed,
     refuse_waiting,
 };
 use crate::{Plan, Planned, Problem, Refusal, Rehearsal, Rejection, Upgrade};
@@ -38,6 +38,7 @@ pub fn options(request: &view::Upgrade) -> PlanOptions {
 /// Fails if a plan cannot be submitted now. Nobody is there to wait for other changes, or to accept differences.
 pub fn refuse_obstacles(plan: &Plan) -> Result<(), Rejection> {
     let plans = std::slice::from_ref(plan);
+    refuse_nodes_ahead(plan)?;
     refuse_too_large(plan)?;
     refuse_unfit(plans)?;
     refuse_gap(plan)?;

@@ -5,7 +5,7 @@ use crate::unfinished::Unfinished;
 use crate::{Basis, ClusterCheck, Conflict, Plan, Problem, Rejection, RevertByHand, additions};
 use lockstep_core::Engine;
 use lockstep_core::change::{NAME_BYTES_MAX, Spec, Status};
-use lockstep_core::command::{DEFERRED_INDEXES_FORMAT, MERGED_STEPS_FORMAT, STAYING_STEPS_FORMAT};
+use lockstep_core::command::{AHEAD_FORMAT, DEFERRED_INDEXES_FORMAT, MERGED_STEPS_FORMAT, STAYING_STEPS_FORMAT};
 use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::rehearsal::Recording;
 use lockstep_core::step::ClientRequirement;
@@ -51,6 +51,10 @@ pub struct Cluster {
 }
 
 impl Cluster {
+    pub(crate) fn can_have_nodes_ahead(&self) -> bool {
+        self.format >= AHEAD_FORMAT
+    }
+
     /// A subscriber tries each step beforehand, which it cannot do for a substep.
     fn merges_steps(&self) -> bool {
         self.engine == Engine::Postgres
@@ -310,9 +314,11 @@ impl PlanContext {
     fn plan_upgrade(&self, changes: &[Change]) -> Planned {
         let (Some(first), Some(last)) = (changes.first(), changes.last()) else { return Ok(Vec::new()) };
         let target = self.target_of(first)?;
-        let name = upgrade_name(&last.name, &self.changes().iter().map(|change| change.name.clone()).collect());
+        let name = free_name(&stem("upgrade", &last.name), self.changes());
         let plan = |catalog: &mut Catalog| lockstep_planner::plan_upgrade(target, &name, changes, catalog);
-        let planned = plan(&mut self.catalog.clone()).map_err(|error| {
+        let mut catalog = self.catalog.clone();
+        catalog.merges_steps &= !changes.iter().any(|change| change.is_on_some_nodes);
+        let planned = plan(&mut catalog).map_err(|error| {
             Unfinished::of(self.changes())
                 .explain(&error, changes, self.catalog.clone(), plan)
                 .unwrap_or_else(|| self.refused(target, &error, changes))
@@ -439,13 +445,17 @@ fn may_alter(footprint: Option<&Footprint>, table: &str) -> bool {
     footprint.is_none_or(|footprint| footprint.written().any(is_of_table))
 }
 
-/// `upgrade-` and the name of its last file, with a number if that is taken.
-fn upgrade_name(last_file: &str, taken: &BTreeSet<String>) -> String {
-    /// Leaves room for the number.
-    const STEM_CHARS_MAX: usize = NAME_BYTES_MAX - 10;
-    let stem: String = format!("upgrade-{last_file}").chars().take(STEM_CHARS_MAX).collect();
-    let (mut name, mut number) = (stem.clone(), 1);
-    while taken.contains(&name) {
+/// The name of a change that serves several files.
+pub(crate) fn stem(purpose: &str, last_file: &str) -> String {
+    /// Leaves room for a number.
+    const CHARS_MAX: usize = NAME_BYTES_MAX - 10;
+    format!("{purpose}-{last_file}").chars().take(CHARS_MAX).collect()
+}
+
+/// A [`stem`], with a number if one of these changes has that name.
+pub(crate) fn free_name(stem: &str, changes: &[ChangeSummary]) -> String {
+    let (mut name, mut number) = (stem.to_owned(), 1);
+    while changes.iter().any(|change| change.name == name) {
         number += 1;
         name = format!("{stem}-{number}");
     }

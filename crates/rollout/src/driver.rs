@@ -8,7 +8,7 @@ use crate::known::Sorted;
 use crate::obstacles::refuse_unsubmittable;
 use crate::plan::add_rehearsal;
 use crate::{
-    Basis, Cluster, Plan, PlanContext, Planned, Rehearsal, Rejection, Upgrade, as_written, needs_schema, risks,
+    Basis, Cluster, Plan, PlanContext, Planned, Rehearsal, Rejection, Upgrade, ahead, as_written, needs_schema, risks,
 };
 use lockstep_core::as_written::Trial;
 use lockstep_core::change::Spec;
@@ -42,6 +42,11 @@ pub trait Host {
     /// sizes. It may not show recent drift of other objects.
     async fn kept_catalog(&self, _words: &Words) -> Option<view::Catalog> {
         None
+    }
+
+    /// The history tables of the nodes that answer. With `words`, also their objects that these name.
+    async fn survey(&self, _words: Option<&Words>) -> Vec<ahead::Alike> {
+        Vec::new()
     }
 
     /// Why some node cannot copy a table by its binary log, although the settings ask for that.
@@ -111,6 +116,18 @@ pub async fn plan<H: Host>(host: &H, files: Vec<Change>, options: &PlanOptions) 
         return Ok(Vec::new());
     }
 
+    match ahead::Survey::of(host, &pending).await? {
+        Some(survey) => Ok(vec![Box::pin(survey.plan(host, pending, options)).await?]),
+        None => plan_pending(host, pending, options).await,
+    }
+}
+
+/// [`plan`], for files that no node has.
+pub(crate) async fn plan_pending<H: Host>(
+    host: &H,
+    pending: Vec<Change>,
+    options: &PlanOptions,
+) -> Result<Vec<Plan>, H::Error> {
     if may_run_as_written(&pending, options.as_written) {
         return Ok(vec![Box::pin(as_written::plan(host, pending, options)).await?]);
     }

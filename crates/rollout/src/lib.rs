@@ -4,6 +4,7 @@
 //! Deliberately absent: I/O. The [`driver`] gets that from its host.
 
 mod additions;
+pub mod ahead;
 pub mod answer;
 mod as_written;
 mod context;
@@ -26,7 +27,7 @@ mod upgrade;
 pub use context::{Cluster, PlanContext, Planned, needs_schema};
 pub use declaration::{NEEDS_MAX, declaration, repeated};
 pub use lockstep_proto::view::Grouping;
-pub use plan::{Basis, ClusterCheck, Conflict, Origin, Plan, Rehearsal, RevertByHand};
+pub use plan::{Basis, ClusterCheck, Conflict, Origin, Plan, Preliminary, Rehearsal, RevertByHand};
 pub use rejection::{Problem, Refusal, Rejection};
 pub use review::{Concern, concerns};
 pub use upgrade::Upgrade;

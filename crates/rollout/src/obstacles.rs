@@ -3,6 +3,7 @@
 use crate::plan::json_bytes;
 use crate::{Basis, Plan, Problem, Rehearsal, Rejection};
 use lockstep_core::change::COMMAND_BYTES_MAX;
+use lockstep_planner::ALREADY_MIGRATED;
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::PlanOptions;
 
@@ -164,6 +165,13 @@ pub fn refuse_differences(plans: &[Plan]) -> Result<(), Rejection> {
     Err(Rejection::new(Problem::RehearsalDiffers, problem)
         .hint(wording::ACCEPT_SCHEMA_DIFFERENCES)
         .offering_as_written())
+}
+
+/// Fails if nodes are [ahead](crate::ahead). Only `release prepare` asks about that, and goes through all stages.
+pub fn refuse_nodes_ahead(plan: &Plan) -> Result<(), Rejection> {
+    let named = plan.hazards().find(|hazard| hazard.code == ALREADY_MIGRATED).map(|hazard| hazard.text.as_str());
+    let problem = named.or(plan.preliminary.as_ref().map(|_| wording::LATER_FILES_APPLIED));
+    problem.map_or(Ok(()), |problem| Err(Rejection::new(Problem::Refused, problem).hint(wording::PREPARE_AFTER_MIGRATE)))
 }
 
 /// Fails for a plan that could not be rehearsed.

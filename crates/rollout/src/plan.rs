@@ -54,11 +54,21 @@ pub struct Plan {
     /// The differences of `comparison` that a hazard or a directive has announced.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub announced: Vec<Difference>,
+    /// Set if it is only a part of the way: the files are planned again afterwards.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub preliminary: Option<Preliminary>,
     /// Where it was planned.
     #[serde(skip)]
     pub origin: Origin,
     /// How it fits the cluster; `None` when none was asked or none could be reached.
     pub cluster: Option<ClusterCheck>,
+}
+
+/// A plan that brings nodes level which are [ahead](crate::ahead).
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Preliminary {
+    /// The unfinished changes that the rest of the files will have to wait for.
+    pub awaited: Vec<String>,
 }
 
 /// Where a plan was made.
@@ -338,6 +348,7 @@ impl Plan {
             usage: Vec::new(),
             assessed: assess(&planned, Driver::default(), &[]),
             announced: Vec::new(),
+            preliminary: None,
             cluster: None,
             file,
             planned: planned.clone().into(),

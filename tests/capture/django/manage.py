@@ -1,6 +1,6 @@
 """A Django project whose only setting of note is the database from DATABASE_URL. MIGRATIONS says how many it has.
 
-With TENANTS, each customer has a schema.
+With TENANTS, each customer has a schema. APP names another application than `shop`.
 """
 
 import os
@@ -13,10 +13,12 @@ from django.conf import settings
 from django.core.management import execute_from_command_line
 from django.db.migrations.loader import MigrationLoader
 
+APP = os.environ.get("APP", "shop")
+
 pymysql.install_as_MySQLdb()
 settings.configure(
     DATABASES={"default": dj_database_url.config()},
-    INSTALLED_APPS=["django.contrib.contenttypes", "django.contrib.auth", "shop"],
+    INSTALLED_APPS=["django.contrib.contenttypes", "django.contrib.auth", APP],
 )
 if "TENANTS" in os.environ:
     settings.DATABASES["default"]["ENGINE"] = "django_tenants.postgresql_backend"
@@ -24,7 +26,7 @@ if "TENANTS" in os.environ:
     settings.TENANT_MODEL = "customers.Tenant"
     settings.TENANT_APPS = settings.INSTALLED_APPS
     settings.SHARED_APPS = ["django_tenants", "customers", "django.contrib.contenttypes", "django.contrib.auth"]
-    settings.INSTALLED_APPS = [*settings.SHARED_APPS, "shop"]
+    settings.INSTALLED_APPS = [*settings.SHARED_APPS, APP]
 django.setup()
 load_all = MigrationLoader.load_disk
 
@@ -33,7 +35,7 @@ def load_release(loader):
     load_all(loader)
     last = int(os.environ["MIGRATIONS"])
     for app, name in list(loader.disk_migrations):
-        if app in ("shop", "customers") and int(name[:4]) > last:
+        if app in (APP, "customers") and int(name[:4]) > last:
             del loader.disk_migrations[app, name]
 
 

@@ -1,7 +1,7 @@
 //! This agent as the host of the driver, for one call.
 
 use super::caller::Caller;
-use super::{Context, catalog, log_copy, rehearsal, usage};
+use super::{Context, catalog, log_copy, rehearsal, survey, usage};
 use crate::view;
 use futures_util::FutureExt as _;
 use lockstep_core::Command;
@@ -13,6 +13,7 @@ use lockstep_planner::name::Words;
 use lockstep_planner::script::STACK_BYTES;
 use lockstep_proto::status;
 use lockstep_proto::view::{Catalog, ChangeSummary};
+use lockstep_rollout::ahead::Alike;
 use lockstep_rollout::driver::{Host, Submission};
 use lockstep_rollout::{Cluster, Plan, Rejection};
 use std::sync::Arc;
@@ -97,6 +98,10 @@ impl Host for Local {
 
     async fn kept_catalog(&self, words: &Words) -> Option<Catalog> {
         catalog::kept(&self.context, words).await
+    }
+
+    async fn survey(&self, words: Option<&Words>) -> Vec<Alike> {
+        survey::ask(&self.context, words).boxed().await
     }
 
     async fn log_copy_obstacle(&self) -> Option<String> {

@@ -30,6 +30,7 @@ mod rights;
 mod rollback;
 mod schema_dump;
 pub(crate) mod server;
+mod survey;
 mod session;
 mod tenant;
 mod upgrade;
@@ -116,6 +117,8 @@ pub(crate) struct Context {
     shown: revocation::Shown,
     intake: intake::Intake,
     rehearsed: rehearsed::Rehearsed,
+    /// The nodes in which the last [`survey`] found drift. They may not have reported it yet.
+    seen_differing: std::sync::Mutex<std::collections::BTreeSet<String>>,
     /// Cancelled when the agent stops: watches end.
     pub(crate) stop: CancellationToken,
     calls: Arc<Semaphore>,
@@ -156,6 +159,7 @@ impl Context {
             shown: revocation::Shown::default(),
             intake: intake::Intake::default(),
             rehearsed: rehearsed::Rehearsed::default(),
+            seen_differing: Default::default(),
             stop,
             calls: Arc::new(Semaphore::new(limits::CALLS_IN_FLIGHT_MAX)),
             renewals: Arc::new(Semaphore::new(limits::RENEWALS_IN_FLIGHT_MAX)),
@@ -169,6 +173,7 @@ impl Context {
 
     /// The node that changes are planned and rehearsed on: the first of this agent's that is in good order.
     fn planning_node(&self) -> Result<(String, Arc<dyn Database>), Status> {
+        let differing = self.seen_differing.lock().unwrap_or_else(std::sync::PoisonError::into_inner).clone();
         self.look(|state, around| {
             let rank = |(name, _): &&(String, _)| {
                 let node = state
@@ -179,6 +184,7 @@ impl Context {
                 (
                     !node.is_some_and(|node| node.is_active()),
                     is_down,
+                    differing.contains(name),
                     node.is_none_or(|node| node.drift.is_some() || !node.own_indexes.is_empty()),
                 )
             };

@@ -46,6 +46,11 @@ impl Rehearsed {
     pub(super) fn covers(&self, spec: &Spec) -> bool {
         let actions = spec.steps.iter().flat_map(|step| [Some(&step.forward), step.revert.as_ref()]);
         let hash = ActionsHash::of(&spec.steps);
+        // No rehearsal runs what the nodes that are ahead do instead.
+        let mut replacements = spec.steps.iter().filter_map(|step| step.ahead.as_ref());
+        if replacements.any(|ahead| !matches!(ahead.action, Action::Nothing | Action::Assert { .. })) {
+            return false;
+        }
         actions.flatten().all(|action| *action == Action::Nothing)
             || self.0.lock().unwrap_or_else(PoisonError::into_inner).iter().any(|(known, _)| *known == hash)
     }

@@ -1,6 +1,6 @@
 //! Asks every node how tables are used. Each agent looks at its own databases.
 
-use super::{Context, log_copy};
+use super::{Context, log_copy, survey};
 use futures_util::{StreamExt as _, future, stream};
 use lockstep_consensus::{Answerer, Asked};
 use lockstep_core::AgentId;
@@ -50,6 +50,7 @@ pub(super) async fn look_up(context: &Context, questions: &[Question]) -> Vec<Fi
 enum Request {
     Usage(Vec<Question>),
     LogCopy(log_copy::Question),
+    Survey(survey::Question),
 }
 
 /// For consensus, which hands the questions of other agents over.
@@ -65,6 +66,9 @@ pub(crate) fn answerer(context: &Arc<Context>) -> Answerer {
                 }
                 Some((context, Request::LogCopy(question))) => {
                     serde_json::to_value(log_copy::answer(&context, question).await)
+                }
+                Some((context, Request::Survey(question))) => {
+                    serde_json::to_value(survey::answer(&context, &question).await)
                 }
                 None => return serde_json::Value::Null,
             };

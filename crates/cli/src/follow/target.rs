@@ -28,6 +28,9 @@ pub(crate) enum Target {
     /// Settled, or nothing is left but to wait for a person, a time or an older release
     #[value(skip)]
     Waiting,
+    /// The same, or usable and blocked by drift, which the plan of later files may explain
+    #[value(skip)]
+    Plannable,
     /// Settled, or blocked by anything but nodes that are at work
     #[value(skip)]
     Parked,
@@ -65,6 +68,11 @@ impl Target {
             Self::RolledBack => status.is_final() && !view.change.is_in_effect(),
             Self::Done => matches!(status, Status::Settled | Status::RolledBack),
             Self::Waiting => status == Status::Settled || only_waits(view),
+            Self::Plannable => {
+                let has_drift = next_blockers(view).any(|blocker| blocker.cause == Some(CauseKind::Drifted));
+                let is_reached = |target: Self| target.verdict(view) == Verdict::Reached;
+                is_reached(Self::Waiting) || (has_drift && is_reached(Self::Usable))
+            }
             Self::Parked => status == Status::Settled || next_blockers(view).any(|blocker| !blocker.is_at_work),
             Self::RollbackParked => {
                 let stays =
@@ -121,7 +129,7 @@ impl fmt::Display for Target {
             Self::AwaitingApproval => "awaiting approval",
             Self::Reverted => "reverted",
             Self::RolledBack | Self::RollbackParked => "rolled back",
-            Self::Waiting => "done",
+            Self::Waiting | Self::Plannable => "done",
             Self::Done | Self::Ended => "ended",
         })
     }

@@ -5,6 +5,7 @@ use super::text::one_line;
 use super::time;
 use lockstep_core::Step;
 use lockstep_core::change::{StepRecord, StepStatus};
+use lockstep_core::objects::listed;
 use lockstep_core::step::{Action, Backfill, ClientRequirement, Phase};
 use lockstep_presentation::StepState;
 use lockstep_proto::view::StepSql;
@@ -14,6 +15,9 @@ pub(crate) fn forward(step: &Step) -> String {
     let mut lines: Vec<String> =
         step.preconditions.iter().map(|assertion| format!("first proves: {}", assertion.name)).collect();
     lines.extend(action(step, &step.forward));
+    if let Some(ahead) = &step.ahead {
+        lines.push(format!("instead, on {}: {}", listed(&ahead.nodes), action(step, &ahead.action).join("; ")));
+    }
     lines.join("\n")
 }
 

@@ -157,6 +157,11 @@ fn adopt(state: &mut State, context: &mut Context<'_>, objects: Delta) {
     let patch = state.objects.patch_to(objects);
     state.change_objects(context, &patch.after);
     state.adoptions.push(Adoption { index: context.index, version: state.version, patch });
+    review_drift(state, context);
+}
+
+/// Forgets the drift that has become the expected schema.
+pub(crate) fn review_drift(state: &mut State, context: &mut Context<'_>) {
     let drifts: Vec<_> = state.nodes.values().filter_map(|node| Some((node.id, node.drift.clone()?))).collect();
     drifts.into_iter().for_each(|(id, drift)| set_drift(state, context, id, drift));
 }

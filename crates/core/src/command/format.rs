@@ -45,6 +45,9 @@ pub const AS_WRITTEN_FORMAT: u32 = 18;
 /// The first format that has [`State::plain_schemas`].
 pub const PLAIN_SCHEMAS_FORMAT: u32 = 18;
 
+/// The first format that has [`crate::Step::ahead`].
+pub const AHEAD_FORMAT: u32 = 18;
+
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
 
@@ -83,6 +86,9 @@ impl Command {
             Self::RaiseFormat { format, .. } => (*format).max(11),
             Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. } if spec.has_file_as_written() => {
                 AS_WRITTEN_FORMAT
+            }
+            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. } if spec.has_nodes_ahead() => {
+                AHEAD_FORMAT
             }
             Self::SubmitUpgrade { plain_schemas: Some(_), .. } => PLAIN_SCHEMAS_FORMAT,
             Self::RetryFrom { .. } => AS_WRITTEN_FORMAT,

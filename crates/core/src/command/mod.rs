@@ -26,9 +26,9 @@ mod token;
 mod upgrade;
 
 pub(crate) use breach::judge_canary;
-pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired};
+pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired, review_drift};
 pub use format::{
-    AS_WRITTEN_FORMAT, DEFERRED_INDEXES_FORMAT, FLEETS_FORMAT, FORMAT, FORWARD_ROLLBACKS_FORMAT,
+    AHEAD_FORMAT, AS_WRITTEN_FORMAT, DEFERRED_INDEXES_FORMAT, FLEETS_FORMAT, FORMAT, FORWARD_ROLLBACKS_FORMAT,
     LARGE_FLEETS_FORMAT, MERGED_STEPS_FORMAT, OLDEST_FORMAT, PLAIN_SCHEMAS_FORMAT, STAYING_STEPS_FORMAT,
 };
 pub(crate) use recover::note_proved;

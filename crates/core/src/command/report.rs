@@ -62,7 +62,7 @@ pub(super) fn executed(
     let (name, flight) = require_reporter(state, context, id, version)?;
     let (change, step) = (flight.change, flight.step);
     let node = state.node(id)?;
-    let is_compared = !node.skips(state.step_of(flight)) && !node.is_partial();
+    let is_compared = !node.skips(state.step_of(flight)) && !node.is_partial() && !state.is_ahead_in(node, change);
     let expected = expected_effect(state, flight, &execution.changed);
     match state.stage_mut(version) {
         None | Some(Stage::Preparing { .. }) => return Err(stale(name, version, Staleness::NotConfirmed)),

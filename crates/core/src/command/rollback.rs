@@ -5,6 +5,7 @@
 
 use super::change::stop;
 use super::{Reply, Role};
+use crate::ahead::Ahead;
 use crate::change::{Change, Status, StepRecord, StepStatus};
 use crate::event::Event;
 use crate::ids::{ChangeId, Version};
@@ -207,6 +208,7 @@ impl Step {
             part: self.part.clone(),
             substeps: self.substeps_of_revert(),
             is_as_written: false,
+            ahead: self.ahead.as_ref().map(|ahead| Ahead::skipping(ahead.nodes.clone()).into()),
             job: None,
             can_follow_release: false,
             is_housekeeping: false,

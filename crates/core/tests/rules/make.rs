@@ -94,6 +94,7 @@ pub(crate) fn step(text: &str) -> Step {
     Step {
         name: name.to_owned(),
         phase,
+        ahead: None,
         forward,
         revert: (!marks.contains(['!', '#', '/'])).then_some(revert),
         preconditions: Vec::new(),

@@ -26,6 +26,7 @@ pub(crate) fn step(preconditions: Vec<Assertion>) -> Step {
         substeps: Vec::new(),
         stays_after_rollback: false,
         is_as_written: false,
+        ahead: None,
         part: None,
         job: None,
         can_follow_release: false,

@@ -76,7 +76,7 @@ impl Place<'_> {
         {
             return Duty::Idle;
         }
-        Duty::Execute(job::forward(self.state, self.node.id, entry, confirm))
+        Duty::Execute(job::forward(self.state, self.node, entry, confirm))
     }
 
     /// Even a node that never began writes the version down as reverted, with the fence of this decision: nothing that was begun
@@ -87,7 +87,7 @@ impl Place<'_> {
         if is_written && !self.ledger.has_begun(version) && !self.ledger.holds(version) {
             return Duty::ReportReverted { version };
         }
-        job::revert(self.state, entry, fence).map_or_else(stop, Duty::Revert)
+        job::revert(self.state, self.node, entry, fence).map_or_else(stop, Duty::Revert)
     }
 }
 

@@ -31,7 +31,7 @@ impl Place<'_> {
                 None if !entry.is_effective() => row.fence,
                 _ => return None,
             };
-            Some(job::revert(self.state, entry, fence).map_or_else(stop, Duty::CatchUp))
+            Some(job::revert(self.state, self.node, entry, fence).map_or_else(stop, Duty::CatchUp))
         })
     }
 
@@ -39,7 +39,7 @@ impl Place<'_> {
     fn next(&self) -> Option<Duty> {
         let missing = self.missing().filter_map(|entry| Some((self.state.confirmation(entry)?, entry)));
         let (confirm, entry) = missing.min_by_key(|(confirm, _)| *confirm)?;
-        let job = job::forward(self.state, self.node.id, entry, confirm);
+        let job = job::forward(self.state, self.node, entry, confirm);
         if let Some(fence) = detour::skipped(self.state, self.ledger, entry) {
             return Some(Duty::CatchUp(Job { action: Action::Nothing, targets: Vec::new(), fence, ..job }));
         }

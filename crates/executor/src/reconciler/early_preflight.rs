@@ -6,7 +6,7 @@
 use super::running::Running;
 use crate::duty::Duty;
 use lockstep_core::version::Outcome;
-use lockstep_core::{ChangeId, LogIndex, State, Step, Version};
+use lockstep_core::{ChangeId, LogIndex, NodeId, State, Step, Version};
 use std::time::Duration;
 use tokio::time::Instant;
 
@@ -31,7 +31,7 @@ impl Running {
         if !self.parts.settings.is_tenant || self.slot.is_none() || is_done {
             return;
         }
-        let Some((change, index, step)) = self.look(|state| next_step(state, version)) else { return };
+        let Some((change, index, step)) = self.look(|state| next_step(state, self.parts.node, version)) else { return };
         let reconnections = *self.shared.reconnections.borrow();
         let early = EarlyPreflight { change, step: index, after: version, at: Instant::now(), reconnections };
         if self.obstacles(duty, &step).await.is_some_and(|obstacles| obstacles.is_empty()) {
@@ -51,14 +51,15 @@ impl Running {
 }
 
 /// The step after that of `version`, unless it waits for somebody, or its preflight may take long.
-fn next_step(state: &State, version: Version) -> Option<(ChangeId, usize, Step)> {
+fn next_step(state: &State, node: NodeId, version: Version) -> Option<(ChangeId, usize, Step)> {
     let flight = state.flight(version)?;
     let (change, index) = (&state.changes()[&flight.change], flight.step + 1);
     let next = change.steps.get(index)?;
     let waits = change.canary.is_some() || next.awaits_approval() || next.awaits_clients() || next.is_rollback();
     // Only the report of such a step has compared the tenant's objects.
     let is_compared = state.step_of(flight).changes_schema();
-    (is_compared && !waits && !next.step.is_heavy).then(|| (change.id, index, next.step.clone()))
+    let step = change.step_on(index, state.nodes().get(&node)?);
+    (is_compared && !waits && !next.step.is_heavy).then(|| (change.id, index, step.into_owned()))
 }
 
 /// True when `version` is the checked step, and nothing has come between it and the step before.

@@ -64,10 +64,8 @@ impl Running {
     /// A change that creates an index of the same name would fail here, and its revert would drop the node's own.
     pub(super) fn own_index_in_the_way(&self, version: Version) -> Option<Obstacle> {
         self.look(|state| {
-            let (own, change) = (
-                &state.nodes().get(&self.parts.node)?.own_indexes,
-                &state.changes()[&state.entry(version)?.change],
-            );
+            let change = &state.changes()[&state.entry(version)?.change];
+            let own = &state.nodes().get(&self.parts.node).filter(|node| !change.is_behind(node))?.own_indexes;
             let index = change
                 .footprint
                 .as_ref()?

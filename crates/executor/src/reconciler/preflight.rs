@@ -102,7 +102,7 @@ impl Running {
             state
                 .nodes()
                 .get(&self.parts.node)
-                .filter(|node| node.tenant_schema.is_none() && !node.is_partial())?;
+                .filter(|node| node.tenant_schema.is_none() && !node.is_partial() && !change.is_behind(node))?;
             let outdated = footprint.outdated(schema).into_iter();
             let outdated = outdated.filter(|object| !self.parts.settings.ignored.has(object.owner()));
             let outdated: Vec<String> = outdated.map(ToString::to_string).collect();

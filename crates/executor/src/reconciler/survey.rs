@@ -58,10 +58,8 @@ impl Running {
 
     async fn read_survey(&mut self, duty: &Duty, version: Version, has_run: bool) -> Option<()> {
         let (database, known_floor) = (Arc::clone(&self.parts.database), self.ledger.as_ref()?.floor);
-        let (scope, step) = self.look(|state| {
-            let flight = state.flight(version)?;
-            Some((state.scope_of(flight.change), (!has_run).then(|| state.step_of(flight).clone())))
-        })?;
+        let scope = self.look(|state| Some(state.scope_of(state.flight(version)?.change)))?;
+        let step = if has_run { None } else { Some(self.step(version)?) };
         let survey = self.while_owed(duty, database.survey(known_floor, &scope, step.as_ref())).await??;
         let Survey { database_id, mut rows, schema, is_ready } = survey;
         let with =

@@ -8,10 +8,11 @@ use lockstep_core::step::Action;
 use lockstep_core::{Step, Version};
 
 impl Running {
-    /// Without the shared objects, which the host reports.
+    /// Without the shared objects, which the host reports, and without those in which the node is [ahead](lockstep_core::ahead).
     pub(super) fn own_part(&self, mut delta: Delta) -> Delta {
-        if let Some(node) = self.member() {
-            delta.retain(|name, _| node.covers(name));
+        if let Some(node) = self.member().filter(|_| !delta.is_empty()) {
+            let ahead = self.look(|state| Vec::from_iter(state.scopes_ahead(&node)));
+            delta.retain(|name, _| node.covers(name) && !ahead.iter().any(|scope| scope.owns(name)));
         }
         delta
     }

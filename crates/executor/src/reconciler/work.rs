@@ -127,8 +127,12 @@ impl Running {
         Next::After(pause)
     }
 
+    /// As this node runs it.
     pub(super) fn step(&self, version: Version) -> Option<Step> {
-        self.look(|state| state.entry(version).map(|entry| state.record_of(entry).step.clone()))
+        self.look(|state| {
+            let (entry, node) = (state.entry(version)?, state.nodes().get(&self.parts.node)?);
+            Some(state.changes()[&entry.change].step_on(entry.step, node).into_owned())
+        })
     }
 
     pub(super) async fn failed(&mut self, duty: &Duty, job: &Job, error: &Error) -> Next {

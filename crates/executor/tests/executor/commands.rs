@@ -122,6 +122,7 @@ pub(crate) fn step(name: &str, phase: Phase, forward: Action, revert: Option<Act
         substeps: Vec::new(),
         stays_after_rollback: false,
         is_as_written: false,
+        ahead: None,
         part: None,
         job: None,
         can_follow_release: false,

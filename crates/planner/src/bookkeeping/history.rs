@@ -3,15 +3,18 @@
 //! Deliberately absent: checksums of ordinary migrations. An edited file is still applied, and must not run again.
 
 use super::fields::{Field, drizzle_time, folder_name};
-use crate::name;
+use super::record;
+use super::written::WRITTEN_TABLES;
+use crate::{name, script};
 use crate::source::layout::{self, Position};
 use crate::source::{Change, FolderTool, annotations};
 use lockstep_core::tenant_schema::is_in;
 use lockstep_core::{Engine, Schema};
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What a tool's table records. Migrations are identified as the tool does it: by name, version or time.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
 pub struct History {
     /// The tool whose columns the table has, e.g. `prisma`.
     pub tool: String,
@@ -186,7 +189,30 @@ pub fn queries(engine: Engine, schema: &Schema) -> Vec<Query> {
     queries
 }
 
+/// The same, with the queries for both parts where each tenant has a schema.
+#[must_use]
+pub fn queries_by_part(engine: Engine, schema: &Schema, template: Option<&str>) -> Vec<Query> {
+    let of_part = |is_of_tenants: bool| {
+        let mut part = schema.clone();
+        part.retain(|name| template.is_some_and(|template| is_in(name, template)) == is_of_tenants);
+        queries(engine, &part)
+    };
+    [false, true].into_iter().flat_map(of_part).collect()
+}
+
+/// True for a table whose name is that of a tool's table.
+#[must_use]
+pub fn is_read(table: &str) -> bool {
+    READERS.iter().any(|reader| reader.table == name::bare(table))
+}
+
 impl Query {
+    /// As the catalog names it.
+    #[must_use]
+    pub fn table(&self) -> &str {
+        &self.table
+    }
+
     /// Its text. It only reads.
     #[must_use]
     pub fn sql(&self) -> String {
@@ -236,6 +262,24 @@ impl History {
     #[must_use]
     pub fn lists(&self, change: &Change) -> Option<bool> {
         (READERS.iter().find(|reader| reader.tool == self.tool)?.lists)(self, change)
+    }
+
+    /// The same for each of some consecutive files, which may also be captured.
+    #[must_use]
+    pub fn lists_each(&self, engine: Engine, files: &[Change]) -> Vec<Option<bool>> {
+        let table = name::bare(&self.table);
+        let of_file = |file: &Change| {
+            let statements = script::parse_as_written(engine, &file.file.text).ok()?.statements;
+            let writes = statements.iter().rev().filter(|statement| name::has_word(&statement.sql, table));
+            let migration = writes.filter_map(|statement| record(engine, &statement.sql)?.migration).next();
+            migration.map(|migration| self.applied.contains(&migration)).or_else(|| self.lists(file))
+        };
+        let mut listed = Vec::from_iter(files.iter().map(of_file));
+        if WRITTEN_TABLES.iter().any(|written| written.has_only_heads && written.name == table) {
+            let head = listed.iter().rposition(|listed| *listed == Some(true)).unwrap_or_default();
+            listed[..head].iter_mut().flatten().for_each(|earlier| *earlier = true);
+        }
+        listed
     }
 
     /// By the number that the file's name begins with.

@@ -19,7 +19,7 @@ use crate::draft::{Drafts, Impact, add_missing, assertion, together};
 use crate::name::bare;
 use crate::plan::{Explained, Note, Plan};
 use crate::script::{Line, Statement};
-use crate::source::Change;
+use crate::source::{Change, Selection};
 use crate::wording::hazard;
 use heads::Heads;
 use lockstep_core::Engine;
@@ -51,10 +51,11 @@ pub(crate) fn is_of_tool(table: &str) -> bool {
     TOOLS.iter().map(|tool| tool.table).chain(written).any(|name| name == bare(table))
 }
 
-/// True for a step that writes nothing but such tables.
+/// True for a step that writes such a table, and besides at most Django's permissions.
 #[must_use]
 pub fn only_records(step: &Step) -> bool {
-    !step.targets.is_empty() && step.targets.iter().all(|table| is_of_tool(table))
+    let mut others = step.targets.iter().filter(|table| !PERMISSION_TABLES.contains(&bare(table))).peekable();
+    others.peek().is_some() && others.all(|table| is_of_tool(table))
 }
 
 /// The rows by which a tool's table shows that the tool has run the files of a change.
@@ -73,7 +74,8 @@ impl Recorded {
     #[must_use]
     pub fn by(steps: &[&Step]) -> Option<Self> {
         let records = Vec::from_iter(steps.iter().filter(|step| only_records(step)));
-        let tables = Vec::from_iter(records.iter().flat_map(|step| step.targets.clone()));
+        let tables = records.iter().flat_map(|step| &step.targets).filter(|table| is_of_tool(table));
+        let tables = Vec::from_iter(tables.cloned());
         let beginnings = Vec::from_iter(tables.iter().map(|table| rows_where(table)));
         let checks = steps.iter().flat_map(|step| &step.preconditions).map(|check| &check.violations_query);
         let queries =
@@ -84,6 +86,18 @@ impl Recorded {
             tables,
             queries,
         })
+    }
+
+    /// Holds on a node that has the newest of the rows. A node that was restored from a backup may have lost it.
+    #[must_use]
+    pub fn proof(&self) -> Option<Assertion> {
+        Some(assertion(
+            format!("{} still lists the migrations (if not: run them on this node again)", self.tables.join(", ")),
+            format!(
+                "SELECT * FROM (SELECT count(*) AS found FROM ({}) AS lockstep_rows) AS lockstep_count WHERE found = 0",
+                self.queries.last()?
+            ),
+        ))
     }
 }
 
@@ -134,6 +148,9 @@ impl Bookkeeping {
         statements: &[Statement],
         catalog: &Catalog,
     ) {
+        if matches!(change.selection, Selection::Only(_)) {
+            return;
+        }
         // Not every node has a table that is ignored as drift.
         let schema = catalog.observed.as_deref().unwrap_or(&catalog.schema);
         let mut written = Vec::new();

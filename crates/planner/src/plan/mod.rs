@@ -90,7 +90,8 @@ pub struct Plan {
 
 impl Plan {
     /// With nothing to say of its steps.
-    pub(crate) fn of(change: Spec) -> Self {
+    #[must_use]
+    pub fn of(change: Spec) -> Self {
         let (notes, statements, gaps, left_out, remarks, skips) = Default::default();
         Self { change, notes, statements, gaps, left_out, remarks, skips, subscriber_sql: None }
     }
@@ -185,6 +186,15 @@ pub struct Note {
     /// The hazards because of which it needs approval. Empty if it needs none, or has a reason of its own.
     #[serde(skip)]
     pub approves: Vec<Hazard>,
+}
+
+impl Note {
+    /// Of a step that serves no statement.
+    #[must_use]
+    pub fn without_lines(why: &str) -> Self {
+        let (lines, files, impact, approves) = Default::default();
+        Self { lines, files, why: why.to_owned(), impact, is_opaque: false, approves }
+    }
 }
 
 /// What would have happened to a statement, had it been run as written.

@@ -135,6 +135,11 @@ impl Statement {
         if let Kind::Sqlite(parsed) = &self.kind { Some(parsed) } else { None }
     }
 
+    /// True for a `SELECT` or a call, whose functions may write rows.
+    pub(crate) fn is_query(&self) -> bool {
+        ["select", "with", "call", "do"].contains(&crate::name::first_word(&self.sql).as_str())
+    }
+
     /// Its `as` directives.
     pub(crate) fn conversions(&self) -> impl Iterator<Item = Conversion<'_>> {
         self.directives.iter().filter_map(|directive| match directive {

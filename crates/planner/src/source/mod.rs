@@ -18,7 +18,7 @@ use crate::script::limits::{Exceeded, FILE_BYTES_MAX};
 use layout::{Part, Position};
 use lockstep_core::Source;
 use lockstep_core::as_written::Trial;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Files of one folder, without those that are ignored.
@@ -69,9 +69,37 @@ pub struct Change {
     pub unplannable: Option<String>,
     /// What it has done on a copy, if it runs as written.
     pub trial: Option<Trial>,
+    /// Which of its statements are planned.
+    pub selection: Selection,
+    /// True when some nodes skip the steps of its statements, which must then not be merged with others.
+    pub is_on_some_nodes: bool,
     pub(crate) in_folder: InFolder,
     /// The whole text of the file, unchanged.
     pub(crate) content: Arc<str>,
+}
+
+/// Some statements of a file, by their text. The file is split if its tool has run it, and some statements must run again.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Selection {
+    /// All others, and the row in the tool's history table.
+    Except(BTreeSet<String>),
+    /// Nothing else.
+    Only(BTreeSet<String>),
+}
+
+impl Default for Selection {
+    fn default() -> Self {
+        Self::Except(BTreeSet::new())
+    }
+}
+
+impl Selection {
+    pub(crate) fn has(&self, sql: &str) -> bool {
+        match self {
+            Self::Except(texts) => !texts.contains(sql),
+            Self::Only(texts) => texts.contains(sql),
+        }
+    }
 }
 
 /// What only its folder says of a change.
@@ -94,6 +122,7 @@ impl Change {
     #[must_use]
     pub fn runs_as_written(&self) -> bool {
         self.language == Language::Sql
+            && !matches!(self.selection, Selection::Only(_))
             && (self.unplannable.is_some() || crate::script::asks_to_run_as_written(&self.file.text))
     }
 
@@ -301,6 +330,8 @@ fn change(name: &str, part: Part, mut file: File, mut down: Option<File>) -> Res
         recorded: BTreeMap::new(),
         unplannable: None,
         trial: None,
+        selection: Selection::default(),
+        is_on_some_nodes: false,
         in_folder: InFolder::default(),
         content,
     })

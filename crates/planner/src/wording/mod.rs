@@ -89,6 +89,12 @@ pub const REVERT_BY_HAND: &str = "revert_by_hand";
 /// The code of the decision to end the retention of an earlier change. No directive accepts it.
 pub const ENDS_RETENTION: &str = "ends_retention";
 
+/// The code of the decision to go on from migrations that a framework has run by itself. No directive accepts it.
+pub const ALREADY_MIGRATED: &str = "already_migrated";
+
+/// The code of the decision that the data statements and jobs of such migrations have run. No directive accepts it.
+pub const DATA_COUNTS_AS_DONE: &str = "data_counts_as_done";
+
 /// True for a code that can be accepted.
 pub(crate) fn is_code_of_decision(code: &str) -> bool {
     [APPROVAL, REVERT_BY_HAND].contains(&code) || codes().any(|(kind, known)| kind == "hazard" && known == code)

@@ -1,6 +1,6 @@
 //! Writes `docs/reference/codes.md`.
 
-use super::{APPROVAL, ENDS_RETENTION, GapCause, Hazard, Notice, REVERT_BY_HAND, Refused, statements};
+use super::{ALREADY_MIGRATED, DATA_COUNTS_AS_DONE, APPROVAL, ENDS_RETENTION, GapCause, Hazard, Notice, REVERT_BY_HAND, Refused, statements};
 use std::path::Path;
 
 fn table<const N: usize>(
@@ -35,7 +35,8 @@ fn page() -> String {
             "# Codes of plans\n\n`cargo xtask fix` writes this page. Codes stay the same in later releases; sentences may change. \
              A plan fills in the parts in braces.\n\n\
              `--allow` takes the codes of hazards, `{APPROVAL}` for any other step that needs approval, `{REVERT_BY_HAND}` for a \
-             `-- lockstep: revert` directive, and `{ENDS_RETENTION}` to end the retention of a finished release that is in the way.\n"
+             `-- lockstep: revert` directive, `{ENDS_RETENTION}` to end the retention of a finished release that is in the way, and \
+             `{ALREADY_MIGRATED}` and `{DATA_COUNTS_AS_DONE}` after [an accidental `migrate`](../guide/migrated.md).\n"
         ),
         table("Hazards", "code", ["kind", "message"], hazards),
         table("Refusals", "code", ["reason", "remedy"], refusals),

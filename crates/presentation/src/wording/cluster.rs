@@ -27,7 +27,8 @@ sentences! {
         "{name} has new tables: {tables}\nif the application creates them on every node, accept them: \
          lockstep node accept {name} --reason ...\notherwise drop them, after you have checked their rows";
     AcceptDrift { name }:
-        "its agent looks again every few seconds. If the change is to stay: make it on every node, then: \
+        "its agent looks again every few seconds. If your framework's `migrate` has made the change, undo nothing: \
+         `lockstep release prepare VERSION` takes it from there. If another change is to stay: make it on every node, then: \
          lockstep node accept {name} --reason ...";
     GateWaitsFor { headline, names, more }: "{headline}\n  waits for {names}{more} (lockstep cluster why)";
     JoinAfterRestore { agents }:

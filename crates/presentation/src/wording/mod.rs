@@ -29,9 +29,10 @@ macro_rules! sentence {
     };
 }
 
+mod ahead;
 mod changes;
 mod cluster;
 mod commands;
 mod planning;
 
-pub use {changes::*, cluster::*, commands::*, planning::*};
+pub use {ahead::*, changes::*, cluster::*, commands::*, planning::*};

@@ -5,6 +5,8 @@ use crate::v1;
 use crate::v1::action::Kind;
 use crate::v1::backfill_action::Write;
 use lockstep_core::Engine;
+use lockstep_core::ahead::Ahead;
+use lockstep_core::node::Fingerprint;
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, Prediction, RowWrite, Step};
 use lockstep_core::substep::Substep;
 use lockstep_core::tenant_schema::Part;
@@ -58,7 +60,24 @@ impl From<Step> for v1::Step {
             part: step.part.map(|part| v1::Part { template: part.template().unwrap_or_default().to_owned() }),
             approval_reason: step.approval_reason,
             prediction: step.prediction.map(Into::into),
+            ahead: step.ahead.map(|ahead| (*ahead).into()),
         }
+    }
+}
+
+impl From<Ahead> for v1::Ahead {
+    fn from(Ahead { nodes, action, adopts }: Ahead) -> Self {
+        let adopts = adopts.into_iter().map(|(name, hash)| (name, hash.map(|hash| hash.0).unwrap_or_default()));
+        Self { nodes: nodes.into_iter().collect(), action: Some(action.into()), adopts: adopts.collect() }
+    }
+}
+
+impl TryFrom<v1::Ahead> for Ahead {
+    type Error = Error;
+
+    fn try_from(v1::Ahead { nodes, action, adopts }: v1::Ahead) -> Result<Self, Error> {
+        let adopts = adopts.into_iter().map(|(name, hash)| (name, (!hash.is_empty()).then_some(Fingerprint(hash))));
+        Ok(Self { nodes: nodes.into_iter().collect(), action: required("action", action)?, adopts: adopts.collect() })
     }
 }
 
@@ -116,6 +135,7 @@ impl TryFrom<v1::Step> for Step {
             needs_approval: step.needs_approval,
             approval_reason: step.approval_reason,
             prediction: step.prediction.map(Into::into),
+            ahead: optional("ahead", step.ahead)?.map(Box::new),
         })
     }
 }

@@ -1,5 +1,7 @@
 //! The SQL of a step: what somebody who approves it must have seen.
 
+use lockstep_core::ahead::Ahead;
+use lockstep_core::objects::listed;
 use lockstep_core::Step;
 use lockstep_core::step::{Action, Assertion};
 
@@ -18,10 +20,14 @@ impl From<&Step> for StepSql {
     fn from(step: &Step) -> Self {
         Self {
             checks: queries(&step.preconditions),
-            forward: texts(&step.forward),
+            forward: texts(&step.forward).into_iter().chain(step.ahead.iter().flat_map(|one| instead(one))).collect(),
             revert: step.revert.as_ref().map(texts),
         }
     }
+}
+
+fn instead(Ahead { nodes, action, .. }: &Ahead) -> Vec<String> {
+    [vec![format!("-- instead, on {}:", listed(nodes))], texts(action)].concat()
 }
 
 fn queries(assertions: &[Assertion]) -> Vec<String> {

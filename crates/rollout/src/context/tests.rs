@@ -1,4 +1,4 @@
-use super::{Cluster, Grouping, PlanContext, Planned, upgrade_name};
+use super::{Cluster, Grouping, PlanContext, Planned, free_name, stem};
 use crate::sample::{self, file};
 use crate::{Basis, Concern, Problem, concerns};
 use lockstep_core::change::Status;
@@ -161,9 +161,10 @@ fn a_revert_that_was_written_by_hand_needs_a_decision() {
 
 #[test]
 fn an_upgrade_is_named_after_its_last_file() {
-    let taken = ["upgrade-b", "upgrade-b-2"].map(str::to_owned).into();
-    assert_eq!([upgrade_name("a", &taken), upgrade_name("b", &taken)], ["upgrade-a", "upgrade-b-3"]);
-    assert!(upgrade_name(&"a".repeat(200), &taken).len() <= 200);
+    let taken = ["upgrade-b", "upgrade-b-2"].map(|name| sample::summary(name, Status::Settled));
+    let name = |file: &str| free_name(&stem("upgrade", file), &taken);
+    assert_eq!([name("a"), name("b")], ["upgrade-a", "upgrade-b-3"]);
+    assert!(name(&"a".repeat(200)).len() <= 200);
 }
 
 #[test]

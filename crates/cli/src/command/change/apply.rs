@@ -16,7 +16,7 @@ use lockstep_core::{ChangeId, LogIndex};
 use lockstep_planner::source::Change;
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{PlanOptions, RehearsalMode};
-use lockstep_rollout::obstacles::refuse_unsubmittable;
+use lockstep_rollout::obstacles::{refuse_nodes_ahead, refuse_unsubmittable};
 use serde::Serialize;
 use std::path::PathBuf;
 
@@ -101,7 +101,7 @@ async fn apply(
     attempt: &mut Attempt<'_>,
 ) -> Result<Exit, Failure> {
     let sorted = known::sort(client, changes.to_vec()).await?;
-    let target = if sorted.pending.is_empty() { arguments.target() } else { Target::Waiting };
+    let target = if sorted.pending.is_empty() { arguments.target() } else { Target::Plannable };
     for known in &sorted.known {
         context.output.say(&known.text());
         if arguments.detach && sorted.pending.is_empty() {
@@ -122,6 +122,7 @@ async fn apply(
     }
 
     let mut plans = attempt.plan(&sorted.pending).await?;
+    plans.iter().try_for_each(refuse_nodes_ahead)?;
     if housekeeping::make_room(context, client, &plans, arguments.yes).await? {
         plans = attempt.plan(&sorted.pending).await?;
     }

@@ -100,7 +100,7 @@ impl<'a> Attempt<'a> {
             cluster::refuse_older_format(self.client, "--as-written", AS_WRITTEN_FORMAT).await?;
         }
         let plans = plans?;
-        if !cover(&plans, pending) {
+        if plans.iter().all(|plan| plan.preliminary.is_none()) && !cover(&plans, pending) {
             return Err(Failure::new(Exit::Conflict, "some of the files were submitted or rolled back meanwhile")
                 .hint("repeat this command"));
         }

@@ -132,7 +132,12 @@ async fn base(arguments: &Arguments, context: &Context) -> Result<Base, Failure>
         let scripts = Vec::from_iter(arguments.schema.as_deref().map(files::text).transpose()?);
         return Ok(Base { engine, version, scripts, may_be_incomplete: false, template_schema: None });
     }
-    if !context.has_token()?
+    // A node on which `migrate` has run would hide that migration.
+    let has_drift = async || {
+        let status = context.client().await.ok()?.status().await.ok()?;
+        Some(status.members.iter().any(|member| member.node.drift.is_some()))
+    };
+    if (!context.has_token()? || has_drift().await == Some(true))
         && let Some(base) = context.project()?.map(capture_base::of_project).transpose()?.flatten()
     {
         return Ok(base);

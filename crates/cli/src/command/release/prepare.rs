@@ -18,6 +18,7 @@ use crate::project::Project;
 use crate::render::{self, Detail};
 use crate::view::{Plan, Prepared, Upgrade};
 use lockstep_client::Client;
+use lockstep_core::Step;
 use lockstep_core::release::ReleaseName;
 use lockstep_core::upgrade::steps_before_deployment;
 use lockstep_planner::ENDS_RETENTION;
@@ -96,6 +97,8 @@ struct Preparation<'a> {
     /// The project here, if it is that of the release's application.
     project: Option<&'a Project>,
     report: Prepared,
+    /// The steps of the preliminary plans that this command has submitted.
+    stages: &'a mut Vec<Vec<Step>>,
 }
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
@@ -115,12 +118,15 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         uncaptured::refuse(context, client, project, files).await?;
     }
     let options = &arguments.options(project)?;
+    let mut stages = Vec::new();
     loop {
+        let stage_count = stages.len();
         let report = Prepared { release: release.clone(), can_start: false, blockers: Vec::new(), upgrade: None };
-        let mut preparation = Preparation { arguments, context, client, files, options, project, report };
+        let mut preparation = Preparation { arguments, context, client, files, options, project, report, stages: &mut stages };
         let mut attempt = Attempt::begin(context, client, &migrations, options).await?;
         let outcome = preparation.run(&mut attempt).await;
-        if attempt.was_overtaken(&outcome, files).await {
+        let goes_on = preparation.stages.len() > stage_count && matches!(outcome, Ok(Exit::Ok));
+        if goes_on || attempt.was_overtaken(&outcome, files).await {
             continue;
         }
         if !context.output.is_table() {
@@ -154,7 +160,7 @@ impl Preparation<'_> {
     async fn run(&mut self, attempt: &mut Attempt<'_>) -> Result<Exit, Failure> {
         let sorted = known::sort(self.client, self.files.to_vec()).await?;
         let ready = if self.arguments.with_pause { Target::Waiting } else { Target::Usable };
-        let target = if sorted.pending.is_empty() { ready } else { Target::Waiting };
+        let target = if sorted.pending.is_empty() { ready } else { Target::Plannable };
         for known in &sorted.known {
             if sorted.pending.is_empty() && !known.status.is_final() {
                 self.shorten_pause(&known.change).await?;
@@ -175,11 +181,20 @@ impl Preparation<'_> {
         if exit != Exit::Ok {
             return Ok(exit);
         }
-        let name = plan.planned.change.name.clone();
+        let (name, is_upgrade) = (plan.planned.change.name.clone(), !plan.files.is_empty());
+        let is_preliminary = plan.preliminary.is_some();
+        if is_preliminary && self.stages.contains(&plan.planned.change.steps) {
+            let problem = format!("{name} would repeat a change that has had no effect");
+            return Err(Failure::new(Exit::Failed, problem).hint(wording::REPAIR_AND_REPEAT));
+        }
+        self.stages.extend(is_preliminary.then(|| plan.planned.change.steps.clone()));
         self.declare().await?;
         attempt.submit(plan, true).await?;
         self.shorten_pause(&name).await?;
-        let mut exit = follow(&name, ready, self.context).await?;
+        let mut exit = follow(&name, if is_upgrade { ready } else { Target::Settled }, self.context).await?;
+        if is_preliminary {
+            return Ok(exit);
+        }
         if exit == Exit::Ok {
             exit = attempt.await_unfinished(ready).await?;
         }
@@ -208,7 +223,10 @@ impl Preparation<'_> {
     async fn decide(&mut self, attempt: &Attempt<'_>, pending: &[Change]) -> Result<Plan, Failure> {
         let Arguments { yes, flags, .. } = self.arguments;
         let mut plans = self.plan(attempt, pending).await?;
-        while let Some(kept) = Kept::in_the_way_of(self.client, &plans[0]).await? {
+        // The drift that a preliminary change ends would block the end of the retention.
+        while !plans[0].files.is_empty()
+            && let Some(kept) = Kept::in_the_way_of(self.client, &plans[0]).await?
+        {
             kept.end(self.context, self.client, &self.options.allow, self.arguments.asks()).await?;
             plans = self.plan(attempt, pending).await?;
         }
@@ -250,7 +268,8 @@ impl Preparation<'_> {
             );
         }
         let problem = format!(
-            "the upgrade needs a decision, and nothing was changed; to accept it, add: --allow {}",
+            "the upgrade needs a decision, and nothing {}was changed; to accept it, add: --allow {}",
+            if self.stages.is_empty() { "" } else { "more " },
             undecided.join(",")
         );
         let failure = Failure::new(Exit::NeedsDecision, problem)

@@ -10,7 +10,7 @@ use crate::render::time::point;
 use crate::view::Plan;
 use lockstep_client::{Client, view};
 use lockstep_core::Timestamp;
-use lockstep_core::blocker::Subject;
+use lockstep_core::blocker::{CauseKind, Subject};
 use lockstep_core::change::StepRecord;
 use lockstep_core::objects::listed;
 use lockstep_planner::ENDS_RETENTION;
@@ -25,7 +25,8 @@ impl Kept {
     /// Of the changes that a plan must wait for, the first such one.
     pub(super) async fn in_the_way_of(client: &Client, plan: &Plan) -> Result<Option<Self>, Failure> {
         let queued_behind = plan.cluster.iter().flat_map(|check| &check.queued_behind);
-        for name in plan.conflict().map(|conflict| &conflict.change).into_iter().chain(queued_behind) {
+        let later = plan.preliminary.iter().flat_map(|stage| &stage.awaited);
+        for name in plan.conflict().map(|conflict| &conflict.change).into_iter().chain(queued_behind).chain(later) {
             if let Some(kept) = Self::of(client.change(name).await?) {
                 return Ok(Some(kept));
             }
@@ -36,7 +37,10 @@ impl Kept {
     /// An older release that is live, kept or connected would be another blocker.
     fn of(view::Change { change, gate, .. }: view::Change) -> Option<Self> {
         let is_finished = !change.steps.iter().any(StepRecord::awaits_approval);
-        let [blocker] = &gate?.gate.blockers[..] else { return None };
+        // Drift still blocks the steps, and ends as soon as the nodes are level.
+        let mut blockers = gate?.gate.blockers;
+        blockers.retain(|blocker| blocker.cause != Some(CauseKind::Drifted));
+        let [blocker] = &blockers[..] else { return None };
         let until = Timestamp(blocker.since.0.saturating_add(change.retention_ms));
         (is_finished && matches!(blocker.subject, Subject::Time(_)) && !change.gives_way())
             .then_some(Self { change, until })

@@ -1,6 +1,5 @@
 //! `lockstep change baseline`: marks what another tool has applied, so that a folder of migrations goes on from there.
 
-mod compare;
 pub(crate) mod history;
 
 use super::{confirm, files, known};
@@ -8,7 +7,6 @@ use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::follow::{Follow, Shows, Target};
-use compare::Mismatch;
 use history::Listed;
 use lockstep_client::Client;
 use lockstep_core::change::Spec;
@@ -16,6 +14,7 @@ use lockstep_core::drift::Ignored;
 use lockstep_core::footprint::Object;
 use lockstep_core::step::{Action, Phase, Step};
 use lockstep_core::{Engine, Schema};
+use lockstep_planner::applied::{self, Mismatch};
 use lockstep_planner::catalog::Known;
 use lockstep_planner::source::{Change, File, Language};
 use lockstep_planner::{Catalog, replay_all};
@@ -126,8 +125,8 @@ pub(crate) fn check(changes: &[Change], found: &view::Catalog) -> Result<Vec<Str
             .hint("--no-check marks them anyway")
     })?;
     let expected = Ignored { patterns: found.ignored.clone() }.strip(made.schema.clone());
-    let mut mismatches = compare::mismatches(found.engine, &expected, &found.schema);
-    let there = compare::droppable(&found.schema);
+    let mut mismatches = applied::mismatches(found.engine, &expected, &found.schema);
+    let there = applied::droppable(&found.schema);
     mismatches.extend(dropped(target, files, &made).intersection(&there).cloned().map(Mismatch::Left));
     if mismatches.is_empty() {
         return Ok(unchecked);
@@ -156,7 +155,7 @@ fn dropped<'a>(
     for file in files {
         // By itself, a file may be refused for the sake of clients. What it would have created is then not looked for.
         let _ = replay_all(target, [file], &mut catalog);
-        seen.extend(compare::droppable(&catalog.schema));
+        seen.extend(applied::droppable(&catalog.schema));
     }
     let kept = made.schema.definitions();
     seen.retain(|object| match (&object.table, made.table(object.owner())) {

@@ -13,14 +13,30 @@ const KINDS: [&str; 9] =
     ["event", "extension", "function", "rule", "schema", "statistics", "trigger", "type", "view"];
 
 /// A sign that a migration is not applied.
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum Mismatch {
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Mismatch {
     /// The files create it.
     Missing(Object),
     /// The files create it, and drop or rename it later.
     Left(Object),
     /// The files define it differently.
-    Differs { object: Object, found: String, expected: String },
+    Differs {
+        /// A column or a type.
+        object: Object,
+        /// Its definition in the database.
+        found: String,
+        /// Its definition in the files.
+        expected: String,
+    },
+}
+
+impl Mismatch {
+    /// The object that is not as the files leave it.
+    #[must_use]
+    pub fn object(&self) -> &Object {
+        let (Self::Missing(object) | Self::Left(object) | Self::Differs { object, .. }) = self;
+        object
+    }
 }
 
 /// Follows the name of a node.
@@ -37,7 +53,8 @@ impl fmt::Display for Mismatch {
 }
 
 /// What `found` lacks of `made`, or has differently. Whatever else it has does not count.
-pub(super) fn mismatches(engine: Engine, made: &Schema, found: &Schema) -> Vec<Mismatch> {
+#[must_use]
+pub fn mismatches(engine: Engine, made: &Schema, found: &Schema) -> Vec<Mismatch> {
     let mut mismatches = Vec::new();
     for (name, table) in &made.tables {
         match found.tables.get(name) {
@@ -54,7 +71,8 @@ pub(super) fn mismatches(engine: Engine, made: &Schema, found: &Schema) -> Vec<M
 }
 
 /// The tables, their parts and the views of a schema: what the planner reliably notices being dropped.
-pub(super) fn droppable(schema: &Schema) -> BTreeSet<Object> {
+#[must_use]
+pub fn droppable(schema: &Schema) -> BTreeSet<Object> {
     let is_droppable = |object: &Object| match &object.table {
         Some(table) => !is_child(&schema.tables[table]),
         None => ["table", "view"].contains(&object.kind.as_str()),
