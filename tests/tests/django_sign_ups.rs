@@ -32,12 +32,15 @@ impl Scene {
             let rights = "DO $$ BEGIN EXECUTE format('GRANT CREATE ON DATABASE %I TO shop_owner', current_database()); END $$";
             shop.sql(&[node], &format!("{rights}; CREATE SCHEMA tenant_template AUTHORIZATION shop_owner")).await;
         }
-        shop.variables = vec![("TENANTS", "1".to_owned()), ("APP", "notes".to_owned()), ("MIGRATIONS", "1".to_owned())];
+        shop.variables =
+            vec![("TENANTS", "1".to_owned()), ("APP", "notes".to_owned()), ("MIGRATIONS", "1".to_owned())];
         let scene = Self { shop, running: BTreeMap::new() };
         scene.migrate_template("eu", 1);
         let manage = format!("{} {}", tool("python-frameworks/bin/python"), project("django/manage.py"));
-        let migrate = format!("{manage} migrate_schemas --shared && {manage} migrate_schemas --schema tenant_template");
-        let flags = ["--template-schema", "tenant_template", "--release", "1", "--user", "shop_owner", "--", "sh", "-c"];
+        let migrate =
+            format!("{manage} migrate_schemas --shared && {manage} migrate_schemas --schema tenant_template");
+        let flags =
+            ["--template-schema", "tenant_template", "--release", "1", "--user", "shop_owner", "--", "sh", "-c"];
         scene.shop.init(&[&flags[..], &[&migrate]].concat(), 0, "");
         scene.shop.run("connection ignore --user postgres --reason test", 0, "");
         scene
@@ -74,7 +77,8 @@ impl Scene {
         let is_own = |event: &&Event| event.kind == "built" && event.release == release.to_string();
         let count = || self.events().iter().filter(is_own).count();
         let wanted = count() + more;
-        wait::until("customers sign up", async || (count() >= wanted).then_some(()).ok_or(count().to_string())).await;
+        wait::until("customers sign up", async || (count() >= wanted).then_some(()).ok_or(count().to_string()))
+            .await;
     }
 
     fn stop(&mut self, release: u32) {
@@ -85,7 +89,13 @@ impl Scene {
         let event = |line: &str| {
             let mut words = line.splitn(5, ' ').map(str::to_owned);
             let seconds = words.next()?.parse().ok()?;
-            Some(Event { seconds, release: words.next()?, kind: words.next()?, tenant: words.next()?, detail: words.next()? })
+            Some(Event {
+                seconds,
+                release: words.next()?,
+                kind: words.next()?,
+                tenant: words.next()?,
+                detail: words.next()?,
+            })
         };
         self.shop.read("events").lines().filter_map(event).collect()
     }
@@ -119,9 +129,13 @@ impl Scene {
         for tenant in tenants {
             wait::until("a tenant is like the twin", async || {
                 let found = self.content("eu", tenant).await;
-                let differing = Vec::from_iter(BTreeSet::from_iter(&found).symmetric_difference(&twin.iter().collect()).copied().cloned());
+                let differing = Vec::from_iter(
+                    BTreeSet::from_iter(&found).symmetric_difference(&twin.iter().collect()).copied().cloned(),
+                );
                 let state = || self.shop.command().args(["cluster", "why"]).output().unwrap().stdout;
-                (found == twin).then_some(()).ok_or_else(|| format!("{tenant}: {differing:#?}\n{}", String::from_utf8_lossy(&state())))
+                (found == twin)
+                    .then_some(())
+                    .ok_or_else(|| format!("{tenant}: {differing:#?}\n{}", String::from_utf8_lossy(&state())))
             })
             .await;
         }
@@ -133,7 +147,7 @@ async fn every_tenant_joins_through_two_releases_a_rollback_and_a_retention() {
     let mut scene = Scene::start().await;
     scene.run(1).await;
     scene.capture(2);
-    scene.shop.accepting("release prepare 2 --retention 30s");
+    scene.shop.accepting("release prepare 2 --retention 30s", 0);
     scene.run(2).await;
     scene.shop.run("release deployed 2", 0, "");
     scene.await_sign_ups(1, 2).await;
@@ -141,27 +155,34 @@ async fn every_tenant_joins_through_two_releases_a_rollback_and_a_retention() {
     scene.shop.run("release finish 2 --old-release-stopped", 0, "");
 
     scene.capture(3);
-    scene.shop.accepting("release prepare 3 --retention 30s");
+    scene.shop.accepting("release prepare 3 --retention 30s", 0);
     scene.run(3).await;
     scene.shop.run("release deployed 3", 0, "");
     scene.await_sign_ups(2, 2).await;
+    scene.shop.run("release rollback 3 --yes --reason test", 4, "");
     scene.shop.run("release deployed 2", 0, "");
+    scene.await_sign_ups(3, 1).await;
     scene.stop(3);
-    scene.shop.accepting("release rollback 3 --yes --reason test");
+    scene.shop.run("release retire shop 3 --reason stopped", 0, "");
     scene.await_sign_ups(2, 2).await;
     for change in scene.shop.changes().split(' ') {
-        scene.shop.run(&format!("change wait {change} --until ended"), 0, "");
+        scene.shop.run(&format!("change wait {change} --for ended"), 0, "");
     }
     scene.await_sign_ups(2, 1).await;
     scene.stop(2);
 
     let events = scene.events();
-    let built = BTreeMap::from_iter(events.iter().filter(|event| event.kind == "built").map(|event| (&event.tenant, event)));
+    let built = BTreeMap::from_iter(
+        events.iter().filter(|event| event.kind == "built").map(|event| (&event.tenant, event)),
+    );
     scene.ends_as_twin(2, &built.keys().copied().collect()).await;
     for tenant in built.keys() {
         let own = events.iter().filter(|event| event.tenant == **tenant && event.kind == "wrote");
         let written = Vec::from_iter(BTreeSet::from_iter(own.map(|event| format!("{} 3", event.detail))));
-        assert_eq!(scene.texts("eu", &format!("SELECT heading || ' ' || stars FROM {tenant}.notes_note")).await, written);
+        assert_eq!(
+            scene.texts("eu", &format!("SELECT heading || ' ' || stars FROM {tenant}.notes_note")).await,
+            written
+        );
     }
 
     // A request may fail only on a tenant of another release, and only until its release has served that tenant once.
@@ -176,7 +197,11 @@ async fn every_tenant_joins_through_two_releases_a_rollback_and_a_retention() {
         }
     }
     let (requests, oldest) = (events.len() - built.len(), ages.iter().copied().fold(0.0, f64::max));
-    println!("{} tenants; {} of {requests} requests failed, the last {oldest:.1} s after a sign-up", built.len(), ages.len());
+    println!(
+        "{} tenants; {} of {requests} requests failed, the last {oldest:.1} s after a sign-up",
+        built.len(),
+        ages.len()
+    );
 }
 
 /// The usual accident: `migrate_schemas` reaches the shared tables and all tenants, with or without the template.
@@ -190,7 +215,8 @@ async fn migrate_schemas_is_typed_by_mistake() {
     let await_nodes = async |scene: &Scene, tenants: &BTreeSet<String>| {
         wait::until("the tenants have joined", async || {
             let list = scene.shop.run("node list", 0, "");
-            let has_joined = |tenant: &String| list.lines().any(|line| line.contains(tenant) && line.contains("active"));
+            let has_joined =
+                |tenant: &String| list.lines().any(|line| line.contains(tenant) && line.contains("active"));
             tenants.iter().all(has_joined).then_some(()).ok_or(list.clone())
         })
         .await;
@@ -201,7 +227,7 @@ async fn migrate_schemas_is_typed_by_mistake() {
     check(&mut scene.manage("eu", 2, "migrate_schemas"), 0, "Applying notes.0002_heading");
     scene.shop.run("release prepare 2", 2, "run the framework's migrations on the other nodes too");
     scene.migrate_template("eu", 2);
-    assert!(scene.shop.accepting("release prepare 2")[0].contains("the framework has applied"));
+    assert!(scene.shop.accepting("release prepare 2", 0)[0].contains("the framework has applied"));
     scene.shop.run("release deployed 2", 0, "");
     scene.shop.run("release finish 2 --old-release-stopped", 0, "");
 
@@ -213,7 +239,7 @@ async fn migrate_schemas_is_typed_by_mistake() {
 
     scene.capture(3);
     check(&mut scene.manage("eu", 3, "migrate_schemas"), 0, "Applying notes.0003_colour");
-    assert!(scene.shop.accepting("release prepare 3 --retention 0s")[0].contains("the framework has applied"));
+    assert!(scene.shop.accepting("release prepare 3 --retention 0s", 0)[0].contains("the framework has applied"));
     scene.shop.run("release deployed 3", 0, "");
     scene.shop.run("release finish 3 --old-release-stopped", 0, "");
     scene.ends_as_twin(3, &tenants.iter().collect()).await;

@@ -31,7 +31,9 @@ impl Scene {
             INSERT INTO notes VALUES (1, 'a'), (2, 'b')";
         scene.as_owner(&["eu", "us", "ap", "twin"], first).await;
         scene.shop.init(&["--release", "1"], 0, "");
-        scene.shop.run("connection ignore --user postgres --reason test", 0, "");
+        for administrator in ["postgres", "root"] {
+            scene.shop.run(&format!("connection ignore --user {administrator} --reason test"), 0, "");
+        }
         scene
     }
 
@@ -50,7 +52,7 @@ impl Scene {
     }
 
     fn prepare(&self, release: u32) -> Vec<String> {
-        self.shop.accepting(&format!("release prepare {release} --retention 1h"))
+        self.shop.accepting(&format!("release prepare {release} --retention 1h"), 0)
     }
 
     /// The first message must name the accident.
@@ -70,8 +72,12 @@ impl Scene {
     /// Ends all retention.
     async fn ends_as_twin(&self) {
         for change in self.shop.changes().split(' ') {
-            let _ = self.shop.command().args(["change", "approve", change, "--all", "--now", "--yes"]).output();
-            self.shop.run(&format!("change wait {change}"), 0, "");
+            let _ = self
+                .shop
+                .command()
+                .args(["change", "approve", change, "--all", "--now", "--reason", "test"])
+                .output();
+            self.shop.run(&format!("change wait {change} --timeout 40s"), 0, "");
         }
         let twin = self.content("twin").await;
         for node in NODES {
@@ -88,7 +94,8 @@ impl Scene {
     async fn content(&self, node: &str) -> Vec<String> {
         let shards = &self.shop.shards;
         let schema = lockstep_database::connect(shards.engine, &shards.dsn(node)).unwrap().schema().await.unwrap();
-        let mut content = Vec::from_iter(schema.definitions().iter().map(|(object, text)| format!("{object}: {text}")));
+        let mut content =
+            Vec::from_iter(schema.definitions().iter().map(|(object, text)| format!("{object}: {text}")));
         for (name, table) in &schema.tables {
             let mut columns = Vec::from_iter(table.columns.iter().map(|column| column.name.as_str()));
             columns.sort_unstable();
@@ -130,7 +137,8 @@ async fn on_all_nodes(engine: Engine) {
     scene.migrate(&NODES, &format!("{STARS};\n{RENAME}")).await;
     scene.migrate(&[], "CREATE TABLE tags (id int PRIMARY KEY)").await;
     scene.shop.run("change apply migrations --yes", 2, "lockstep release prepare");
-    let said = scene.shop.run("release prepare 2 --yes --allow already_migrated,approval", 8, "data_counts_as_done");
+    let said =
+        scene.shop.run("release prepare 2 --yes --allow already_migrated,approval", 8, "data_counts_as_done");
     assert!(said.contains("nothing was changed") && scene.shop.changes().is_empty(), "{said}");
 
     scene.recover(2, "1_shop itself on ap, eu, us");
@@ -168,9 +176,8 @@ async fn on_one_of_three_during_a_rename(engine: Engine) {
     scene.migrate(&[], RENAME).await;
     scene.prepare(2);
     scene.migrate(&["eu"], &format!("CREATE UNIQUE INDEX by_heading ON notes (heading);\n{STARS}")).await;
-    let codes = "already_migrated,data_counts_as_done,duplicates_fail,irreversible,update_of_column_in_use";
-    let line = format!("release prepare 3 --yes --allow {codes},prepared_select_all,approval");
-    scene.shop.run(&line, 4, "has not settled yet");
+    let said = scene.shop.accepting("release prepare 3", 4);
+    assert!(said[0].contains("has applied") && said.concat().contains("lockstep release finish"), "{said:#?}");
     scene.finish(2);
     scene.recover(3, "2_shop itself on eu");
     scene.finish(3);
@@ -216,6 +223,10 @@ async fn a_node_from_an_older_backup_says_that_it_lacks_the_migration() {
     };
     wait::until("the node says what it lacks", says_so).await;
     scene.as_owner(&["ap"], &scene.migrations[0]).await;
-    scene.prepare(2);
+    let is_back = async || {
+        let list = scene.shop.run("node list", 0, "");
+        (list.matches("active").count() == NODES.len()).then_some(()).ok_or(list)
+    };
+    wait::until("the node is active", is_back).await;
     scene.ends_as_twin().await;
 }

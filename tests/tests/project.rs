@@ -83,17 +83,17 @@ impl Shop {
         check(self.command().args(line.split_whitespace()), code, expected)
     }
 
-    /// Repeats a command with the flags that its messages offer, until it succeeds. Returns the output of each attempt.
+    /// Repeats a command with the flags that its messages offer, until it exits with `code`. Returns the output of each attempt.
     #[track_caller]
-    pub(crate) fn accepting(&self, line: &str) -> Vec<String> {
+    pub(crate) fn accepting(&self, line: &str, code: i32) -> Vec<String> {
         let (mut line, mut said) = (line.to_owned(), Vec::new());
         loop {
             let output = self.command().args(line.split_whitespace()).output().unwrap();
             let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
             let flags = text.lines().find_map(|line| Some(line.split_once("to accept it, add: ")?.1.to_owned()));
             said.push(text);
-            match flags.filter(|flags| !line.contains(flags)) {
-                _ if output.status.success() => return said,
+            match flags.as_ref().filter(|flags| !line.contains(*flags)) {
+                _ if output.status.code() == Some(code) && flags.is_none() => return said,
                 Some(flags) => line = format!("{line} {flags}"),
                 None => panic!("{line}: {}\n{}", output.status, said.join("\n")),
             }
@@ -143,6 +143,10 @@ impl Shop {
 
 impl Drop for Shop {
     fn drop(&mut self) {
+        if std::thread::panicking() && self.root.join(".lockstep/agent.pid").exists() {
+            let why = self.command().args(["cluster", "why", "--timeout", "5s"]).output();
+            eprintln!("{}", String::from_utf8_lossy(&why.map(|why| why.stdout).unwrap_or_default()));
+        }
         self.kill_agent();
     }
 }

@@ -9,7 +9,7 @@ use std::fs;
 const ALLOW: &str = "--allow prepared_select_all,two_forms,insert_of_both_names,approval";
 
 fn prepare(shop: &Shop, version: u32) {
-    shop.accepting(&format!("release prepare {version} --retention 1h"));
+    shop.accepting(&format!("release prepare {version} --retention 1h"), 0);
 }
 
 #[tokio::test]

@@ -6,7 +6,9 @@
 use crate::blocker::Subject;
 use crate::canary::Trial;
 use crate::change::StepStatus;
-use crate::command::{adopt_leftovers, review_drift, adopt_where_allowed, judge_canary, note_proved, note_repaired};
+use crate::command::{
+    adopt_leftovers, adopt_where_allowed, judge_canary, note_proved, note_repaired, review_drift,
+};
 use crate::event::Event;
 use crate::ids::{ChangeId, LogIndex, Version};
 use crate::in_flight::{InFlight, RevertReason, Stage};

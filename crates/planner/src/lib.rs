@@ -32,4 +32,7 @@ pub use plain_schema::plain_schemas;
 pub use plan::{Plan, Target, plan};
 pub use replay::{replay, replay_all};
 pub use rules::repair::repair_statements;
-pub use wording::{ALREADY_MIGRATED, DATA_COUNTS_AS_DONE, APPROVAL, Condition, ENDS_RETENTION, Hazard, Notice, REVERT_BY_HAND, Summary, codes};
+pub use wording::{
+    ALREADY_MIGRATED, APPROVAL, Condition, DATA_COUNTS_AS_DONE, ENDS_RETENTION, Hazard, Notice, REVERT_BY_HAND,
+    Summary, codes,
+};

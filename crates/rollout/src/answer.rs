@@ -1,8 +1,8 @@
 //! An agent's answer to a client that sends the files of a release.
 
 use crate::obstacles::{
-    refuse_conflicts, refuse_differences, refuse_gap, refuse_nodes_ahead, refuse_too_large, refuse_unfit, refuse_unrehearsed,
-    refuse_waiting,
+    refuse_conflicts, refuse_differences, refuse_gap, refuse_nodes_ahead, refuse_too_large, refuse_unfit,
+    refuse_unrehearsed, refuse_waiting,
 };
 use crate::{Plan, Planned, Problem, Refusal, Rehearsal, Rejection, Upgrade};
 use lockstep_core::Source;

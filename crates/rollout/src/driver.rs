@@ -8,7 +8,8 @@ use crate::known::Sorted;
 use crate::obstacles::refuse_unsubmittable;
 use crate::plan::add_rehearsal;
 use crate::{
-    Basis, Cluster, Plan, PlanContext, Planned, Rehearsal, Rejection, Upgrade, ahead, as_written, needs_schema, risks,
+    Basis, Cluster, Plan, PlanContext, Planned, Rehearsal, Rejection, Upgrade, ahead, as_written, needs_schema,
+    risks,
 };
 use lockstep_core::as_written::Trial;
 use lockstep_core::change::Spec;

@@ -171,7 +171,9 @@ pub fn refuse_differences(plans: &[Plan]) -> Result<(), Rejection> {
 pub fn refuse_nodes_ahead(plan: &Plan) -> Result<(), Rejection> {
     let named = plan.hazards().find(|hazard| hazard.code == ALREADY_MIGRATED).map(|hazard| hazard.text.as_str());
     let problem = named.or(plan.preliminary.as_ref().map(|_| wording::LATER_FILES_APPLIED));
-    problem.map_or(Ok(()), |problem| Err(Rejection::new(Problem::Refused, problem).hint(wording::PREPARE_AFTER_MIGRATE)))
+    problem.map_or(Ok(()), |problem| {
+        Err(Rejection::new(Problem::Refused, problem).hint(wording::PREPARE_AFTER_MIGRATE))
+    })
 }
 
 /// Fails for a plan that could not be rehearsed.

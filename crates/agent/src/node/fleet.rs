@@ -5,6 +5,7 @@ mod server;
 use super::duties::Surroundings;
 use crate::{Config, config};
 use futures_util::future::join_all;
+use lockstep_core::change::Change;
 use lockstep_core::tenant_schema::TenantSchema;
 use lockstep_core::{AgentId, Command, NodeId};
 use lockstep_database::{Database, Host};
@@ -13,7 +14,15 @@ use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 use tokio::sync::{Mutex, watch};
+use tokio::time::Instant;
+
+/// Between two looks for new tenants while two releases may run.
+const PAUSE_DURING_UPGRADE: Duration = Duration::from_secs(1);
+
+/// That pause is at least so many times as long as the look, which takes longer on a large server.
+const PAUSE_PER_LOOK: u32 = 20;
 
 /// If the settings name more databases on one server, the first becomes the host of the others.
 const UNHOSTED_MAX: usize = 8;
@@ -91,8 +100,12 @@ impl Fleet {
     pub(super) async fn watch(self: Arc<Self>) {
         let mut configs = self.around.config.clone();
         loop {
-            let interval = configs.borrow_and_update().clients.interval;
+            let (mut interval, begun) = (configs.borrow_and_update().clients.interval, Instant::now());
             self.refresh().await;
+            // Until a new tenant has joined, it serves only the release that has built it.
+            if self.around.consensus.with_state(|state| state.unfinished_changes().any(Change::is_upgrade)) {
+                interval = interval.min(PAUSE_DURING_UPGRADE.max(begun.elapsed() * PAUSE_PER_LOOK));
+            }
             if let Ok(Err(_)) = tokio::time::timeout(interval, configs.changed()).await {
                 return;
             }

@@ -37,7 +37,10 @@ impl Question {
 pub(super) async fn ask(context: &Context, words: Option<&Words>) -> Vec<Alike> {
     let (history_tables, agents) = context.consensus.with_state(|state| {
         let tables = state.objects().0.keys().filter(|name| history::is_read(name));
-        (BTreeSet::from_iter(tables.cloned()), Vec::from_iter(state.agents().values().map(|agent| (agent.id, agent.name.clone()))))
+        (
+            BTreeSet::from_iter(tables.cloned()),
+            Vec::from_iter(state.agents().values().map(|agent| (agent.id, agent.name.clone()))),
+        )
     });
     if history_tables.is_empty() {
         return Vec::new();
@@ -45,7 +48,11 @@ pub(super) async fn ask(context: &Context, words: Option<&Words>) -> Vec<Alike> 
     let question = &Question { history_tables, words: words.cloned() };
     let of_agent = async |(id, name): (AgentId, String)| match name == context.own.agent_name {
         true => answer(context, question).await,
-        false => context.consensus.ask_member(id.0, question, question.time_max() + ROUND_TRIP_MAX).await.unwrap_or_default(),
+        false => context
+            .consensus
+            .ask_member(id.0, question, question.time_max() + ROUND_TRIP_MAX)
+            .await
+            .unwrap_or_default(),
     };
     future::join_all(agents.into_iter().map(of_agent)).await.concat()
 }
@@ -111,7 +118,8 @@ async fn of_node(
     if let Some(words) = &question.words {
         let mut schema = Ignored { patterns: context.own.ignored.clone() }.strip(database.schema().await.ok()?);
         schema.remove_indexes(&node.own_indexes.iter().filter(|index| !words.may_name(index)).cloned().collect());
-        found.differing = context.consensus.with_state(|state| state.unexplained(&schema.hashed(), &node.position, &[]));
+        found.differing =
+            context.consensus.with_state(|state| state.unexplained(&schema.hashed(), &node.position, &[]));
         let is_named = named_objects(&schema, words);
         found.differing.retain(|name, _| node.covers(name) && is_named(name));
         schema.retain(|name| is_named(name));

@@ -5,6 +5,7 @@
 
 mod accept_step;
 mod agents;
+mod ahead;
 mod approval_and_holds;
 mod as_written;
 mod bootstrap;

@@ -31,7 +31,9 @@ impl Running {
         if !self.parts.settings.is_tenant || self.slot.is_none() || is_done {
             return;
         }
-        let Some((change, index, step)) = self.look(|state| next_step(state, self.parts.node, version)) else { return };
+        let Some((change, index, step)) = self.look(|state| next_step(state, self.parts.node, version)) else {
+            return;
+        };
         let reconnections = *self.shared.reconnections.borrow();
         let early = EarlyPreflight { change, step: index, after: version, at: Instant::now(), reconnections };
         if self.obstacles(duty, &step).await.is_some_and(|obstacles| obstacles.is_empty()) {

@@ -118,7 +118,8 @@ fn role(target: Target, statement: &Statement, found: &Catalog) -> Role {
     let is_applied = replay::apply(target, "", std::slice::from_ref(statement), &mut catalog, None).is_ok();
     let mut added = catalog.schema.definitions();
     let keeps_all = before.iter().all(|(object, definition)| added.remove(object).as_ref() == Some(definition));
-    let is_key = |object: &Object| ["index", "constraint"].contains(&&*object.kind) && words.may_name(&object.name);
+    let is_key =
+        |object: &Object| ["index", "constraint"].contains(&&*object.kind) && words.may_name(&object.name);
     match is_applied && keeps_all && !added.is_empty() && added.keys().all(is_key) {
         true => Role::Keys(added.into_keys().collect()),
         false => Role::Definition,

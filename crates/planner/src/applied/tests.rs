@@ -39,7 +39,8 @@ fn a_schema_shows_whether_a_file_has_run() {
 #[test]
 fn a_half_applied_file_lacks_its_rest() {
     for target in TARGETS {
-        let found = evidence(target, "ALTER TABLE t ADD c int", "ALTER TABLE t ADD c int; ALTER TABLE t ADD d int");
+        let found =
+            evidence(target, "ALTER TABLE t ADD c int", "ALTER TABLE t ADD c int; ALTER TABLE t ADD d int");
         assert_eq!(Vec::from_iter(found.mismatches.iter().map(|one| &one.object().name)), ["d"], "{target:?}");
     }
 }
@@ -50,10 +51,13 @@ fn only_named_keys_can_be_built_again() {
         INSERT INTO schema_migrations (version) VALUES ('1')";
     for target in TARGETS {
         let roles = Vec::from_iter(evidence(target, text, text).statements.into_iter().map(|one| one.role));
-        let is_right = matches!(&roles[..], [Role::Keys(keys), Role::Data, Role::Definition] if keys[0].name == "by_a");
+        let is_right =
+            matches!(&roles[..], [Role::Keys(keys), Role::Data, Role::Definition] if keys[0].name == "by_a");
         assert!(is_right, "{target:?}: {roles:?}");
     }
-    for (text, is_key) in [("ALTER TABLE t ADD CONSTRAINT k UNIQUE (a)", true), ("ALTER TABLE t ADD UNIQUE (a)", false)] {
+    for (text, is_key) in
+        [("ALTER TABLE t ADD CONSTRAINT k UNIQUE (a)", true), ("ALTER TABLE t ADD UNIQUE (a)", false)]
+    {
         assert_eq!(evidence(TARGETS[0], text, text).statements[0].role != Role::Definition, is_key, "{text}");
     }
 }

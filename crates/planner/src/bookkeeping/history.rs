@@ -5,9 +5,9 @@
 use super::fields::{Field, drizzle_time, folder_name};
 use super::record;
 use super::written::WRITTEN_TABLES;
-use crate::{name, script};
 use crate::source::layout::{self, Position};
 use crate::source::{Change, FolderTool, annotations};
+use crate::{name, script};
 use lockstep_core::tenant_schema::is_in;
 use lockstep_core::{Engine, Schema};
 use serde::{Deserialize, Serialize};

@@ -173,7 +173,7 @@ impl Bookkeeping {
         let table = &entry.table;
         let is_own = |row: &&String| self.entries.iter().any(|earlier| earlier.adds.as_ref() == Some(*row));
         let is_absent = entry.adds.as_ref().map(|row| assertion(
-            format!("{table} has no row with {row} (if the tool has run that file: cancel this change, and use `lockstep change baseline`)"),
+            format!("{table} has no row with {row} (if the tool has run that file: cancel this change, and repeat `lockstep release prepare`)"),
             format!("{}{row}", rows_where(table)),
         ));
         let is_present = entry.removes.as_ref().filter(|row| !is_own(row)).map(|row| assertion(

@@ -1,6 +1,9 @@
 //! Writes `docs/reference/codes.md`.
 
-use super::{ALREADY_MIGRATED, DATA_COUNTS_AS_DONE, APPROVAL, ENDS_RETENTION, GapCause, Hazard, Notice, REVERT_BY_HAND, Refused, statements};
+use super::{
+    ALREADY_MIGRATED, APPROVAL, DATA_COUNTS_AS_DONE, ENDS_RETENTION, GapCause, Hazard, Notice, REVERT_BY_HAND,
+    Refused, statements,
+};
 use std::path::Path;
 
 fn table<const N: usize>(

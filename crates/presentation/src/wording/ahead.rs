@@ -1,16 +1,21 @@
 //! After somebody has run the framework's `migrate` on a node.
 
-pub const PREPARE_AFTER_MIGRATE: &str = "take it from there, with agents of this release: lockstep release prepare VERSION";
+pub const PREPARE_AFTER_MIGRATE: &str =
+    "take it from there, with agents of this release: lockstep release prepare VERSION";
 pub const LATER_FILES_APPLIED: &str = "the framework has applied some of the later files itself";
 pub const MIGRATION_STAYS: &str = "nothing is run there again, and a rollback does not take it back there";
-pub const MIGRATE_BACK: &str = "take that migration back with the framework on those nodes, and repeat this command";
+pub const MIGRATE_BACK: &str =
+    "take that migration back with the framework on those nodes, and repeat this command";
 pub const MIGRATE_OTHERS: &str = "run the framework's migrations on the other nodes too, and repeat this command";
 pub const UNFAKE: &str = "if the migration was faked, remove its row from the history table there, as with Django's `migrate --fake` \
      to the migration before it; if it stopped half-way, complete it by hand; then repeat this command";
 pub const NO_MODEL_HERE: &str = "this agent has no database without it to plan against";
-pub const REPAIR_AND_REPEAT: &str = "make them equal, and repeat this command; `lockstep node repair NODE` lists the differences";
-pub const WHY_KEY_GOES: &str = "The key is on a column or table that an unfinished change replaces. It is built again afterwards.";
-pub const WHY_ONLY_RECORDED: &str = "Today's nodes only record this step. A node that joins with an older schema runs it.";
+pub const REPAIR_AND_REPEAT: &str =
+    "make them equal, and repeat this command; `lockstep node repair NODE` lists the differences";
+pub const WHY_KEY_GOES: &str =
+    "The key is on a column or table that an unfinished change replaces. It is built again afterwards.";
+pub const WHY_ONLY_RECORDED: &str =
+    "Today's nodes only record this step. A node that joins with an older schema runs it.";
 
 sentences! {
     FrameworkHasApplied { files, nodes }: "the framework has applied {files} itself on {nodes}";

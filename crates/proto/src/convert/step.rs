@@ -76,8 +76,13 @@ impl TryFrom<v1::Ahead> for Ahead {
     type Error = Error;
 
     fn try_from(v1::Ahead { nodes, action, adopts }: v1::Ahead) -> Result<Self, Error> {
-        let adopts = adopts.into_iter().map(|(name, hash)| (name, (!hash.is_empty()).then_some(Fingerprint(hash))));
-        Ok(Self { nodes: nodes.into_iter().collect(), action: required("action", action)?, adopts: adopts.collect() })
+        let adopts =
+            adopts.into_iter().map(|(name, hash)| (name, (!hash.is_empty()).then_some(Fingerprint(hash))));
+        Ok(Self {
+            nodes: nodes.into_iter().collect(),
+            action: required("action", action)?,
+            adopts: adopts.collect(),
+        })
     }
 }
 

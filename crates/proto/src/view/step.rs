@@ -1,8 +1,8 @@
 //! The SQL of a step: what somebody who approves it must have seen.
 
+use lockstep_core::Step;
 use lockstep_core::ahead::Ahead;
 use lockstep_core::objects::listed;
-use lockstep_core::Step;
 use lockstep_core::step::{Action, Assertion};
 
 /// Everything that a step may run, unabridged.
@@ -20,7 +20,10 @@ impl From<&Step> for StepSql {
     fn from(step: &Step) -> Self {
         Self {
             checks: queries(&step.preconditions),
-            forward: texts(&step.forward).into_iter().chain(step.ahead.iter().flat_map(|one| instead(one))).collect(),
+            forward: texts(&step.forward)
+                .into_iter()
+                .chain(step.ahead.iter().flat_map(|one| instead(one)))
+                .collect(),
             revert: step.revert.as_ref().map(texts),
         }
     }

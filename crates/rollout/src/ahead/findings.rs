@@ -76,7 +76,8 @@ impl Findings {
                     return Err(self.rejection(&problem).hint(wording::MIGRATE_BACK));
                 }
                 (Role::Keys(keys), replacing) => {
-                    let is_missing = |one: &mut Mismatch| matches!(one, Mismatch::Missing(key) if keys.contains(key));
+                    let is_missing =
+                        |one: &mut Mismatch| matches!(one, Mismatch::Missing(key) if keys.contains(key));
                     let is_missing = evidence.mismatches.extract_if(.., is_missing).count() > 0;
                     let exists = |key: &&Object| group.schema.definitions_of(key.owner()).contains_key(key);
                     for key in keys.iter().filter(exists).filter(|_| replacing.is_some()) {
@@ -95,7 +96,8 @@ impl Findings {
             return Ok(());
         }
         let (files, nodes, signs) = (self.file_names(), listed(&group.nodes), listed(&evidence.mismatches));
-        Err(Rejection::new(Problem::Refused, sentence!(OnlyRecorded { files, nodes, signs })).hint(wording::UNFAKE))
+        Err(Rejection::new(Problem::Refused, sentence!(OnlyRecorded { files, nodes, signs }))
+            .hint(wording::UNFAKE))
     }
 
     pub(super) fn part_of(&self, object: &Object) -> Option<Part> {
@@ -110,7 +112,9 @@ impl Findings {
     fn replacing(&self, statement: &Examined) -> Option<String> {
         let words = Words::of([statement.sql.as_str()]);
         let is_named = |object: &Object| {
-            ["column", "table"].contains(&&*object.kind) && words.may_name(&object.name) && words.may_name(object.owner())
+            ["column", "table"].contains(&&*object.kind)
+                && words.may_name(&object.name)
+                && words.may_name(object.owner())
         };
         let mut changes = self.unfinished().filter(|change| change.steps_settled > 0);
         let found = changes.find(|change| change.footprint.iter().flat_map(|own| own.written()).any(is_named));
@@ -122,7 +126,8 @@ impl Findings {
     }
 
     pub(super) fn repeated_in(&self, file: &Change) -> BTreeSet<String> {
-        let own = self.repeated.iter().filter(|statement| statement.line.file.as_deref() == Some(&file.file.shown));
+        let own =
+            self.repeated.iter().filter(|statement| statement.line.file.as_deref() == Some(&file.file.shown));
         own.map(|statement| statement.sql.clone()).collect()
     }
 
@@ -145,7 +150,10 @@ impl Findings {
     }
 
     pub(super) fn is_adopted(&self) -> bool {
-        self.cluster.changes.iter().any(|change| change.name.starts_with(&self.adoption()) && change.status == Status::Settled)
+        self.cluster
+            .changes
+            .iter()
+            .any(|change| change.name.starts_with(&self.adoption()) && change.status == Status::Settled)
     }
 
     fn file_names(&self) -> String {

@@ -80,8 +80,11 @@ impl Survey {
         let (engine, files) = (host.cluster().await?.engine, pending.to_vec());
         let survey = host.compute(move || {
             let mut survey = Self { holders: vec![None; files.len()], everybody: Holders::new() };
-            for (group, history) in groups.iter().flat_map(|group| group.histories.iter().map(move |one| (group, one))) {
-                let own = group.nodes.iter().map(|node| Holder { node: node.clone(), part: group.part_of(history) });
+            for (group, history) in
+                groups.iter().flat_map(|group| group.histories.iter().map(move |one| (group, one)))
+            {
+                let own =
+                    group.nodes.iter().map(|node| Holder { node: node.clone(), part: group.part_of(history) });
                 for (holders, is_listed) in survey.holders.iter_mut().zip(history.lists_each(engine, &files)) {
                     let Some(is_listed) = is_listed else { continue };
                     holders.get_or_insert_default().extend(own.clone().filter(|_| is_listed));

@@ -32,7 +32,8 @@ pub(super) fn drop_keys(findings: &Findings) -> Option<Plan> {
             ..Step::new(format!("drop {key}"), Phase::Expand, Action::Nothing, None)
         }
     }));
-    (!steps.is_empty()).then(|| preliminary(findings, &findings.name_for("make-room"), steps, wording::WHY_KEY_GOES))
+    (!steps.is_empty())
+        .then(|| preliminary(findings, &findings.name_for("make-room"), steps, wording::WHY_KEY_GOES))
 }
 
 /// Makes the objects that all nodes have the expected ones. A node that joins later runs the files as written.
@@ -70,9 +71,12 @@ fn common_objects(findings: &Findings) -> Result<Delta, Rejection> {
         return Ok(first.differing.clone());
     };
     let names = first.differing.keys().chain(other.differing.keys());
-    let objects = BTreeSet::from_iter(names.filter(|name| first.differing.get(*name) != other.differing.get(*name)));
+    let objects =
+        BTreeSet::from_iter(names.filter(|name| first.differing.get(*name) != other.differing.get(*name)));
     let (objects, one, other) = (listed(objects), listed(&first.nodes), listed(&other.nodes));
-    Err(findings.rejection(&sentence!(MigratedDifferently { objects, one, other })).hint(wording::REPAIR_AND_REPEAT))
+    Err(findings
+        .rejection(&sentence!(MigratedDifferently { objects, one, other }))
+        .hint(wording::REPAIR_AND_REPEAT))
 }
 
 /// Plans the files for the nodes that lack them. `pending` ends with them, or with files that no tool records.
@@ -88,7 +92,8 @@ pub(super) async fn bring_level<H: Host>(
     refuse_deadlock(findings, &plan)?;
 
     let is_applied = |line: &Line| {
-        findings.files.iter().any(|file| line.file.as_ref() == Some(&file.file.shown)) && !findings.is_repeated(line)
+        findings.files.iter().any(|file| line.file.as_ref() == Some(&file.file.shown))
+            && !findings.is_repeated(line)
     };
     for (step, note) in plan.planned.change.steps.iter_mut().zip(&plan.planned.notes) {
         let (applied, others): (Vec<_>, Vec<_>) = note.lines().into_iter().partition(is_applied);

@@ -26,12 +26,15 @@ use lockstep_planner::source::Change;
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{Driver, Migrations, PlanOptions, RehearsalMode};
 use lockstep_rollout::risks::Assessed;
-use lockstep_rollout::{Grouping, obstacles};
+use lockstep_rollout::{Grouping, Preliminary, obstacles};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 /// For a tenant that is signing up just now.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Some times the interval at which a node looks at drift that blocks a change.
+const DRIFT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Repeating the command is safe: it follows the same upgrade again.
 #[derive(clap::Args, Debug)]
@@ -122,7 +125,8 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     loop {
         let stage_count = stages.len();
         let report = Prepared { release: release.clone(), can_start: false, blockers: Vec::new(), upgrade: None };
-        let mut preparation = Preparation { arguments, context, client, files, options, project, report, stages: &mut stages };
+        let mut preparation =
+            Preparation { arguments, context, client, files, options, project, report, stages: &mut stages };
         let mut attempt = Attempt::begin(context, client, &migrations, options).await?;
         let outcome = preparation.run(&mut attempt).await;
         let goes_on = preparation.stages.len() > stage_count && matches!(outcome, Ok(Exit::Ok));
@@ -182,17 +186,21 @@ impl Preparation<'_> {
             return Ok(exit);
         }
         let (name, is_upgrade) = (plan.planned.change.name.clone(), !plan.files.is_empty());
-        let is_preliminary = plan.preliminary.is_some();
-        if is_preliminary && self.stages.contains(&plan.planned.change.steps) {
+        let preliminary = plan.preliminary.clone();
+        if preliminary.is_some() && self.stages.contains(&plan.planned.change.steps) {
             let problem = format!("{name} would repeat a change that has had no effect");
             return Err(Failure::new(Exit::Failed, problem).hint(wording::REPAIR_AND_REPEAT));
         }
-        self.stages.extend(is_preliminary.then(|| plan.planned.change.steps.clone()));
+        self.stages.extend(preliminary.as_ref().map(|_| plan.planned.change.steps.clone()));
         self.declare().await?;
         attempt.submit(plan, true).await?;
         self.shorten_pause(&name).await?;
         let mut exit = follow(&name, if is_upgrade { ready } else { Target::Settled }, self.context).await?;
-        if is_preliminary {
+        if let Some(Preliminary { awaited }) = preliminary {
+            // They go on as soon as the nodes have noticed that their drift is gone.
+            for name in &awaited {
+                let _ = tokio::time::timeout(DRIFT_TIMEOUT, follow(name, Target::Waiting, self.context)).await;
+            }
             return Ok(exit);
         }
         if exit == Exit::Ok {

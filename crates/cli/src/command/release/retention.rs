@@ -26,7 +26,8 @@ impl Kept {
     pub(super) async fn in_the_way_of(client: &Client, plan: &Plan) -> Result<Option<Self>, Failure> {
         let queued_behind = plan.cluster.iter().flat_map(|check| &check.queued_behind);
         let later = plan.preliminary.iter().flat_map(|stage| &stage.awaited);
-        for name in plan.conflict().map(|conflict| &conflict.change).into_iter().chain(queued_behind).chain(later) {
+        for name in plan.conflict().map(|conflict| &conflict.change).into_iter().chain(queued_behind).chain(later)
+        {
             if let Some(kept) = Self::of(client.change(name).await?) {
                 return Ok(Some(kept));
             }
