@@ -179,7 +179,7 @@ pub(crate) fn drift(object: &str, hash: &str) -> Drift {
 /// The table that the steps of a version's change alter: the first of its footprint.
 pub(crate) fn table_of(state: &State, version: Version) -> &str {
     let footprint = state.entry(version).and_then(|entry| state.changes()[&entry.change].footprint.as_ref());
-    footprint.map_or("users", |footprint| footprint.claims[0].object.owner())
+    footprint.and_then(|footprint| footprint.claims.first()).map_or("users", |claim| claim.object.owner())
 }
 
 /// What a well-behaved node reports that a version has changed.
