@@ -225,7 +225,7 @@ async fn migrate_schemas_is_typed_by_mistake() {
 
     scene.capture(2);
     check(&mut scene.manage("eu", 2, "migrate_schemas"), 0, "Applying notes.0002_heading");
-    scene.shop.run("release prepare 2", 2, "run the framework's migrations on the other nodes too");
+    scene.shop.run("release prepare 2", 2, "run the framework's migrations on eu too");
     scene.migrate_template("eu", 2);
     assert!(scene.shop.accepting("release prepare 2", 0)[0].contains("the framework has applied"));
     scene.shop.run("release deployed 2", 0, "");

@@ -209,12 +209,12 @@ async fn a_change_to_the_copy_of_a_renamed_column_is_not_adopted() {
 #[tokio::test]
 async fn a_node_from_an_older_backup_says_that_it_lacks_the_migration() {
     let mut scene = Scene::start(Engine::Postgres).await;
-    scene.shop.kill_agent();
+    scene.shop.stop_agent().await;
     scene.shop.shards.back_up("ap").await;
     scene.shop.init(&[], 0, "");
     scene.migrate(&NODES, "UPDATE notes SET title = title || '!'").await;
     scene.recover(2, "1_shop itself");
-    scene.shop.kill_agent();
+    scene.shop.stop_agent().await;
     scene.shop.shards.put_back("ap").await;
     scene.shop.init(&[], 0, "");
     let says_so = async || {

@@ -6,7 +6,7 @@ use lockstep_tests::agent::{free_address, program};
 use lockstep_tests::shard::Shards;
 use lockstep_tests::wait;
 use std::fs;
-use std::net::SocketAddr;
+use std::net::{SocketAddr, TcpListener};
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use tempfile::TempDir;
@@ -138,6 +138,14 @@ impl Shop {
         let Ok(id) = fs::read_to_string(&file) else { return };
         let _ = Command::new("kill").args(["-KILL", id.trim()]).status();
         let _ = fs::remove_file(file);
+    }
+
+    /// Kills the agent, and waits until another one can take its ports.
+    pub(crate) async fn stop_agent(&self) {
+        self.kill_agent();
+        let is_free =
+            |address: &SocketAddr| TcpListener::bind(address).map(drop).map_err(|error| error.to_string());
+        wait::until("the agent's ports are free", async || self.addresses.iter().try_for_each(is_free)).await;
     }
 }
 

@@ -60,6 +60,35 @@ async fn a_forgotten_capture_stops_the_release_and_a_fresh_clone_can_make_it() {
 }
 
 #[tokio::test]
+async fn a_migration_that_somebody_has_run_before_its_capture_is_noticed_and_reaches_the_other_tenant() {
+    let mut shop = Shop::new(Engine::Postgres, &["eu"]).await;
+    shop.shards.create("tenant_us", 3).await;
+    let (python, manage) = (tool("python-frameworks/bin/python"), project("django/manage.py"));
+    let migrate = |shop: &Shop, node: &str, release: &str| {
+        let mut migrate = std::process::Command::new(&python);
+        migrate.args([&manage, "migrate"]).env("APP", "notes").env("MIGRATIONS", release);
+        check(migrate.env("DATABASE_URL", url(Engine::Postgres, &shop.shards.agent_dsn(node))), 0, "");
+    };
+    ["eu", "tenant_us"].into_iter().for_each(|node| migrate(&shop, node, "1"));
+    shop.variables = vec![("APP", "notes".to_owned()), ("MIGRATIONS", "2".to_owned())];
+    shop.init(&["--release", "1", "--", &python, &manage, "migrate"], 0, "");
+    shop.stop_agent().await;
+    let settings = shop.read(".lockstep/agent.toml").replace("[[database]]", "[[database]]\ntenants = 'tenant_*'");
+    shop.write(".lockstep/agent.toml", &settings);
+    shop.init(&[], 0, "");
+    let has_joined = async || {
+        Some(shop.run("node list", 0, "")).filter(|list| list.matches("active").count() < 2).map_or(Ok(()), Err)
+    };
+    wait::until("the tenant has joined", has_joined).await;
+
+    migrate(&shop, "eu", "2");
+    shop.run("release prepare 2", 2, "has no file for notes.0002_heading");
+    shop.run("change capture", 0, "0001_notes_0002_heading.sql");
+    assert!(shop.accepting("release prepare 2", 0)[0].contains("the framework has applied"));
+    shop.sql(&["tenant_us"], "SELECT title, heading, stars FROM notes_note").await;
+}
+
+#[tokio::test]
 async fn a_finished_release_gives_way_only_by_its_own_decision() {
     let shop = Shop::new(Engine::Postgres, &["eu"]).await;
     shop.init(&["--release", "1"], 0, "");

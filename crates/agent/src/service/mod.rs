@@ -190,7 +190,13 @@ impl Context {
             };
             let has_schema =
                 |(name, _): &&(String, _)| state.node_named(name).is_none_or(|node| !node.is_partial());
-            self.own.databases.borrow().iter().filter(has_schema).min_by_key(rank).cloned().ok_or_else(|| {
+            let mut databases = self.own.databases.borrow().clone();
+            if databases.iter().all(|(name, _)| differing.contains(name)) {
+                let is_database =
+                    |name: &str| state.node_named(name).is_some_and(|node| node.tenant_schema.is_none());
+                databases.extend(self.fleet.tenants().into_iter().filter(|(name, _)| is_database(name)));
+            }
+            databases.iter().filter(has_schema).min_by_key(rank).cloned().ok_or_else(|| {
                 status::database_unavailable("a partial subscriber lacks the schema; connect to another agent")
             })
         })

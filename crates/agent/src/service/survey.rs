@@ -82,10 +82,8 @@ pub(super) async fn answer(context: &Context, question: &Question) -> Vec<Alike>
         }
     }
     let groups = Vec::from_iter(groups.into_iter().map(|(found, nodes)| Alike { nodes, ..found }));
-    if question.words.is_some() {
-        let differing = groups.iter().filter(|group| !group.differing.is_empty()).flat_map(|group| &group.nodes);
-        *context.seen_differing.lock().unwrap_or_else(PoisonError::into_inner) = differing.cloned().collect();
-    }
+    let differing = groups.iter().filter(|group| !group.differing.is_empty()).flat_map(|group| &group.nodes);
+    *context.seen_differing.lock().unwrap_or_else(PoisonError::into_inner) = differing.cloned().collect();
     groups
 }
 
@@ -124,10 +122,9 @@ async fn of_node(
         found.differing.retain(|name, _| node.covers(name) && is_named(name));
         schema.retain(|name| is_named(name));
         found.schema = schema;
-        let is_listed = context.own.databases.borrow().iter().any(|(name, _)| *name == node.name);
-        found.endpoint = context.consensus.with_state(|state| {
-            Some(state.agents()[&node.agent_id].addresses.client.clone()).filter(|_| is_listed)
-        });
+        let endpoint =
+            context.consensus.with_state(|state| state.agents()[&node.agent_id].addresses.client.clone());
+        found.endpoint = (!found.are_schemas).then_some(endpoint);
     }
     template.into_iter().for_each(|template| found.schema.set_template(template));
     Some(found)

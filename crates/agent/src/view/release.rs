@@ -60,7 +60,10 @@ impl<'a> Releases<'a> {
 /// Alembic's table has only the newest version, and some applications refuse to start unless it is their own. Only the operator knows
 /// whether this one does.
 pub(crate) fn replaced_version(state: &State, release: &Release) -> Option<view::Warning> {
-    let (change, table) = state.changes().values().rev().find_map(|change| {
+    // A change that only adopts migrations has no files by which a release could know it.
+    let changes =
+        state.changes().values().filter(|change| change.is_upgrade() || change.steps[0].step.ahead.is_none());
+    let (change, table) = changes.rev().find_map(|change| {
         let is_settled = |record: &&StepRecord| matches!(record.status, StepStatus::Settled { .. });
         let mut settled = change.steps.iter().rev().filter(is_settled);
         let (last, table) = settled.find_map(|record| Some((record, replaced_version_table(&record.step)?)))?;

@@ -4,7 +4,7 @@ use lockstep_client::view::Warning;
 use lockstep_core::advice::RemedyKind;
 use lockstep_core::node::{Node, Status};
 use lockstep_core::{Difference, Drift};
-use lockstep_presentation::sentence;
+use lockstep_presentation::{sentence, wording};
 
 /// What to do, object by object, and the statements that add missing ones.
 pub(crate) fn repair(node: &Node, statements: &[String]) -> String {
@@ -44,6 +44,7 @@ pub(crate) fn repair_to_join(warning: &Warning) -> String {
     let statements = warning.remedies.iter().filter(|remedy| remedy.kind == RemedyKind::RepairDatabase);
     let mut lines = vec![warning.message.clone()];
     lines.extend(to_review(statements.map(|statement| &statement.command)));
+    lines.push(wording::NO_STATEMENT_MIGRATES_ROWS.to_owned());
     lines.push("its agent tries again at least every 30 s".to_owned());
     lines.join("\n")
 }

@@ -50,7 +50,11 @@ impl Remedy<'_> {
         let evict = |session: &SessionId| Kind::EvictSession.of(session);
         let retire = |release: &ReleaseName| Kind::RetireRelease.of(release).with_reason();
         let undo = |node: &str| {
-            advice!("undo the change that was made by hand (", Kind::RepairNode.of(node), " shows it)")
+            advice!(
+                "after a framework's migrate, prepare the release; else undo the change that was made by hand (",
+                Kind::RepairNode.of(node),
+                " shows it)"
+            )
         };
         match self {
             Self::Approve { change } => Kind::ApproveChange.of(change).into(),

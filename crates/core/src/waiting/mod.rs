@@ -301,7 +301,10 @@ impl State {
     /// True when a node has drift in an object that this change uses.
     #[must_use]
     pub fn is_blocked_by_drift(&self, change: ChangeId, node: &Node) -> bool {
-        node.drift.as_ref().is_some_and(|drift| drift.touches(&self.guarded(change)))
+        let Some(drift) = &node.drift else { return false };
+        // The node may have reported it before the change that explains it was submitted.
+        let (guarded, ahead) = (self.guarded(change), Vec::from_iter(self.scopes_ahead(node)));
+        drift.objects.keys().any(|name| guarded.uses(name) && !ahead.iter().any(|scope| scope.owns(name)))
     }
 
     /// True when some change waits because of this node's drift.

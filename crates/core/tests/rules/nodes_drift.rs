@@ -255,7 +255,7 @@ fn drift_is_not_accepted_while_a_copy_would_replace_it() {
         pass v1                                 | ok; v1 -> settling; clients are told v1; v1 -> settled
         drift shard-1 schema s9                 | ok; shard-1 drifted
         accept-node shard-1                     | no: cannot accept the schema of node shard-1: change users has made a copy without it, which would replace it; undo it (lockstep node repair shard-1), and repeat it once that change has ended
-        remedies                                | users/contract awaiting_approval: users: lockstep change approve users; shard-1: undo the change that was made by hand (lockstep node repair shard-1 shows it), and repeat it once change users has ended
+        remedies                                | users/contract awaiting_approval: users: lockstep change approve users; shard-1: after a framework's migrate, prepare the release; else undo the change that was made by hand (lockstep node repair shard-1 shows it), and repeat it once change users has ended
         cancel users                            | ok
         accept-node shard-1                     | ok; shard-1 repaired; v2 -> preparing
         "#,

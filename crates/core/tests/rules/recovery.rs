@@ -40,7 +40,7 @@ fn databases_that_are_ahead_of_a_backup_are_left_as_they_are_and_no_client_is_to
         cancel users                  | no: cannot cancel change users: the cluster was recovered, and the schema of shard-1 is not what it knows, so reverting its step could drop what is in use; to leave the databases as they are: lockstep change accept users --reason ...
         rollback users                | no: change `users` cannot be rolled back: the cluster was recovered, and the schema of shard-1 is not what it knows, so rolling it back could drop what is in use; lockstep cluster why says what to do
         join shard-2 replace          | ok; #3 removed
-        remedies                      | users/backfill executing: shard-1: undo the change that was made by hand (lockstep node repair shard-1 shows it); or make it on every node, then: lockstep change accept users --reason ..., then: lockstep node accept shard-1 --reason ...; shard-2: lockstep node show shard-2
+        remedies                      | users/backfill executing: shard-1: after a framework's migrate, prepare the release; else undo the change that was made by hand (lockstep node repair shard-1 shows it); or make it on every node, then: lockstep change accept users --reason ..., then: lockstep node accept shard-1 --reason ...; shard-2: lockstep node show shard-2
         caughtup shard-2 v1 schema s9 | ok; shard-2 active; shard-2 drifted
         accept users                  | ok; v2 -> accepting
         all reverted v2 schema s9     | ok; v2 -> accepted; shard-1 repaired; shard-2 repaired

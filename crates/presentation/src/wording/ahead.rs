@@ -6,9 +6,10 @@ pub const LATER_FILES_APPLIED: &str = "the framework has applied some of the lat
 pub const MIGRATION_STAYS: &str = "nothing is run there again, and a rollback does not take it back there";
 pub const MIGRATE_BACK: &str =
     "take that migration back with the framework on those nodes, and repeat this command";
-pub const MIGRATE_OTHERS: &str = "run the framework's migrations on the other nodes too, and repeat this command";
-pub const UNFAKE: &str = "if the migration was faked, remove its row from the history table there, as with Django's `migrate --fake` \
-     to the migration before it; if it stopped half-way, complete it by hand; then repeat this command";
+pub const UNFAKE: &str = "if the migration was faked or stamped, set the history there back to the migration before it, with \
+     `migrate --fake` or `alembic stamp`; if it stopped half-way, complete it by hand; then repeat this command";
+pub const NO_STATEMENT_MIGRATES_ROWS: &str = "adding objects by hand runs no data migration and writes no history: if an old \
+     release has built the database, run the migrations of a current release on it instead";
 pub const NO_MODEL_HERE: &str = "this agent has no database without it to plan against";
 pub const REPAIR_AND_REPEAT: &str =
     "make them equal, and repeat this command; `lockstep node repair NODE` lists the differences";
@@ -31,5 +32,6 @@ sentences! {
         "the other nodes can run it only after {change}, which cannot end while the nodes differ in {object}";
     MigratedDifferently { objects, one, other }: "{one} and {other} differ in {objects}";
     StepHalfApplied { step }: "they have only a part of the effect of step `{step}`";
+    MigrateOthers { nodes }: "run the framework's migrations on {nodes} too, and repeat this command";
     PlanOnOtherAgent { endpoint }: "repeat this command with --endpoint {endpoint}";
 }

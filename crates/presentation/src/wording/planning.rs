@@ -15,7 +15,7 @@ pub const PLAN_AGAINST_SCHEMA_FILE: &str =
     "--schema FILE plans against the schema in an SQL file, such as a dump without its data";
 pub const POSTPONE_FILES: &str = "or take the files that touch the same objects out of the folder for now";
 pub const PREPARE_WITH_PAUSE: &str =
-    "or stop the old release before you start the new one: lockstep release prepare --with-pause";
+    "or stop the old release before you start the new one: add --with-pause to `lockstep release prepare`";
 pub const REORDER_FILE: &str = "reorder or split the file";
 pub const RESTORE_FILE_NAME: &str =
     "give the file its old name back; or add a comment to it, to run it a second time";

@@ -168,6 +168,15 @@ impl Findings {
         Rejection::new(Problem::Refused, format!("{}; {problem}", self.what_happened()))
     }
 
+    /// The way out that is always left.
+    pub(super) fn migrate_others(&self) -> String {
+        let holders = |node: &String| self.holders.iter().filter(|holder| holder.node == *node).count();
+        let lacking = |group: &Alike| {
+            Vec::from_iter(group.nodes.iter().filter(|node| holders(node) < group.histories.len()).cloned())
+        };
+        sentence!(MigrateOthers { nodes: listed(self.groups.iter().flat_map(lacking)) })
+    }
+
     /// What a person accepts with any stage.
     pub(super) fn decisions(&self) -> Vec<Assessed> {
         let mut text = format!("{}; {}", self.what_happened(), wording::MIGRATION_STAYS);

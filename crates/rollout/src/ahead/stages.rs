@@ -54,6 +54,7 @@ pub(super) async fn adopt<H: Host>(host: &H, findings: &Findings) -> Result<Opti
 
     for step in &mut steps {
         (step.requires, step.needs_approval) = (ClientRequirement::Nothing, false);
+        step.name.push_str(" on later nodes");
         step.ahead = Some(Ahead::skipping(names(&findings.holders)).into());
     }
     prove_history(&mut steps);
@@ -100,7 +101,7 @@ pub(super) async fn bring_level<H: Host>(
         if !only_records(step) && !others.is_empty() {
             if !applied.is_empty() {
                 let problem = sentence!(StepHalfApplied { step: step.name });
-                return Err(findings.rejection(&problem).hint(wording::MIGRATE_OTHERS).into());
+                return Err(findings.rejection(&problem).hint(findings.migrate_others()).into());
             }
             continue;
         }
@@ -121,7 +122,7 @@ fn refuse_without_model(findings: &Findings) -> Result<(), Rejection> {
     let rejection = findings.rejection(wording::NO_MODEL_HERE);
     Err(match models.find_map(|group| group.endpoint.as_ref()) {
         Some(endpoint) => rejection.hint(sentence!(PlanOnOtherAgent { endpoint })),
-        None => rejection.hint(wording::MIGRATE_OTHERS),
+        None => rejection.hint(findings.migrate_others()),
     })
 }
 
@@ -133,7 +134,7 @@ fn refuse_deadlock(findings: &Findings, plan: &Plan) -> Result<(), Rejection> {
         let mut differing = findings.groups.iter().flat_map(|group| group.differing.keys());
         if let Some(object) = differing.find(|name| scope.uses(name)) {
             let problem = sentence!(MigratedInScope { change: change.name, object });
-            return Err(findings.rejection(&problem).hint(wording::MIGRATE_OTHERS));
+            return Err(findings.rejection(&problem).hint(findings.migrate_others()));
         }
     }
     Ok(())

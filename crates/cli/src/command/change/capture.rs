@@ -6,7 +6,7 @@ use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::{engine_version, render};
-use lockstep_capture::{Base, Code, Command, Error, File, State};
+use lockstep_capture::{Base, Capture, Code, Command, Error, File, Question, State};
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
 use lockstep_planner::source::Change;
@@ -47,7 +47,19 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     context.output.say(&format!("running `{}` on a throwaway copy of the schema", command.words.join(" ")));
     let is_of_project = arguments.command.is_empty() && context.project()?.is_some_and(|own| own.folder == folder);
     let code = if is_of_project { Code::Job } else { Code::Undecided };
-    let captured = lockstep_capture::capture(&base, command, code, &existing).await;
+    let capture = async |base: &Base| lockstep_capture::capture(base, command, code, &existing).await;
+    let own_base = match context.project()?.filter(|_| is_of_project && arguments.engine.is_none()) {
+        Some(project) if context.has_token()? => capture_base::of_project(project)?,
+        _ => None,
+    };
+    let (mut captured, uncaptured) =
+        tokio::join!(capture(&base), uncaptured(own_base.as_ref(), command, &existing));
+    if let Some(own_base) = own_base.filter(|_| hides_migration(&captured, &uncaptured)) {
+        context
+            .output
+            .say("the cluster's database has a migration that no file has; starting from the project's schema");
+        captured = capture(&own_base).await;
+    }
     let mut captured = captured.map_err(|error| failure(&error, arguments))?;
     let moves = renumbering.end(&mut captured.files);
     captured.warnings.iter().for_each(|warning| context.output.say(&format!("warning: {warning}")));
@@ -78,6 +90,22 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     context.output.say("needs a decision: replace each `-- lockstep: undecided` line with SQL, `-- lockstep: job NAME` or `-- lockstep: skip REASON`");
     Ok(Exit::NeedsDecision)
+}
+
+/// The migrations that neither the base nor a file has, as far as the framework says.
+async fn uncaptured(base: Option<&Base>, command: Command<'_>, files: &[Change]) -> Vec<String> {
+    let Some((base, question)) = base.zip(Question::for_command(command.words)) else { return Vec::new() };
+    question.uncaptured(base, command.directory, files).await.unwrap_or_default()
+}
+
+/// True when somebody may have run `migrate` on the database that the capture has copied.
+fn hides_migration(captured: &Result<Capture, Error>, uncaptured: &[String]) -> bool {
+    match captured {
+        Ok(Capture { files, .. }) => {
+            uncaptured.iter().any(|migration| files.iter().all(|file| file.migration.as_ref() != Some(migration)))
+        }
+        Err(error) => matches!(error, Error::Stale { .. }),
+    }
 }
 
 /// The changes of the folder, with provisional numbers if two files share one.
@@ -132,12 +160,7 @@ async fn base(arguments: &Arguments, context: &Context) -> Result<Base, Failure>
         let scripts = Vec::from_iter(arguments.schema.as_deref().map(files::text).transpose()?);
         return Ok(Base { engine, version, scripts, may_be_incomplete: false, template_schema: None });
     }
-    // A node on which `migrate` has run would hide that migration.
-    let has_drift = async || {
-        let status = context.client().await.ok()?.status().await.ok()?;
-        Some(status.members.iter().any(|member| member.node.drift.is_some()))
-    };
-    if (!context.has_token()? || has_drift().await == Some(true))
+    if !context.has_token()?
         && let Some(base) = context.project()?.map(capture_base::of_project).transpose()?.flatten()
     {
         return Ok(base);

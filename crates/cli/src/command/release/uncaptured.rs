@@ -19,7 +19,12 @@ pub(super) async fn refuse(
     let asked = async {
         let question = Question::for_command(&project.migrate)
             .ok_or_else(|| format!("`{}` has no known form that only lists them", project.migrate.join(" ")))?;
-        let base = capture_base::of_cluster(client).await.map_err(|failure| failure.message)?;
+        // The cluster's database would hide a migration that somebody has run on it.
+        let base = match capture_base::of_project(project).transpose() {
+            Some(base) => base,
+            None => capture_base::of_cluster(client).await,
+        };
+        let base = base.map_err(|failure| failure.message)?;
         question.uncaptured(&base, &project.root, files).await.map_err(|error| error.to_string())
     };
     match asked.await {
