@@ -11,6 +11,7 @@ mod change;
 mod code;
 pub mod draft;
 mod dropped_data;
+mod fold;
 mod footprint;
 mod lost_writes;
 pub mod name;

@@ -6,7 +6,7 @@ use crate::script::{Script, Statement};
 use crate::source::File;
 use crate::tenant_schemas::Resolver;
 use crate::wording::Refused;
-use crate::{name, rules};
+use crate::{fold, name};
 use lockstep_core::schema::Table;
 use lockstep_sql::postgres::{self, ObjectChange, ObjectKind, Query, TableAction};
 use lockstep_sql::session::{Control, is_setting};
@@ -69,8 +69,8 @@ pub(crate) fn apply(
     mut skipped: Option<&mut Vec<Statement>>,
 ) -> Result<(), Error> {
     while let Some(statement) = rest.first() {
-        let (taken, drafts) = rules::plan(target, rest, catalog);
-        match drafts {
+        let (taken, outcome) = fold::apply(target, rest, catalog);
+        match outcome {
             Err(why) if !is_of_no_table(statement) => match (&mut skipped, why) {
                 (None, why) => return Err(Error::refused(target, file, (statement.line.clone(), why))),
                 (Some(_), Refused::NoTable { table }) if !catalog.is_created_here(&table) => {
