@@ -3,10 +3,10 @@
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
 use crate::draft::{Draft, catalog_assertion};
+use crate::fold::mysql::schema;
 use crate::rules::mysql::column::types;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::Algorithm;
-use crate::rules::mysql::schema;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;

@@ -1,10 +1,10 @@
 //! Foreign keys and checks: added without a copy where the server can, and dropped.
 
 use crate::draft::{Draft, KeyRules, assertion};
+use crate::fold::mysql::{keys, schema};
 use crate::name::joined;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE, ONLINE};
-use crate::rules::mysql::schema;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{hazard, notice, refusal};
 use lockstep_core::Engine;
@@ -102,7 +102,7 @@ pub(crate) fn add_foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, key
     if rule.lacks_table(&key.target) {
         return Err(refusal!(NoParentTable { target: key.target }));
     }
-    let (name, index) = schema::put_foreign_key(rule.table_mut(found), &found.name, key);
+    let (name, index) = keys::put_foreign_key(rule.table_mut(found), &found.name, key);
     let drops = [Some(key.named(&name).dropping()), index.as_ref().map(Key::dropping)];
     let revert = Vec::from_iter(drops.iter().flatten().map(|drop| rule.alter(found, drop, Algorithm::NoCopy)));
     let (forward, orphans) = (unchecked(rule, &found.name, &key.adding()), orphans(&found.name, key));
@@ -141,7 +141,7 @@ pub(crate) fn drop_known(
 ) -> Planned {
     let (drop, key) = (dropping(name, known.kind), ForeignKey::of(name, known));
     let again = key.as_ref().map_or_else(|| adding(name, known), |key| adding_again(&found.table, key));
-    rule.table_mut(found).constraints.remove(name);
+    keys::drop_constraint(rule.table_mut(found), name);
     let dropped = |algorithm, revert: Vec<String>| {
         let why = "Less is checked from here on: no row is looked at.";
         let forward = rule.alter(found, drop, algorithm);

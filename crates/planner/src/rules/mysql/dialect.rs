@@ -1,9 +1,9 @@
 //! MariaDB and MySQL as the shared strategies see them, and how their rules look a table up.
 
 use crate::draft::{Draft, Mode, Revert, Sql};
+use crate::fold::mysql::schema;
 use crate::rules::dialect::Dialect;
 use crate::rules::mysql::lock::{EXCLUSIVE, ROWS};
-use crate::rules::mysql::schema;
 use crate::rules::rule;
 use crate::wording::Refused;
 use lockstep_core::Engine;

@@ -2,14 +2,14 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts, Role, together};
+use crate::fold::mysql::schema;
 use crate::name::joined;
 use crate::rules::batchable::{self, RowClauses};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::ROWS;
-use crate::rules::mysql::schema;
 use crate::rules::rule::{Planned, anywhere};
 use crate::rules::strategy::row_writes;
-use crate::wording::{Hazard, Refused, hazard};
+use crate::wording::{Hazard, Refused, hazard, statements};
 use lockstep_core::step::{Action, Phase, RowWrite};
 use lockstep_sql::mysql::dml::{Insert, RowChange, Tables};
 use lockstep_sql::mysql::key::ForeignKey;
@@ -102,4 +102,9 @@ pub(crate) fn truncate(rule: &RuleContext<'_>, table: &str) -> Option<Drafts> {
     let found = rule.found(table).ok().filter(|found| found.is_new)?;
     let counts = found.table.columns.iter().any(|column| Attributes::of(column).auto_increment);
     (!counts).then(|| row_writes::at_once(&found, "truncate", &format!("DELETE FROM {}", found.sql())))
+}
+
+/// TRUNCATE of a table in use.
+pub(crate) fn truncate_refusal() -> Refused {
+    statements::refusal(statements::MYSQL, |head| head == "TRUNCATE").unwrap_or(Refused::Unreadable)
 }

@@ -6,7 +6,6 @@
 //! which clients can work.
 
 mod algorithm;
-mod apply_clause;
 pub(crate) mod column;
 mod constraint;
 mod dialect;
@@ -16,10 +15,8 @@ mod index;
 mod lock;
 mod object;
 pub(super) mod outline;
-mod refused;
 mod revert_clause;
 pub(super) mod rewrite;
-pub(crate) mod schema;
 mod sync;
 mod table;
 
@@ -27,12 +24,13 @@ pub(super) use column::placeholder;
 
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
+use crate::fold::mysql as fold;
 use crate::plan::Target;
 use crate::rules::mysql::dialect::RuleContext;
-use crate::rules::mysql::table::{alter_table, create_table, drop_table, inline_references, rename_table};
+use crate::rules::mysql::table::{alter_table, create_table, drop_table, rename_table};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
-use crate::script::{self, Directive, Kind};
+use crate::script::{self, Directive};
 use crate::wording::Refused;
 use lockstep_core::step::Action;
 use lockstep_sql::mysql::Statement;
@@ -61,22 +59,22 @@ fn of_statement(rule: &mut RuleContext<'_>) -> Planned {
     if rule.statement.says(&Directive::Opaque) {
         return opaque::plan(rule);
     }
-    let sql = &rule.statement.sql;
-    let Kind::Mysql(parsed) = &rule.statement.kind else { return Err(Refused::Unreadable) };
-    let parsed = (**parsed).clone().map_err(|error| refused::syntax_error(error, sql))?;
-    match inline_references::as_foreign_keys(rule.target, sql, parsed) {
-        Statement::CreateTable(create) => create_table::plan(rule, create),
+    match fold::typed(rule.target, rule.statement)? {
+        Statement::CreateTable(create) => create_table::plan(rule, &create),
         Statement::AlterTable(alter) => alter_table::plan(rule, alter),
         Statement::DropTables(drop) => drop_table::plan(rule, &drop),
         Statement::RenameTables(rename) => rename_table::plan(rule, &rename),
-        Statement::Truncate { table } => dml::truncate(rule, &table).ok_or_else(refused::truncate),
+        Statement::Truncate { table } => dml::truncate(rule, &table).ok_or_else(dml::truncate_refusal),
         Statement::Insert(insert) => Ok(dml::insert(rule, insert)),
         Statement::ChangeRows(change) => dml::change_rows(rule, change),
         Statement::CreateObject(create) => object::create(rule, &create),
         Statement::CreateTrigger(create) => object::create_trigger(rule, &create),
-        Statement::AlterView(view) => object::alter_view(rule, &view),
+        Statement::AlterView(view) => {
+            fold::object::require_view(rule.catalog, &view.name)?;
+            object::create(rule, &view)
+        }
         Statement::DropObjects(drop) => object::drop_all(rule, &drop),
         Statement::Dynamic(_) => Err(Refused::DynamicSql),
-        Statement::Unsupported(statement) => Err(refused::statement(&statement, sql)),
+        Statement::Unsupported(statement) => Err(fold::refused::statement(&statement, &rule.statement.sql)),
     }
 }

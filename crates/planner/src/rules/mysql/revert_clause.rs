@@ -2,8 +2,9 @@
 
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
+use crate::fold::mysql::{clause, schema};
 use crate::rules::mysql::column::as_restored;
-use crate::rules::mysql::{apply_clause, column, constraint, index, schema};
+use crate::rules::mysql::{column, constraint, index};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_sql::Kind;
@@ -16,7 +17,7 @@ use lockstep_sql::mysql::text::{self, quote};
 /// What brings the table back from `clause` to `before`; `None` when that is not known.
 pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause) -> Option<Vec<String>> {
     let mut after = before.clone();
-    apply_clause::clause(engine, name, &mut after, clause);
+    clause::apply(engine, name, &mut after, clause);
     let mut undone = match clause {
         Clause::AddColumn { new, .. } if schema::column(before, &new.name).is_none() => {
             vec![format!("DROP COLUMN {}", quote(&new.name))]

@@ -1,10 +1,12 @@
 //! ADD COLUMN: the server notes the column in its catalog only; values, keys and references come after.
 
 use crate::draft::{Draft, Drafts};
+use crate::fold::mysql::clause;
+use crate::fold::mysql::column::put_column;
 use crate::rules::mysql::column::{self, fill, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
-use crate::rules::mysql::{apply_clause, constraint, index, schema};
+use crate::rules::mysql::{constraint, index};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::{backfill, unknown_objects};
 use crate::wording::{Hazard, Refused, hazard, notice, refusal};
@@ -25,7 +27,7 @@ pub(crate) fn plan(
     refuse_copies(rule, found, new)?;
     let plain = new.without_keys();
     let mut drafts = base(rule, found, &plain)?.of_columns(&[&new.name]).with_hazards(rule.versions_hazard(found));
-    apply_clause::add_column(rule.target.engine, &found.name, rule.table_mut(found), &plain);
+    clause::add_column(rule.target.engine, &found.name, rule.table_mut(found), &plain);
     rule.catalog.create_column(&found.name, &new.name);
     for key in new.keys() {
         drafts.append(index::add(rule, &rule.found(&found.name)?, &key)?);
@@ -117,7 +119,7 @@ fn filled(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, expression
     let first = NewColumn { not_null: false, default: None, ..new.clone() };
     let add = added(rule, found, &first).why("First without values, so that no row is written.");
     let mut with = found.clone();
-    schema::put_column(&mut with.table, rule.target.engine, &first);
+    put_column(&mut with.table, rule.target.engine, &first);
     let (mut steps, mut hazards) = (vec![add], Vec::new());
     if let Some(default) = new.default.as_deref().filter(|default| !new.not_null || *default == expression) {
         // Rows to come have the default, whoever leaves the column out: no trigger is needed, and no client has to know.
@@ -129,7 +131,7 @@ fn filled(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, expression
         steps.push(fill::backfill(&with, &new.name, expression)?);
         if new.not_null {
             let nullable = NewColumn { not_null: false, position: None, ..new.clone() };
-            schema::put_column(&mut with.table, rule.target.engine, &nullable);
+            put_column(&mut with.table, rule.target.engine, &nullable);
             steps.push(fill::not_null(rule, &with, new)?);
         }
     } else if new.not_null {

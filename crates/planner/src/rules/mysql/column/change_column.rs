@@ -2,15 +2,15 @@
 //! what it would copy while writes wait goes another way.
 
 use crate::catalog::column::Attributes;
+use crate::fold::mysql::column::{change_column, set_default, set_visibility};
+use crate::fold::mysql::schema;
 use crate::name::has_word;
 use crate::rules::mysql::column::redefinition::Redefinition;
-use crate::rules::mysql::column::{
-    self, bytes_max, change_type, charset_of, conversion, fill, rename_column, types,
-};
+use crate::rules::mysql::column::{self, change_type, charset_of, conversion, fill, rename_column, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE};
 use crate::rules::mysql::table::charset;
-use crate::rules::mysql::{apply_clause, index, revert_clause, schema};
+use crate::rules::mysql::{index, revert_clause};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::backfill;
 use crate::script::Statement;
@@ -79,7 +79,7 @@ fn without_keys(rule: &mut RuleContext<'_>, found: &TableInfo, there: &Column, n
     if (merging.is_some() || writes_less) && !found.is_new {
         drafts.steps[0].step.requires = ClientRequirement::Understands;
     }
-    schema::change_column(rule.table_mut(found), engine, &there.name, new);
+    change_column(rule.table_mut(found), engine, &there.name, new);
     Ok(drafts.with_hazards(merging))
 }
 
@@ -96,7 +96,7 @@ fn needed(change: &Redefinition<'_>) -> Result<Algorithm, Refused> {
     if rule.is_mysql() && Attributes::of(made).check != Attributes::of(there).check {
         return Err(refusal!(CheckCopies { table: found }));
     }
-    let bytes = bytes_max(charset_of(change.collations()[1]));
+    let bytes = types::bytes_max(charset_of(change.collations()[1]));
     let keeps_values = there.data_type == made.data_type || is_widening(&there.data_type, &made.data_type, bytes);
     let needed = match of_collation(change) {
         _ if !rule.is_mysql() && new.is_json != column::is_json(there) => Algorithm::Copy,
@@ -220,7 +220,7 @@ pub(crate) fn default(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str,
     if there.generated.is_some() {
         return Err(refusal!(DefaultOnComputed { column: shown }));
     }
-    apply_clause::set_default(rule.target.engine, rule.table_mut(found), name, value);
+    set_default(rule.target.engine, rule.table_mut(found), name, value);
     let clauses = [column::defaulting(&there.name, value), revert_clause::default(rule.target.engine, there)];
     let name = format!("{} {shown}", if value.is_some() { "default" } else { "no default" });
     let why = "A default counts for rows to come: no row is looked at.";
@@ -240,7 +240,7 @@ pub(crate) fn default(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str,
 
 /// ALTER COLUMN SET VISIBLE, SET INVISIBLE. Unlike MODIFY, it keeps the column's comment.
 pub(crate) fn visibility(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_visible: bool) -> Planned {
-    apply_clause::set_visibility(rule.table_mut(found), name, is_visible);
+    set_visibility(rule.table_mut(found), name, is_visible);
     let clauses = [rule.found(&found.name)?.column(name)?, found.column(name)?].map(revert_clause::visibility);
     let step = rule.instant(found, format!("visibility of {}", found.display_name(name)), Phase::Expand, clauses);
     Ok(on(found, vec![step.why("Changes the server's catalog only.")])

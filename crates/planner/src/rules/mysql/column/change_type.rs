@@ -4,6 +4,7 @@
 //! may have readers, the new column starts under a third name. A placeholder keeps whichever name is free, because triggers write to both.
 
 use crate::draft::{Draft, switch};
+use crate::fold::mysql::schema;
 use crate::name::own;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::column::shadow::{self, Keys, Shadow};
@@ -11,7 +12,7 @@ use crate::rules::mysql::column::{as_written, conversion, misfits, second_key, t
 use crate::rules::mysql::dialect::Mysql;
 use crate::rules::mysql::lock::{Algorithm, COPY};
 use crate::rules::mysql::table::log_copy;
-use crate::rules::mysql::{revert_clause, schema, sync};
+use crate::rules::mysql::{revert_clause, sync};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::{guard, shadow_column};
 use crate::wording::{Hazard, Refused, hazard, refusal};

@@ -4,10 +4,10 @@
 //! the old type can hold, and must give the same in every session.
 
 use crate::catalog::column::Attributes;
-use crate::rules::mysql::column::{self, bytes_max, charset_of, types};
+use crate::fold::mysql::schema;
+use crate::fold::mysql::schema::collation;
+use crate::rules::mysql::column::{self, charset_of, types};
 use crate::rules::mysql::dialect::TableInfo;
-use crate::rules::mysql::schema;
-use crate::rules::mysql::schema::collation;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Table};
 use lockstep_sql::mysql::text::{self, quote};
@@ -42,7 +42,7 @@ pub(crate) fn check(found: &TableInfo, there: &Column, becomes: &Table, made: &C
             return Err(refusal!(LongerInCharset { column: shown, data_type: to, charset: other }));
         }
     }
-    if keeps_every_value(from, to, bytes_max(charsets[1].unwrap_or("utf8mb4"))) {
+    if keeps_every_value(from, to, types::bytes_max(charsets[1].unwrap_or("utf8mb4"))) {
         return Ok(());
     }
     Err(refusal!(NarrowerType { to, from, column: shown, name: there.name }))

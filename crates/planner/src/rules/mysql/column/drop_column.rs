@@ -3,11 +3,13 @@
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
 use crate::draft::{Draft, Role};
+use crate::fold::mysql::column::{drop_column, rename_column};
+use crate::fold::mysql::schema;
 use crate::name;
 use crate::rules::mysql::column::{self, as_restored, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::Algorithm;
-use crate::rules::mysql::{index, revert_clause, schema};
+use crate::rules::mysql::{index, revert_clause};
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, notice, refusal};
@@ -25,7 +27,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if
     let shown = found.display_name(&known.name);
     refuse_dependents(rule, found, known)?;
     let steps = steps(rule, found, known)?;
-    schema::drop_column(rule.table_mut(found), name);
+    drop_column(rule.table_mut(found), name);
     let is_visible = !found.is_new && !Attributes::of(known).invisible;
     let drafts = removal::of_name(found, &shown, steps).with_hazards(rule.versions_hazard(found));
     let drafts =
@@ -63,7 +65,7 @@ fn refuse_dependents(rule: &RuleContext<'_>, found: &TableInfo, column: &Column)
 fn steps(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<Vec<Draft>, Refused> {
     let hidden = name::own("dropped", &[&found.name, &column.name]);
     let mut with_hidden = found.table.clone();
-    schema::rename_column(&mut with_hidden, &column.name, &hidden);
+    rename_column(&mut with_hidden, &column.name, &hidden);
     let (mut narrowed, mut without_indexes, mut drop) = (Vec::new(), Vec::new(), Vec::new());
     // An index on the column alone goes with it; one that has other columns too is rebuilt. A unique one would reject more rows then.
     for key in schema::keys(&found.table).filter(|key| includes(&key.columns(), &column.name)) {
@@ -106,7 +108,7 @@ fn steps(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<V
 /// Rebuilds an index without one of its columns, while all of them still have their names.
 fn without_column(rule: &RuleContext<'_>, found: &TableInfo, key: &Key, column: &str) -> Draft {
     let mut after = found.table.clone();
-    schema::drop_column(&mut after, column);
+    drop_column(&mut after, column);
     let clauses = [&after, &found.table]
         .map(|table| format!("{}, ADD {}", key.dropping(), table.indexes[&key.name].definition));
     rule.altering(

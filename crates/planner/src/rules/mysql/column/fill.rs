@@ -3,8 +3,9 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Finish, switch};
+use crate::fold::mysql::column::in_catalog;
 use crate::name::joined;
-use crate::rules::mysql::column::{as_restored, as_written, in_catalog, types};
+use crate::rules::mysql::column::{as_restored, as_written, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::mysql::sync;

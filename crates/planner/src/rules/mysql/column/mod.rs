@@ -1,4 +1,4 @@
-//! Column definitions: as the catalog has them, and as steps write them.
+//! Column definitions as steps write them.
 
 pub(crate) mod add_column;
 pub(crate) mod change_column;
@@ -19,7 +19,7 @@ pub(crate) use lockstep_sql::mysql::column::charset_of;
 use crate::catalog::column::Attributes;
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
-use lockstep_sql::mysql::column::{NewColumn, default_collation};
+use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::text::{self, quote};
 use lockstep_sql::token::Reader;
 
@@ -50,55 +50,9 @@ pub(crate) fn as_restored(column: &Column) -> NewColumn {
     NewColumn { not_null, default: column.default.clone(), ..as_written(column) }
 }
 
-/// As the catalog has it. `table_collation` is not repeated.
-pub(crate) fn in_catalog(new: &NewColumn, engine: Engine, table_collation: Option<&str>) -> Column {
-    let printed = |value: &str| types::printed_default(engine, &new.data_type, value);
-    let (collation, check) = match new.is_json && engine == Engine::Mariadb {
-        true => (Some("utf8mb4_bin".to_owned()), Some(format!("json_valid({})", quote(&new.name)))),
-        false => (chosen_collation(new, engine, table_collation), new.check.clone()),
-    };
-    let on_update = new.on_update.as_deref().map(|value| printed(value).unwrap_or_default().to_lowercase());
-    let options = [
-        new.auto_increment.then(|| "auto_increment".to_owned()),
-        on_update.map(|value| format!("on update {value}")),
-        collation.filter(|name| Some(name.as_str()) != table_collation).map(|name| format!("collate {name}")),
-        new.invisible.then(|| "invisible".to_owned()),
-        new.srid.as_ref().map(|srid| format!("srid {srid}")),
-        check.map(|check| format!("check ({check})")),
-    ];
-    let kept = |stored: bool| if stored { "stored" } else { "virtual" };
-    Column {
-        name: new.name.clone(),
-        data_type: new.data_type.clone(),
-        nullable: !new.not_null,
-        default: new.default.as_deref().and_then(printed),
-        generated: new.generated.as_ref().map(|(text, stored)| format!("{text} {}", kept(*stored))),
-        options: options.into_iter().flatten().collect(),
-    }
-}
-
-/// The collation that is written, or that of the character set that is.
-fn chosen_collation(new: &NewColumn, engine: Engine, table_collation: Option<&str>) -> Option<String> {
-    let charset = new.charset.as_deref();
-    let binary = || format!("{}_bin", charset_of(charset.or(table_collation).unwrap_or("utf8mb4")));
-    let written = new.collation.clone().or_else(|| new.is_binary.then(binary));
-    let chosen = written.or_else(|| charset.map(|name| default_collation(engine, name)));
-    chosen.filter(|_| types::is_text(&new.data_type))
-}
-
 /// A collation and its character set, as a statement writes them.
 pub(crate) fn with_charset(collation: &str) -> String {
     format!("CHARACTER SET {} COLLATE {collation}", charset_of(collation))
-}
-
-/// Bytes of a character, at most.
-pub(crate) fn bytes_max(charset: &str) -> u32 {
-    match charset {
-        "latin1" | "ascii" | "binary" | "latin2" | "cp1251" | "cp1250" | "koi8r" => 1,
-        "utf8" | "utf8mb3" => 3,
-        "ucs2" | "gbk" | "sjis" | "big5" => 2,
-        _ => 4,
-    }
 }
 
 /// The clause that gives a column its default. MySQL takes the present time in a column's definition only; in brackets it would be another

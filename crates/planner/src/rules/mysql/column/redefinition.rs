@@ -1,9 +1,10 @@
 //! A column before and after a clause: what the rules that change one work with.
 
 use crate::catalog::table::Options;
-use crate::rules::mysql::column::{self, in_catalog, types};
+use crate::fold::mysql::column::in_catalog;
+use crate::fold::mysql::schema;
+use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
-use crate::rules::mysql::schema;
 use lockstep_core::schema::{Column, Table};
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::column::NewColumn;

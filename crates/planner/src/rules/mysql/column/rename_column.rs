@@ -3,13 +3,15 @@
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
 use crate::draft::{Draft, Drafts, Finish, Role, assertion, one_by_one};
+use crate::fold::mysql::column::{change_column, in_catalog, rename_column};
+use crate::fold::mysql::schema;
 use crate::rules::mysql::column::misfits::Seal;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::column::shadow::{self, Keys, Shadow};
-use crate::rules::mysql::column::{self, as_written, in_catalog, second_key, types};
+use crate::rules::mysql::column::{self, as_written, second_key, types};
 use crate::rules::mysql::dialect::{Mysql, RuleContext, TableInfo, bare};
 use crate::rules::mysql::lock::{Algorithm, COPY};
-use crate::rules::mysql::{schema, sync};
+use crate::rules::mysql::sync;
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::shadow_column::Retirement;
 use crate::rules::strategy::{guard, removal, shadow_column};
@@ -26,7 +28,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to
     if same(from, to) {
         let [forward, revert] = rule.rename(found, "COLUMN", &there.name, to);
         let step = found.ddl(format!("rename {}", found.display_name(from)), Phase::Expand, forward, revert);
-        schema::rename_column(rule.table_mut(found), from, to);
+        rename_column(rule.table_mut(found), from, to);
         return Ok(on(found, vec![step.why("Names of columns have no case: no client can tell.")]));
     }
     found.refuse_taken(to)?;
@@ -85,12 +87,7 @@ pub(crate) fn beside(
     let drafts =
         Both::of(Redefinition::of(rule, found, there, &NewColumn { position, ..new.clone() }), how).plan()?;
     let engine = rule.target.engine;
-    schema::change_column(
-        rule.table_mut(found),
-        engine,
-        &there.name,
-        &NewColumn { position: None, ..new.clone() },
-    );
+    change_column(rule.table_mut(found), engine, &there.name, &NewColumn { position: None, ..new.clone() });
     Ok(drafts)
 }
 

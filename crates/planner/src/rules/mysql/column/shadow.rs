@@ -3,12 +3,13 @@
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
 use crate::draft::Draft;
+use crate::fold::mysql::schema;
 use crate::name::own;
 use crate::rules::mysql::column::fill;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::{Algorithm, EXCLUSIVE};
-use crate::rules::mysql::{column, constraint, schema, sync};
+use crate::rules::mysql::{column, constraint, sync};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::shadow_column::ShadowColumn;
 use crate::rules::strategy::unknown_objects::{self, KnownObjects};

@@ -1,10 +1,11 @@
 //! Indexes: built and dropped online.
 
 use crate::draft::{Draft, Drafts};
+use crate::fold::mysql::{keys, schema};
 use crate::name::own;
+use crate::rules::mysql::constraint;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{Algorithm, EXCLUSIVE, ONLINE};
-use crate::rules::mysql::{apply_clause, constraint, schema};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{Hazard, Refused, hazard, notice, refusal};
 use lockstep_core::schema::{Index, Table};
@@ -13,7 +14,7 @@ use lockstep_sql::mysql::key::{ForeignKey, Key, KeyKind, PRIMARY};
 use lockstep_sql::mysql::text::{self, quote, same};
 
 pub(crate) fn add(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key) -> Planned {
-    let key = &schema::with_name(&found.table, key);
+    let key = &keys::with_name(&found.table, key);
     let (name, columns) = (&key.name, key.columns());
     let shown = format!("index {name} of {found}");
     match schema::index(&found.table, name) {
@@ -22,7 +23,7 @@ pub(crate) fn add(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key) -> P
         None => columns.iter().try_for_each(|column| found.column(column).map(drop))?,
     }
     refuse_blocking(rule, found, key)?;
-    schema::put_key(rule.table_mut(found), key);
+    keys::put_key(rule.table_mut(found), key);
     // The rows get the order of this key; until now they have none.
     let may_order = key.is_unique() && schema::may_order_rows(&found.table, &columns);
     let orders = may_order && schema::clustered_by(&found.table).is_none();
@@ -129,7 +130,7 @@ pub(crate) fn drop_of(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str,
     if index.unique && Key::of(index).is_some_and(|key| schema::may_order_rows(table, &key.columns())) {
         return Err(refusal!(DropClusteredIndex { table: found, name }));
     }
-    rule.table_mut(found).indexes.remove(name);
+    keys::drop_index(rule.table_mut(found), name);
     let drafts = on(found, vec![dropped(rule, found, name, index)]).of_index(found.dropping(name, index.unique));
     Ok(drafts.with_hazards(index.unique.then(|| hazard!(UpsertDuplicates { name }))))
 }
@@ -152,8 +153,8 @@ pub(crate) fn replaced(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key)
     let Some((name, known)) = schema::index(&found.table, &key.name) else {
         return add(rule, found, key);
     };
-    rule.table_mut(found).indexes.remove(name);
-    let key = schema::put_key(rule.table_mut(found), key).named(name);
+    keys::drop_index(rule.table_mut(found), name);
+    let key = keys::put_key(rule.table_mut(found), key).named(name);
     let clauses = [&key.written(), &known.definition].map(|added| format!("{}, ADD {added}", key.dropping()));
     let algorithms = [Algorithm::NoCopy, building(rule, found, known)];
     let step =
@@ -170,7 +171,7 @@ pub(crate) fn replaced(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key)
 
 pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) -> Planned {
     schema::index(&found.table, from).ok_or_else(|| refusal!(NoIndexOfTable { table: found, name: from }))?;
-    apply_clause::rename_index(rule.table_mut(found), from, to);
+    keys::rename_index(rule.table_mut(found), from, to);
     let [forward, revert] = rule.rename(found, "INDEX", from, to);
     let (verb, why) = match from == to {
         true => ("keep", "If the server made this index for a foreign key, it would drop it for a new key."),
@@ -193,7 +194,7 @@ pub(crate) fn add_primary(rule: &mut RuleContext<'_>, found: &TableInfo, key: &K
             return Err(refusal!(NullableKey { column: found.display_name(column) }));
         }
     }
-    schema::put_key(rule.table_mut(found), key);
+    keys::put_key(rule.table_mut(found), key);
     let alter = |clause: String| rule.alter(found, clause, Algorithm::Inplace);
     let replace = |adding: String| alter(format!("DROP PRIMARY KEY, {adding}"));
     let (forward, revert) = match found.table.constraints.get(PRIMARY) {

@@ -3,6 +3,7 @@
 pub(crate) mod trigger;
 
 use crate::draft::Drafts;
+use crate::fold::mysql as fold;
 use crate::rules::mysql::dialect::{RuleContext, step};
 use crate::rules::mysql::lock::EXCLUSIVE;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
@@ -13,26 +14,18 @@ use lockstep_core::step::Phase;
 use lockstep_sql::mysql::object::{CreateObject, CreateTrigger, DropObjects, ObjectKind};
 use lockstep_sql::mysql::text::{self, quote};
 
-/// The name as the catalog spells it, or as written if the catalog has no such object.
-fn resolve(rule: &RuleContext<'_>, kind: ObjectKind, written: &str) -> String {
-    let mut names = rule.catalog.objects(kind.name()).map(|(name, _)| name.as_str());
-    names.find(|name| kind.is_same_name(name, written)).unwrap_or(written).to_owned()
-}
-
 /// Creates or replaces a view, routine, event or sequence.
 pub(crate) fn create(rule: &mut RuleContext<'_>, object: &CreateObject) -> Planned {
-    let (kind, name) = (object.kind.name(), &resolve(rule, object.kind, &object.name));
+    let (kind, name) = (object.kind.name(), &fold::object::resolve(rule.catalog, object.kind, &object.name));
     let old = rule.object(kind, name);
     let verb = if object.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let revert = match &old {
         Some(_) if object.if_not_exists => return Ok(nothing_at_all(notice!(Exists { kind, name }))),
-        Some(_) if !object.or_replace => return Err(refusal!(NeedsReplace { kind, name })),
         Some(old) => Some(in_mode(rule.target.engine, old, again(rule, kind, old))),
         None if object.or_replace && !rule.catalog.is_complete => rule.revert_of(kind, name)?,
         None => Some(vec![dropping(kind, name)]),
     };
-    rule.catalog.drop_object(kind, name);
-    rule.catalog.put_object(kind, &object.name, format!("CREATE {}", object.definition));
+    fold::object::create(rule.catalog, object)?;
     let draft = step(format!("{kind} {name}"), Phase::Expand, format!("{verb} {}", object.definition), revert)
         .makes(kind, name, None)
         .why("No client uses a new object yet. An existing object is replaced in one statement.");
@@ -77,12 +70,10 @@ fn in_mode(engine: Engine, definition: &str, create: String) -> Vec<String> {
 pub(crate) fn create_trigger(rule: &mut RuleContext<'_>, create: &CreateTrigger) -> Planned {
     let CreateTrigger { object, table, text, .. } = create;
     let name = &object.name;
-    match table_of_trigger(rule, name) {
+    match fold::trigger::table_of(rule.catalog, name) {
         Some(_) if object.if_not_exists => return Ok(nothing_at_all(notice!(Exists { kind: "trigger", name }))),
         Some(_) => return Err(refusal!(TriggerTaken { name })),
-        None if rule.lacks_table(table) => return Err(refusal!(NoTable { table })),
-        None if rule.has_table(table) => trigger::add(rule.table_mut(table), create),
-        None => {}
+        None => fold::trigger::create(rule.catalog, create)?,
     }
     let verb = if object.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let forward = format!("{verb} TRIGGER {} {text}", quote(name));
@@ -96,34 +87,28 @@ pub(crate) fn create_trigger(rule: &mut RuleContext<'_>, create: &CreateTrigger)
         .with_hazards(object.names_definer.then(|| hazard!(AgentIsDefiner { kind: "trigger", name }))))
 }
 
-/// The table that has this trigger.
-fn table_of_trigger(rule: &RuleContext<'_>, name: &str) -> Option<String> {
-    let mut tables = rule.catalog.schema.tables.iter();
-    tables.find(|(_, known)| known.triggers.contains_key(name)).map(|(table, _)| table.clone())
-}
-
 pub(crate) fn drop_all(
     rule: &mut RuleContext<'_>,
     DropObjects { kind, names, if_exists }: &DropObjects,
 ) -> Planned {
     let may_skip = *if_exists && rule.catalog.is_complete;
     let drop = |written: &String| {
-        let name = &resolve(rule, *kind, written);
+        let name = &fold::object::resolve(rule.catalog, *kind, written);
         let known = match kind {
-            ObjectKind::Trigger => table_of_trigger(rule, name),
+            ObjectKind::Trigger => fold::trigger::table_of(rule.catalog, name),
             _ => rule.object(kind.name(), name),
         };
-        match kind {
+        let drafts = match kind {
             _ if may_skip && known.is_none() => Ok(nothing_at_all(notice!(Absent { kind: kind.name(), name }))),
             ObjectKind::Trigger => drop_trigger(rule, name, known),
             _ => Ok(drop_one(rule, kind.name(), name, known)),
-        }
+        };
+        drafts.inspect(|_| fold::object::remove(rule.catalog, *kind, name))
     };
     names.iter().map(drop).collect()
 }
 
-fn drop_one(rule: &mut RuleContext<'_>, kind: &'static str, name: &str, old: Option<String>) -> Drafts {
-    rule.catalog.drop_object(kind, name);
+fn drop_one(rule: &RuleContext<'_>, kind: &'static str, name: &str, old: Option<String>) -> Drafts {
     // The server's own print of an event says no more whether it was on.
     let old = old.filter(|old| kind != "event" || !old.contains(" ON COMPLETION "));
     let back = old.map(|old| in_mode(rule.target.engine, &old, text::executable(without_mode(&old))));
@@ -136,26 +121,18 @@ fn drop_one(rule: &mut RuleContext<'_>, kind: &'static str, name: &str, old: Opt
         .with_hazards(is_lost.then(|| hazard!(ObjectLost { object: format!("{kind} {name}") })))
 }
 
-fn drop_trigger(rule: &mut RuleContext<'_>, name: &str, table: Option<String>) -> Planned {
+fn drop_trigger(rule: &RuleContext<'_>, name: &str, table: Option<String>) -> Planned {
     let drop = dropping("trigger", name);
     let Some(table) = table else {
         let revert = rule.revert_of("trigger", name)?;
         let dropped = step(format!("drop trigger {name}"), Phase::Expand, drop, revert);
         return Ok(anywhere(vec![dropped.why("It does no more from here on.")]));
     };
-    let back = trigger::remove(rule.target.engine, rule.table_mut(&table), &table, name);
+    let back = trigger::restoring(rule.target.engine, &rule.catalog.schema.tables[&table], &table, name);
     let back = rule.statement.directed_revert().unwrap_or(back);
     let dropped = step(format!("drop trigger {name} of {table}"), Phase::Expand, drop, back)
         .holds(&table, EXCLUSIVE)
         .drops_object("trigger", name, Some(&table))
         .why("It does no more from here on; rows that are there are not looked at.");
     Ok(anywhere(vec![dropped]).with_hazard(hazard!(RollbackNeedsDefiner { name })))
-}
-
-/// ALTER VIEW is CREATE OR REPLACE VIEW of a view that exists.
-pub(crate) fn alter_view(rule: &mut RuleContext<'_>, view: &CreateObject) -> Planned {
-    if rule.catalog.is_complete && rule.object("view", &view.name).is_none() {
-        return Err(refusal!(NoObject { kind: "view", name: view.name }));
-    }
-    create(rule, view)
 }

@@ -7,6 +7,7 @@
 //! node and are no part of a schema: the adapter puts them in.
 
 use crate::draft::Draft;
+use crate::fold::mysql::trigger::Trigger;
 use crate::name::own;
 use crate::rules::mysql::dialect::step;
 use crate::rules::mysql::lock::EXCLUSIVE;
@@ -14,9 +15,7 @@ use crate::rules::mysql::object::{dropping, in_mode, without_mode};
 use lockstep_core::Engine;
 use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
-use lockstep_sql::mysql::object::{CreateTrigger, TriggerOrder};
 use lockstep_sql::mysql::text::{executable, literal, quote};
-use std::collections::BTreeMap;
 
 /// While a session brings rows over: 1 for the executor's batches, and [`STATEMENT`] in a trigger.
 const COPIES: &str = "@lockstep_copies";
@@ -24,32 +23,7 @@ const COPIES: &str = "@lockstep_copies";
 /// When the client's statement began. A statement that is killed leaves [`COPIES`] set, and that must not count for the next one.
 const STATEMENT: &str = "UTC_TIMESTAMP(6) + 0";
 
-/// A trigger as the catalog has it.
-struct Trigger<'a> {
-    name: &'a str,
-    /// E.g. `BEFORE INSERT`.
-    when: &'a str,
-    /// Its place among those that fire at the same time.
-    number: usize,
-    /// Its body, and its mode unless that is the default.
-    action: &'a str,
-}
-
-impl<'a> Trigger<'a> {
-    fn of(name: &'a str, text: &'a str) -> Self {
-        let (when, rest) = text.split_once(" FOR EACH ROW").unwrap_or((text, ""));
-        let numbered = rest.strip_prefix(" (number ").and_then(|rest| rest.split_once(") "));
-        let (number, action) = numbered.unwrap_or(("1", rest));
-        Self { name, when, number: number.parse().unwrap_or(1), action: action.trim() }
-    }
-
-    /// In the order in which they fire.
-    fn all(table: &'a Table) -> Vec<Self> {
-        let mut all: Vec<Self> = table.triggers.iter().map(|(name, text)| Self::of(name, text)).collect();
-        all.sort_by_key(|trigger| trigger.number);
-        all
-    }
-
+impl Trigger<'_> {
     fn body(&self) -> String {
         executable(without_mode(self.action))
     }
@@ -125,35 +99,10 @@ pub(crate) fn place(table: &Table, when: &str, number: usize) -> String {
     next.map(|next| format!("PRECEDES {} ", quote(next.name))).unwrap_or_default()
 }
 
-/// Puts a trigger into the catalog.
-pub(crate) fn add(table: &mut Table, CreateTrigger { object, when, order, body, .. }: &CreateTrigger) {
-    let mut all = Trigger::all(table);
-    let position = |other: &str| all.iter().position(|known| known.name == other);
-    let place = match order {
-        Some(TriggerOrder::Follows(other)) => position(other).map(|at| at + 1),
-        Some(TriggerOrder::Precedes(other)) => position(other),
-        None => None,
-    };
-    all.insert(place.unwrap_or(all.len()), Trigger { name: &object.name, when, number: 0, action: body });
-    table.triggers = numbered(&all);
-}
-
-/// Takes a trigger of the table `on` out of the catalog. Returns the statements that bring it back.
-pub(crate) fn remove(engine: Engine, table: &mut Table, on: &str, name: &str) -> Vec<String> {
-    let (gone, kept): (Vec<_>, Vec<_>) = Trigger::all(table).into_iter().partition(|known| known.name == name);
-    let back = gone.iter().flat_map(|one| one.create(engine, on, &place(table, one.when, one.number))).collect();
-    table.triggers = numbered(&kept);
-    back
-}
-
-/// As the catalog has triggers that fire in this order.
-fn numbered(all: &[Trigger<'_>]) -> BTreeMap<String, String> {
-    let entry = |(at, Trigger { name, when, action, .. }): (usize, &Trigger<'_>)| {
-        let before = all[..at].iter().filter(|other| other.when == *when).count();
-        let number = if before == 0 { String::new() } else { format!(" (number {})", before + 1) };
-        ((*name).to_owned(), format!("{when} FOR EACH ROW{number} {action}"))
-    };
-    all.iter().enumerate().map(entry).collect()
+/// The statements that bring a trigger of the table `on` back after its drop.
+pub(crate) fn restoring(engine: Engine, table: &Table, on: &str, name: &str) -> Vec<String> {
+    let gone = Trigger::all(table).into_iter().filter(|known| known.name == name);
+    gone.flat_map(|one| one.create(engine, on, &place(table, one.when, one.number))).collect()
 }
 
 /// Those that stand in for a table's triggers on its copy.

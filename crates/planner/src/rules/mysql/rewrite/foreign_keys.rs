@@ -2,9 +2,9 @@
 
 use super::alteration;
 use crate::catalog::Catalog;
+use crate::fold::mysql::column::in_catalog;
+use crate::fold::mysql::schema;
 use crate::name::has_word;
-use crate::rules::mysql::column::in_catalog;
-use crate::rules::mysql::schema;
 use crate::rules::rewrite::replaced_key::ReplacedKey;
 use crate::script::Statement;
 use lockstep_core::Engine;

@@ -3,7 +3,8 @@
 
 use super::alteration;
 use crate::catalog::Catalog;
-use crate::rules::mysql::schema;
+use crate::fold::mysql::names::renamed;
+use crate::fold::mysql::schema;
 use crate::script::Statement;
 use lockstep_core::Engine;
 use lockstep_sql::mysql::clause::Clause;
@@ -28,16 +29,6 @@ pub(super) fn kept(engine: Engine, statements: Vec<Statement>, catalog: &Catalog
     }
     all.extend(statements);
     all
-}
-
-/// The old and the new name of a column.
-fn renamed(clause: &Clause) -> Option<(&String, &String)> {
-    match clause {
-        Clause::RenameColumn { from, to } => Some((from, to)),
-        Clause::Change { from, new, .. } => Some((from, &new.name)),
-        _ => None,
-    }
-    .filter(|(from, to)| !same(from, to))
 }
 
 /// True when a new key begins with the columns of the index, under either name, before a statement drops the index.

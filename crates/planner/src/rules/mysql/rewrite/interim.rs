@@ -3,10 +3,11 @@
 
 use super::alteration;
 use crate::catalog::Catalog;
+use crate::fold::mysql::column::in_catalog;
+use crate::fold::mysql::schema;
 use crate::name::has_word;
 use crate::rules::mysql::column::change_column::is_widening;
-use crate::rules::mysql::column::{as_written, bytes_max, charset_of, in_catalog, types};
-use crate::rules::mysql::schema;
+use crate::rules::mysql::column::{as_written, charset_of, types};
 use crate::rules::outline::Outline;
 use crate::script::Statement;
 use lockstep_core::Engine;
@@ -59,7 +60,7 @@ fn between(engine: Engine, table: &Table, new: &NewColumn) -> Option<NewColumn> 
     let known = schema::column(table, &new.name)
         .filter(|old| old.generated.is_none() && !schema::is_of_key(table, &old.name))?;
     let old = NewColumn { comment: new.comment.clone(), ..as_written(known) };
-    let bytes = bytes_max(schema::collation(table, known).map_or("utf8mb4", charset_of));
+    let bytes = types::bytes_max(schema::collation(table, known).map_or("utf8mb4", charset_of));
     let fits_in_place = |wider: &String| old.data_type == *wider || is_widening(&old.data_type, wider, bytes);
     let is_in_place = fits_in_place(&new.data_type);
     let roomy =

@@ -2,8 +2,8 @@
 
 use super::alteration;
 use crate::catalog::Catalog;
+use crate::fold::mysql::schema;
 use crate::name::{has_word, own};
-use crate::rules::mysql::schema;
 use crate::script::Statement;
 use lockstep_core::Engine;
 use lockstep_sql::mysql::clause::Clause;

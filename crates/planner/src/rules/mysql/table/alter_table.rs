@@ -3,20 +3,20 @@
 use crate::catalog::Known;
 use crate::catalog::table::Options;
 use crate::draft::{Begins, Draft, Drafts, assertion, one_by_one};
+use crate::fold::mysql::column::in_catalog;
+use crate::fold::mysql::{alter_table, clause, refused, schema};
 use crate::rules::mysql::column::redefinition::{Redefinition, forbid_null_in_primary_key};
-use crate::rules::mysql::column::{
-    add_column, change_column, defaults, drop_column, in_catalog, rename_column, types,
-};
+use crate::rules::mysql::column::{add_column, change_column, defaults, drop_column, rename_column, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, renaming};
 use crate::rules::mysql::table::one_copy::{self, Copying};
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option, vector_index};
-use crate::rules::mysql::{apply_clause, constraint, index, refused, revert_clause, schema};
+use crate::rules::mysql::{constraint, index, revert_clause};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::script::Directive;
 use crate::wording::{Hazard, Notice, Refused, hazard, notice, refusal};
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::{Action, Phase};
-use lockstep_sql::mysql::clause::{self, Clause};
+use lockstep_sql::mysql::clause::{Clause, adds};
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::key::{Key, KeyKind};
 use lockstep_sql::mysql::table::AlterTable;
@@ -189,7 +189,7 @@ fn on_unknown(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> P
         Clause::AddForeignKey(key) => key.columns.clone(),
         _ => Vec::new(),
     });
-    for column in named.filter(|column| !clause::adds(&clauses, column)) {
+    for column in named.filter(|column| !adds(&clauses, column)) {
         table.columns.push(in_catalog(
             &NewColumn { name: column, ..NewColumn::default() },
             rule.target.engine,
@@ -206,7 +206,7 @@ fn on_unknown(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> P
 fn at_once(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Clause]) -> Planned {
     let (engine, mut now, mut undone) = (rule.target.engine, found.clone(), Vec::new());
     for clause in clauses {
-        // What the clause is about must be there.
+        // Each clause is reverted by itself, so each must fit the table that the earlier ones have left.
         match clause {
             Clause::Change { from, .. } | Clause::RenameColumn { from, .. } => _ = now.column(from)?,
             Clause::DropColumn { name, if_exists: false } => _ = now.column(name)?,
@@ -216,9 +216,9 @@ fn at_once(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Clause]) ->
         }
         let reverts = revert_clause::clause(engine, &found.name, &now.table, clause).into_iter().flatten();
         undone.splice(0..0, reverts.map(|clause| format!("ALTER TABLE {} {clause}", found.sql())));
-        apply_clause::clause(engine, &found.name, &mut now.table, clause);
+        clause::apply(engine, &found.name, &mut now.table, clause);
     }
-    *rule.table_mut(found) = now.table;
+    alter_table::change(engine, rule.catalog, &found.name, clauses);
     let mut touches = vec![found.name.clone()];
     for clause in clauses {
         if let Clause::RenameTable { to } = clause {
@@ -237,7 +237,7 @@ fn at_once(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Clause]) ->
 fn pass(clause: &Clause, all: &[Clause]) -> u8 {
     let converts = || all.iter().any(|other| matches!(other, Clause::Convert(_)));
     match clause {
-        Clause::DropColumn { name, .. } if clause::adds(all, name) => 0,
+        Clause::DropColumn { name, .. } if adds(all, name) => 0,
         Clause::DropForeignKey { .. } | Clause::DropConstraint { .. } => 0,
         // The columns that the statement defines get the table's new default. A collation says more than its character set.
         Clause::Option(option) if option.kind == OptionKind::Charset && !converts() => 1,
@@ -283,8 +283,7 @@ fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, copy
     });
     let (mut copied, mut cause) = (Vec::new(), None);
     // New columns keep their order: once one has to wait for other steps, so do those after it.
-    let returns =
-        |clause: &Clause| matches!(clause, Clause::DropColumn { name, .. } if clause::adds(&clauses, name));
+    let returns = |clause: &Clause| matches!(clause, Clause::DropColumn { name, .. } if adds(&clauses, name));
     let mut is_beside = !clauses.iter().any(returns);
     for clause in order {
         if follows_copy(clause) && !copied.is_empty() {

@@ -3,10 +3,11 @@
 //! Their writes fire no trigger. So the copy has them before its first row, the table keeps them until the swap, and the server writes both.
 
 use crate::draft::Draft;
+use crate::fold::mysql::schema;
 use crate::name::{joined, own};
+use crate::rules::mysql::constraint;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::{Algorithm, EXCLUSIVE};
-use crate::rules::mysql::{constraint, schema};
 use crate::wording::{Refused, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::mysql::key::ForeignKey;

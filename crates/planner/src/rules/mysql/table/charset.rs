@@ -2,10 +2,11 @@
 
 use crate::catalog::column::set_collation;
 use crate::catalog::table::Options;
+use crate::fold::mysql::{clause, schema};
 use crate::rules::mysql::column::{self, as_restored, charset_of, conversion, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::{Algorithm, ONLINE};
-use crate::rules::mysql::{apply_clause, revert_clause, schema};
+use crate::rules::mysql::revert_clause;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{hazard, notice, refusal};
 use lockstep_core::schema::{Column, Index, Table};
@@ -22,7 +23,7 @@ pub(crate) fn convert(rule: &mut RuleContext<'_>, found: &TableInfo, wanted: &st
         return Ok(nothing(found, notice!(AlreadySet { name: found, state: format!("in {wanted}") })));
     }
     let mut after = table.clone();
-    apply_clause::convert(&mut after, wanted);
+    clause::convert(&mut after, wanted);
     let stays = |column: &Column| {
         let (from, data_type) = (schema::collation(table, column).unwrap_or_default(), &column.data_type);
         let keeps_type = schema::column(&after, &column.name).is_some_and(|made| made.data_type == *data_type);

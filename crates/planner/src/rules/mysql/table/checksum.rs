@@ -1,8 +1,8 @@
 //! A checksum that is the same for a table and for its copy, whose columns may have wider types.
 
+use crate::fold::mysql::schema::{self, collation};
 use crate::name::joined;
 use crate::rules::mysql::column::{as_written, types};
-use crate::rules::mysql::schema::{self, collation};
 use lockstep_core::schema::{Column, Table};
 use lockstep_sql::mysql::text::quote;
 

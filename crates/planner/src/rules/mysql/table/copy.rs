@@ -8,14 +8,15 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, assertion};
+use crate::fold::mysql::schema;
+use crate::fold::mysql::schema::collation;
 use crate::name::{joined, own};
 use crate::plan::Target;
 use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::dialect::TableInfo;
 use crate::rules::mysql::object::trigger;
-use crate::rules::mysql::schema::collation;
+use crate::rules::mysql::sync;
 use crate::rules::mysql::table::checksum::{self, is_set_by_server};
-use crate::rules::mysql::{schema, sync};
 use crate::rules::strategy::backfill;
 use crate::rules::strategy::table_copy::TableCopy;
 use lockstep_core::Engine;

@@ -1,40 +1,27 @@
 //! CREATE TABLE: nobody uses it yet, so it is made just so.
 
 use crate::catalog::Known;
-use crate::catalog::table::{ENGINE, Options};
+use crate::fold::mysql::{schema, table};
+use crate::rules::mysql::constraint;
 use crate::rules::mysql::dialect::{RuleContext, step};
 use crate::rules::mysql::lock::EXCLUSIVE;
-use crate::rules::mysql::{apply_clause, constraint, schema};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Refused, hazard, notice, refusal};
-use lockstep_core::Engine;
-use lockstep_core::schema::{ConstraintKind, Table};
+use crate::wording::{hazard, notice, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::mysql::Statement;
-use lockstep_sql::mysql::clause::Clause;
-use lockstep_sql::mysql::table::{CreateTable, TableBody};
-use lockstep_sql::mysql::table_option::OptionKind;
-use lockstep_sql::mysql::text::{quote, same};
+use lockstep_sql::mysql::table::CreateTable;
+use lockstep_sql::mysql::text::quote;
 use std::collections::BTreeSet;
 
-pub(crate) fn plan(rule: &mut RuleContext<'_>, create: CreateTable) -> Planned {
-    let CreateTable { ref name, if_not_exists, body, text } = create;
-    let may_be_there = match rule.catalog.table(name) {
-        Known::Table(_) if if_not_exists => return Ok(nothing(name, notice!(Exists { kind: "table", name }))),
-        Known::Table(_) => return Err(refusal!(TableExists { name })),
-        known => known == Known::Unknown && if_not_exists,
+pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateTable) -> Planned {
+    let CreateTable { name, if_not_exists, text, .. } = create;
+    let Some(table) = table::defined(rule.target.engine, rule.catalog, create)? else {
+        return Ok(nothing(name, notice!(Exists { kind: "table", name })));
     };
-    let table = match body {
-        TableBody::Elements { clauses, is_versioned } => {
-            of_clauses(rule.target.engine, name, clauses, is_versioned)
-        }
-        TableBody::Like(other) => of_like(rule, &other)?,
-        TableBody::Query => return Err(Refused::CreateTableSelect),
-    };
-    // Engines other than InnoDB read foreign keys, and ignore them.
-    let keeps_them = Options::of(&table).engine.is_none_or(|engine| same(engine, "InnoDB"));
+    let may_be_there = *if_not_exists && rule.catalog.table(name) == Known::Unknown;
     let targets = schema::foreign_keys(&table).map(|key| key.target);
-    let targets: BTreeSet<String> = targets.filter(|target| keeps_them && target != name).collect();
+    let targets: BTreeSet<String> =
+        targets.filter(|target| table::keeps_foreign_keys(&table) && target != name).collect();
     // Dumps point at what is not there yet, with `foreign_key_checks = 0`.
     let to_come: Vec<String> = targets.iter().filter(|target| rule.lacks_table(target)).cloned().collect();
     let is_created_later = |target: &String| {
@@ -63,34 +50,4 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, create: CreateTable) -> Planned {
         .touching(targets)
         .with_hazards(to_come.iter().map(|target| hazard!(ParentComesLater { name, target })))
         .with_hazards(may_be_there.then(|| hazard!(IfNotExistsIgnored { name }))))
-}
-
-/// All of another table but its foreign keys.
-fn of_like(rule: &RuleContext<'_>, other: &str) -> Result<Table, Refused> {
-    let mut table = rule.found(other)?.table;
-    table.triggers.clear();
-    table.constraints.retain(|_, known| known.kind != ConstraintKind::ForeignKey);
-    Ok(table)
-}
-
-fn of_clauses(engine: Engine, name: &str, mut clauses: Vec<Clause>, is_versioned: bool) -> Table {
-    let mut table = Table::default();
-    table.options.insert(ENGINE.to_owned(), "InnoDB".to_owned());
-    table.options.extend(is_versioned.then(|| ("versioning".to_owned(), "system".to_owned())));
-    clauses.sort_by_key(pass);
-    clauses.iter().for_each(|clause| apply_clause::clause(engine, name, &mut table, clause));
-    table
-}
-
-/// The order in which the server takes the parts of a new table.
-fn pass(clause: &Clause) -> u8 {
-    match clause {
-        // A collation says more than its character set.
-        Clause::Option(option) => u8::from(option.kind == OptionKind::Collation),
-        Clause::AddColumn { .. } => 2,
-        // Names that are given are taken before others are made up.
-        Clause::AddKey(key) => 3 + u8::from(key.name.is_empty()),
-        // A foreign key makes an index only where there is none.
-        _ => 5,
-    }
 }

@@ -2,12 +2,13 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::assertion;
+use crate::fold::mysql::schema::collation;
+use crate::fold::mysql::{clause, keys, schema};
 use crate::name::joined;
 use crate::rules::mysql::column::{self, conversion, types};
+use crate::rules::mysql::constraint;
 use crate::rules::mysql::dialect::TableInfo;
-use crate::rules::mysql::schema::collation;
 use crate::rules::mysql::table::copy::Copy;
-use crate::rules::mysql::{apply_clause, constraint, schema};
 use crate::wording::{Hazard, Refused, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
@@ -116,11 +117,11 @@ pub(super) fn form(
                 written.push(new.changing(from));
                 written.extend(adding_keys(new));
             }
-            Clause::AddKey(key) => written.push(schema::with_name(&now.table, key).adding()),
+            Clause::AddKey(key) => written.push(keys::with_name(&now.table, key).adding()),
             Clause::AddCheck { name, expression, is_enforced } => {
-                let name = quote(&schema::name_of_check(&now.table, engine, &found.name, name));
+                let name = quote(&keys::name_of_check(&now.table, engine, &found.name, name));
                 written
-                    .push(format!("ADD CONSTRAINT {name} {}", schema::check_definition(expression, *is_enforced)));
+                    .push(format!("ADD CONSTRAINT {name} {}", keys::check_definition(expression, *is_enforced)));
             }
             Clause::DropPrimaryKey => written.push("DROP PRIMARY KEY".to_owned()),
             Clause::Convert(collation) => written.push(format!("CONVERT TO {}", column::with_charset(collation))),
@@ -129,7 +130,7 @@ pub(super) fn form(
             Clause::Repartition { clause, .. } => partitions = Some(clause.text.clone()),
             _ => {}
         }
-        apply_clause::clause(engine, &found.name, &mut now.table, clause);
+        clause::apply(engine, &found.name, &mut now.table, clause);
     }
     let statements = (!written.is_empty()).then(|| written.join(", ")).into_iter().chain(partitions);
     Ok((now.table, statements.map(|text| format!("ALTER TABLE {} {text}", quote(copy))).collect()))

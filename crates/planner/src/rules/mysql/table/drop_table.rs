@@ -1,9 +1,10 @@
 //! DROP TABLE: first nobody must need it, then it is hidden, then it goes.
 
+use crate::fold::mysql::schema;
 use crate::name;
 use crate::rules::mysql::column::shadow;
+use crate::rules::mysql::constraint;
 use crate::rules::mysql::dialect::{RuleContext, renaming};
-use crate::rules::mysql::{constraint, schema};
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
 use crate::wording::{notice, refusal};

@@ -2,11 +2,11 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts, Finish, Role};
+use crate::fold::mysql::schema;
 use crate::name::{own, own_last};
 use crate::rules::mysql::column::{charset_of, conversion, types};
 use crate::rules::mysql::dialect::{Mysql, RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
-use crate::rules::mysql::schema;
 use crate::rules::mysql::table::copy::Copy;
 use crate::rules::mysql::table::{definition, vector_index};
 use crate::rules::rule::on;

@@ -9,7 +9,6 @@ pub(crate) mod copy;
 pub(crate) mod create_table;
 mod definition;
 pub(crate) mod drop_table;
-pub(super) mod inline_references;
 pub(super) mod log_copy;
 pub(super) mod one_copy;
 pub(crate) mod rebuild;

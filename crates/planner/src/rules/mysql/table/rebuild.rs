@@ -10,17 +10,18 @@
 
 use crate::catalog::table::Options;
 use crate::draft::{Draft, Drafts, catalog_assertion};
+use crate::fold::mysql::schema;
+use crate::fold::mysql::schema::collation;
 use crate::name::own;
 use crate::rules::mysql::column::shadow::Keys;
 use crate::rules::mysql::column::{conversion, types};
+use crate::rules::mysql::constraint;
 use crate::rules::mysql::dialect::Mysql;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
 use crate::rules::mysql::object::trigger;
-use crate::rules::mysql::schema::collation;
 use crate::rules::mysql::table::copy::Copy;
 use crate::rules::mysql::table::{cascades, definition, log_copy, vector_index};
-use crate::rules::mysql::{constraint, schema};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::guard;
 use crate::rules::strategy::shadow_column;

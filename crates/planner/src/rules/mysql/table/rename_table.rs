@@ -7,6 +7,7 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafts, switch};
+use crate::fold::mysql::table;
 use crate::name::{self, joined};
 use crate::rules::mysql::column::shadow;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, renaming, step};
@@ -15,10 +16,8 @@ use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;
 use crate::wording::{Hazard, notice, refusal};
 use lockstep_core::step::Phase;
-use lockstep_sql::mysql::key::ForeignKey;
 use lockstep_sql::mysql::table::{Rename, RenameTables};
 use lockstep_sql::mysql::text::quote;
-use std::mem::take;
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, RenameTables { renames, if_exists }: &RenameTables) -> Planned {
     let rename = |Rename { from, to }: &Rename| match *if_exists && rule.lacks_table(from) {
@@ -30,9 +29,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, RenameTables { renames, if_exists
 
 pub(crate) fn one(rule: &mut RuleContext<'_>, from: &str, to: &str) -> Planned {
     let found = rule.found(from)?;
-    if rule.has_table(to) || rule.object("view", to).is_some() {
-        return Err(refusal!(NewNameExists { shown: to, name: to }));
-    }
+    table::require_free(rule.catalog, to)?;
     if let Some(what) = shadow::used_by(rule, from, None) {
         return Err(refusal!(ChangeUsed { user: what, name: from }));
     }
@@ -40,7 +37,7 @@ pub(crate) fn one(rule: &mut RuleContext<'_>, from: &str, to: &str) -> Planned {
         true => removal::rename_new(&found, from, renaming(from, to), renaming(to, from)),
         false => both_names(&found, to)?,
     };
-    rename_in_catalog(rule, from, to);
+    table::rename(rule.target.engine, rule.catalog, from, to);
     Ok(Drafts { touches: vec![from.to_owned(), to.to_owned()], ..drafts })
 }
 
@@ -85,18 +82,4 @@ fn both_names(found: &TableInfo, to: &str) -> Planned {
     let mut steps = vec![introduced, switch(Phase::SwitchReads, format!("use the name {to}"))];
     steps.extend([prepared.restored_at_once(), renamed, dropped.restored_at_once()].map(Draft::unmerged));
     Ok(removal::of_name(found, from, steps).with_hazard(Hazard::NewNameIsView))
-}
-
-fn rename_in_catalog(rule: &mut RuleContext<'_>, from: &str, to: &str) {
-    let Some(table) = rule.catalog.rename_table(from, to) else { return };
-    // Names that the server made of the table's name follow it.
-    let prefix = format!("{from}_ibfk_");
-    let renamed =
-        |name: String| name.strip_prefix(&prefix).map_or(name.clone(), |number| format!("{to}_ibfk_{number}"));
-    table.constraints = take(&mut table.constraints).into_iter().map(|(name, key)| (renamed(name), key)).collect();
-    for (name, known) in rule.catalog.schema.tables.values_mut().flat_map(|table| &mut table.constraints) {
-        if let Some(key) = ForeignKey::of(name, known).filter(|key| key.target == from) {
-            known.definition = ForeignKey { target: to.to_owned(), ..key }.definition();
-        }
-    }
 }

@@ -1,9 +1,10 @@
 //! Options of a table, and partitions.
 
 use crate::catalog::table::{Method, Options};
+use crate::fold::mysql::{clause, refused};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{Algorithm, ONLINE};
-use crate::rules::mysql::{apply_clause, refused, revert_clause};
+use crate::rules::mysql::revert_clause;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::{Hazard, hazard, notice, refusal};
 use lockstep_core::step::{Action, Phase};
@@ -44,7 +45,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, option: &Table
         }
         OptionKind::Other(_) => return Err(refused::unknown_clause(&format!("{name} = {value}"))),
     };
-    apply_clause::option(rule.target.engine, rule.table_mut(found), option);
+    clause::option(rule.target.engine, rule.table_mut(found), option);
     Ok(drafts)
 }
 

@@ -3,9 +3,9 @@
 //! A schema prints such an index as a plain `KEY`, and that text is hashed. So every index on one column of type `vector` counts as one.
 
 use crate::draft::Drafts;
+use crate::fold::mysql::schema;
 use crate::rules::mysql::column::types;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
-use crate::rules::mysql::schema;
 use crate::rules::rule::Planned;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::Table;

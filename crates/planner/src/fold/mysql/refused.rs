@@ -1,4 +1,4 @@
-//! What has no safe form, with the reason and what to do instead.
+//! Statements and clauses whose effect is not known, with the reason and what to do instead.
 
 use crate::wording::{Refused, refusal, statements};
 use lockstep_sql::mysql::clause::{Feature, Unsupported};
@@ -6,7 +6,7 @@ use lockstep_sql::mysql::{self as syntax, UnsupportedStatement, text};
 use lockstep_sql::token::{Reader, beginning};
 
 /// The statement `sql` cannot be read.
-pub(crate) fn syntax_error(error: syntax::Error, sql: &str) -> Refused {
+pub(super) fn syntax_error(error: syntax::Error, sql: &str) -> Refused {
     match error {
         syntax::Error::Unexpected => not_understood(sql),
         syntax::Error::Clause(unsupported) => clause(&unsupported),
@@ -30,11 +30,6 @@ pub(crate) fn statement(statement: &UnsupportedStatement, sql: &str) -> Refused 
         }
     };
     listed.unwrap_or_else(|| not_understood(sql))
-}
-
-/// TRUNCATE of a table in use.
-pub(crate) fn truncate() -> Refused {
-    statements::refusal(statements::MYSQL, |head| head == "TRUNCATE").unwrap_or(Refused::Unreadable)
 }
 
 /// A clause of ALTER TABLE or CREATE TABLE without a rule.

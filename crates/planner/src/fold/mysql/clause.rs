@@ -2,103 +2,106 @@
 
 use crate::catalog::column::{Attributes, set_collation};
 use crate::catalog::table::{COLLATION, ENGINE, PARTITION_BY};
-use crate::name::joined;
-use crate::rules::mysql::column::{self, types};
-use crate::rules::mysql::schema;
+use crate::fold::mysql::{column, keys, schema, types};
+use crate::name::{joined, words_in};
 use lockstep_core::Engine;
-use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
-use lockstep_sql::mysql::clause::Clause;
-use lockstep_sql::mysql::column::{NewColumn, default_collation};
-use lockstep_sql::mysql::key::{Key, PRIMARY};
+use lockstep_core::schema::Table;
+use lockstep_sql::mysql::clause::{Clause, Feature, Unsupported};
+use lockstep_sql::mysql::column::{NewColumn, charset_of, default_collation};
+use lockstep_sql::mysql::key::PRIMARY;
 use lockstep_sql::mysql::table_option::{OptionKind, TableOption};
 use lockstep_sql::mysql::text::same;
 
+/// Moves the table on by the clauses of one statement.
+pub(super) fn apply_all(engine: Engine, name: &str, table: &mut Table, clauses: &[Clause]) {
+    let mut order = Vec::from_iter(clauses);
+    order.sort_by_key(|clause| pass(clause));
+    order.into_iter().for_each(|clause| apply(engine, name, table, clause));
+}
+
+/// The order in which the server takes them.
+fn pass(clause: &Clause) -> u8 {
+    match clause {
+        // A collation says more than its character set.
+        Clause::Option(option) => u8::from(option.kind == OptionKind::Collation),
+        // Columns that the same statement defines keep their types.
+        Clause::Convert(_) => 1,
+        // Names that are given are taken before others are made up.
+        Clause::AddKey(key) => 3 + u8::from(key.name.is_empty()),
+        // A foreign key makes an index only where there is none.
+        Clause::AddForeignKey(_) | Clause::AddCheck { .. } => 5,
+        _ => 2,
+    }
+}
+
 /// Moves the table on by one clause; a clause about something that is not there changes nothing.
-pub(crate) fn clause(engine: Engine, name: &str, table: &mut Table, clause: &Clause) {
+pub(crate) fn apply(engine: Engine, name: &str, table: &mut Table, clause: &Clause) {
     match clause {
         Clause::AddColumn { new, if_not_exists: true } if schema::column(table, &new.name).is_some() => {}
         Clause::AddColumn { new, .. } => add_column(engine, name, table, new),
         Clause::AddKey(key) if key.if_not_exists && schema::index(table, &key.name).is_some() => {}
         Clause::AddForeignKey(key) if key.if_not_exists && schema::constraint(table, &key.name).is_some() => {}
-        Clause::AddKey(key) => _ = schema::put_key(table, key),
-        Clause::AddForeignKey(key) => _ = schema::put_foreign_key(table, name, key),
+        Clause::AddKey(key) => _ = keys::put_key(table, key),
+        Clause::AddForeignKey(key) => _ = keys::put_foreign_key(table, name, key),
         Clause::AddCheck { name: check, expression, is_enforced } => {
-            let name = schema::name_of_check(table, engine, name, check);
-            add_check(table, name, schema::check_definition(expression, *is_enforced));
+            let name = keys::name_of_check(table, engine, name, check);
+            keys::add_check(table, name, keys::check_definition(expression, *is_enforced));
         }
-        Clause::DropColumn { name, .. } => schema::drop_column(table, name),
-        Clause::DropForeignKey { name, .. } => table.constraints.retain(|known, _| !same(known, name)),
+        Clause::DropColumn { name, .. } => column::drop_column(table, name),
+        Clause::DropForeignKey { name, .. } => keys::drop_constraint(table, name),
         Clause::DropConstraint { name, .. } if schema::constraint(table, name).is_some() => {
-            table.constraints.retain(|known, _| !same(known, name));
+            keys::drop_constraint(table, name);
         }
         Clause::DropIndex { name, .. } if same(name, PRIMARY) => _ = table.constraints.remove(PRIMARY),
         Clause::DropPrimaryKey => _ = table.constraints.remove(PRIMARY),
         // A unique constraint is an index in the catalog.
-        Clause::DropIndex { name, .. } | Clause::DropConstraint { name, .. } => drop_index(table, name),
+        Clause::DropIndex { name, .. } | Clause::DropConstraint { name, .. } => keys::drop_index(table, name),
+        Clause::Change { from, .. } if schema::column(table, from).is_none() => {}
         Clause::Change { from, new, .. } => {
-            schema::change_column(table, engine, from, new);
-            new.keys().for_each(|key| _ = schema::put_key(table, &key));
+            column::change_column(table, engine, from, new);
+            new.keys().for_each(|key| _ = keys::put_key(table, &key));
         }
-        Clause::RenameColumn { from, to } => schema::rename_column(table, from, to),
-        Clause::RenameIndex { from, to } => rename_index(table, from, to),
-        Clause::Default { column, value } => set_default(engine, table, column, value.as_deref()),
-        Clause::Visibility { column, is_visible } => set_visibility(table, column, *is_visible),
+        Clause::RenameColumn { from, to } => column::rename_column(table, from, to),
+        Clause::RenameIndex { from, to } => keys::rename_index(table, from, to),
+        Clause::Default { column, value } => column::set_default(engine, table, column, value.as_deref()),
+        Clause::Visibility { column, is_visible } => column::set_visibility(table, column, *is_visible),
         Clause::Convert(collation) => convert(table, collation),
         Clause::Option(changed) => option(engine, table, changed),
         Clause::Repartition { by: Some(by), .. } => _ = table.options.insert(PARTITION_BY.to_owned(), by.clone()),
         Clause::Repartition { by: None, .. } => _ = table.options.remove(PARTITION_BY),
+        Clause::Unsupported(Unsupported { feature: Some(Feature::SystemVersioning), text }) => {
+            match words_in(&text.to_lowercase())[..] {
+                ["drop", ..] => _ = table.options.remove("versioning"),
+                [_, "system", "versioning"] => add_versioning(table),
+                _ => {}
+            }
+        }
         Clause::RenameTable { .. } | Clause::Partition(_) | Clause::Force | Clause::Unsupported(_) => {}
     }
 }
 
 /// The column, and what its definition says of keys.
 pub(crate) fn add_column(engine: Engine, name: &str, table: &mut Table, new: &NewColumn) {
-    schema::put_column(table, engine, new);
-    new.keys().for_each(|key| _ = schema::put_key(table, &key));
+    column::put_column(table, engine, new);
+    new.keys().for_each(|key| _ = keys::put_key(table, &key));
     // MySQL reads REFERENCES and ignores it.
     match (engine, &new.references, &new.check) {
-        (Engine::Mariadb, Some(key), _) => _ = schema::put_foreign_key(table, name, key),
+        (Engine::Mariadb, Some(key), _) => _ = keys::put_foreign_key(table, name, key),
         (Engine::Mysql, _, Some(check)) => {
-            let name = schema::name_of_check(table, engine, name, new.check_name.as_deref().unwrap_or_default());
-            add_check(table, name, schema::check_definition(check, true));
+            let name = keys::name_of_check(table, engine, name, new.check_name.as_deref().unwrap_or_default());
+            keys::add_check(table, name, keys::check_definition(check, true));
         }
         _ => {}
     }
 }
 
-fn add_check(table: &mut Table, name: String, definition: String) {
-    table.constraints.insert(name, Constraint { kind: ConstraintKind::Check, columns: Vec::new(), definition });
-}
-
-fn drop_index(table: &mut Table, name: &str) {
-    table.indexes.retain(|known, _| !same(known, name));
-}
-
-pub(crate) fn rename_index(table: &mut Table, from: &str, to: &str) {
-    let Some((_, index)) = schema::index(table, from) else { return };
-    let definition = Key::of(index).map_or(index.definition.clone(), |key| key.named(to).written());
-    let renamed = Index { definition, ..*index };
-    drop_index(table, from);
-    table.indexes.insert(to.to_owned(), renamed);
-}
-
-pub(crate) fn set_default(engine: Engine, table: &mut Table, name: &str, value: Option<&str>) {
-    if let Some(column) = table.columns.iter_mut().find(|known| same(&known.name, name)) {
-        column.default = value.and_then(|value| types::printed_default(engine, &column.data_type, value));
-    }
-}
-
-pub(crate) fn set_visibility(table: &mut Table, name: &str, is_visible: bool) {
-    if let Some(Column { options, .. }) = table.columns.iter_mut().find(|known| same(&known.name, name)) {
-        options.retain(|option| option != "invisible");
-        let at = options.partition_point(|option| !option.starts_with("srid ") && !option.starts_with("check "));
-        options.splice(at..at, (!is_visible).then(|| "invisible".to_owned()));
-    }
+pub(super) fn add_versioning(table: &mut Table) {
+    table.options.insert("versioning".to_owned(), "system".to_owned());
 }
 
 /// All text columns, and the table itself, in another character set.
 pub(crate) fn convert(table: &mut Table, collation: &str) {
-    let (before, bytes_max) = (table.clone(), |name: &str| column::bytes_max(column::charset_of(name)));
+    let (before, bytes_max) = (table.clone(), |name: &str| types::bytes_max(charset_of(name)));
     for column in table.columns.iter_mut().filter(|column| types::is_text(&column.data_type)) {
         // With wider characters, a text becomes the next larger type.
         let is_wider = schema::collation(&before, column).is_some_and(|old| bytes_max(old) < bytes_max(collation));

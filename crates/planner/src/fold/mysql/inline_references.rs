@@ -9,7 +9,7 @@ use lockstep_sql::mysql::{self, Statement};
 const HONOURED_SINCE: u32 = 900;
 
 /// The statement that `sql` was parsed into, with a clause for each such foreign key.
-pub(crate) fn as_foreign_keys(target: Target, sql: &str, mut statement: Statement) -> Statement {
+pub(super) fn as_foreign_keys(target: Target, sql: &str, mut statement: Statement) -> Statement {
     if target.engine != Engine::Mysql || target.version < HONOURED_SINCE {
         return statement;
     }
