@@ -112,6 +112,11 @@ pub(crate) fn is_temporal_key(definition: &str) -> bool {
 }
 
 impl Catalog {
+    /// False when some table may have indexes and constraints that the schema lacks.
+    pub(crate) fn knows_all_tables(&self) -> bool {
+        self.is_complete && self.formless.is_empty()
+    }
+
     /// True for a composite type, and for that of a table's rows.
     pub(crate) fn is_composite(&self, name: &str) -> bool {
         self.object("type", name).is_some_and(|text| text.starts_with("composite "))

@@ -2,8 +2,8 @@
 
 use super::Explained;
 use crate::catalog::Catalog;
+use crate::fold::postgres::types::printed as printed_type;
 use crate::name::{is_helper, quote};
-use crate::rules::printed_type;
 use crate::wording::Hazard;
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::Action;

@@ -18,7 +18,7 @@ pub(crate) mod strategy;
 mod triggers;
 pub(crate) mod usage;
 
-pub(crate) use postgres::{before_row_security, has_replica_identity, printed_type, set_up_undo_log};
+pub(crate) use postgres::{before_row_security, has_replica_identity, set_up_undo_log};
 pub(crate) use sqlite::cascade;
 
 use crate::catalog::Catalog;

@@ -95,11 +95,6 @@ impl<D: Dialect> RuleContext<'_, D> {
     pub(crate) fn table_mut(&mut self, table: impl Display) -> &mut Table {
         self.catalog.schema.tables.entry(table.to_string()).or_default()
     }
-
-    /// Changes a column in the catalog, if it exists.
-    pub(crate) fn edit_column(&mut self, table: impl Display, column: &str, edit: impl FnOnce(&mut Column)) {
-        self.table_mut(table).columns.iter_mut().find(|known| D::same(&known.name, column)).map(edit);
-    }
 }
 
 /// A table at the time when the rule looked it up. It displays as its name.

@@ -1,7 +1,7 @@
 //! The body of a function or a DO block. The server keeps it as a string and records nothing that it uses, so it is read by tokens.
 
+use crate::fold::postgres::syntax::lex;
 use crate::name::is_listed;
-use crate::rules::postgres::syntax::lex;
 use lockstep_core::Engine;
 use lockstep_sql::Kind;
 use lockstep_sql::token::{Token, opened};

@@ -6,12 +6,13 @@
 use crate::catalog::Catalog;
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts, Role, together};
+use crate::fold::postgres::lookup::is_key;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::{clause, lex};
 use crate::name::{joined, quote};
 use crate::rules::copied_rows::helper_table;
-use crate::rules::postgres::dialect::{TableInfo, clause, is_key};
+use crate::rules::postgres::dialect::TableInfo;
 use crate::rules::postgres::sync;
-use crate::rules::postgres::syntax::lex;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::Planned;
 use crate::rules::strategy::row_writes;
 use crate::rules::usage;

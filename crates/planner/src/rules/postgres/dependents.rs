@@ -3,13 +3,14 @@
 use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::table::{Identity, Options};
 use crate::draft::{Draft, Drafts, Role, catalog_assertion};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::references;
+use crate::fold::postgres::syntax::{full_name, lex, literal};
 use crate::name::{self, is_of_word, joined, quote};
 use crate::rules::postgres::constraint::foreign_key;
-use crate::rules::postgres::dialect::{RuleContext, TableInfo, literal};
-use crate::rules::postgres::syntax::{full_name, lex};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::postgres::volatility::can_be_on_both;
-use crate::rules::postgres::{body, references, sync};
+use crate::rules::postgres::{body, sync};
 use crate::script::Directive;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::facts::{ObjectKind, ObjectRef};

@@ -1,22 +1,21 @@
 //! PostgreSQL as the shared strategies see it, its locks (manual, section 13.3.1), and how its rules look a table up.
 
-use crate::catalog::postgres::IndexDefinition;
+use crate::catalog::Known;
 use crate::catalog::table::Options;
-use crate::catalog::{Catalog, Known};
 use crate::draft::{Draft, Mode, Stall, assertion};
+use crate::fold::postgres::lookup::{Reach, primary_key, table_of_index};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::{self, literal};
 use crate::plan::Target;
 use crate::rules::dialect::Dialect;
-use crate::rules::postgres::syntax;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{self, Planned};
 use crate::script::Statement;
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::refusal;
 use lockstep_core::Engine;
-use lockstep_core::schema::{Constraint, ConstraintKind, Table};
+use lockstep_core::schema::{Constraint, Table};
 use lockstep_core::step::Assertion;
 use lockstep_sql::postgres::{TableObject, quote_if_needed};
-use std::fmt::Display;
 
 /// Most forms of ALTER TABLE.
 pub(crate) const ACCESS_EXCLUSIVE: Mode =
@@ -36,6 +35,10 @@ pub(crate) const SHARE_UPDATE_EXCLUSIVE: Mode =
 /// Writing rows.
 pub(crate) const ROW_EXCLUSIVE: Mode =
     Mode { name: "ROW EXCLUSIVE", blocks: "schema changes", stall: Stall::Never };
+
+/// Where the rules note a change of a column or a constraint. The server passes it on to partitions and heirs, but a footprint lists
+/// every difference between two catalogs, and needs only the parent's.
+pub(crate) const NOTED_REACH: Reach = Reach::Only;
 
 /// The dialect.
 #[derive(Clone)]
@@ -122,27 +125,7 @@ impl RuleContext<'_> {
 
     /// The table that has an index or a constraint of this name.
     pub(crate) fn table_of_index(&self, index: &Name) -> Option<TableInfo> {
-        let has_it =
-            |table: &Table| table.indexes.contains_key(&index.name) || table.constraints.contains_key(&index.name);
-        let tables = self.catalog.schema.tables.iter().filter(|(_, table)| has_it(table));
-        let name = tables.filter_map(|(key, _)| Name::from_key(key)).find(|table| table.schema == index.schema)?;
-        Some(self.assumed(name))
-    }
-
-    /// Gives an index or a constraint another name in the catalog.
-    pub(crate) fn rename_index_or_constraint(&mut self, found: &TableInfo, from: &str, to: &str) {
-        let table = self.table_mut(found);
-        if let Some(constraint) = table.constraints.remove(from) {
-            table.constraints.insert(to.to_owned(), constraint);
-        } else if let Some(index) = table.indexes.remove(from) {
-            let renamed = IndexDefinition::edited(&index, |index| index.name = quote_if_needed(to));
-            table.indexes.insert(to.to_owned(), renamed);
-        }
-    }
-
-    /// Sets the definition of a constraint in the catalog, if it exists.
-    pub(crate) fn redefine_constraint(&mut self, found: &TableInfo, name: &str, definition: String) {
-        self.table_mut(found).constraints.entry(name.to_owned()).and_modify(|known| known.definition = definition);
+        table_of_index(self.catalog, index).map(|table| self.assumed(table))
     }
 
     /// Plans for a table of which nothing is known, and leaves it unknown.
@@ -157,37 +140,6 @@ impl RuleContext<'_> {
         self.catalog.schema.tables.remove(&name.key());
         planned
     }
-}
-
-/// The primary key with its name.
-pub(crate) fn primary_key(table: &Table) -> Option<(&String, &Constraint)> {
-    table.constraints.iter().find(|(_, constraint)| constraint.kind == ConstraintKind::PrimaryKey)
-}
-
-/// True for a primary key or a unique constraint.
-pub(crate) fn is_key(constraint: &Constraint) -> bool {
-    matches!(constraint.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique)
-}
-
-/// The partitions of a table, and the tables that inherit from it.
-pub(crate) fn children<'a>(catalog: &'a Catalog, parent: &str) -> Vec<(&'a String, &'a Table)> {
-    catalog.schema.tables.iter().filter(|(_, table)| table.parents().any(|key| key == parent)).collect()
-}
-
-/// A table, and its partitions and heirs at any depth: all that `LOCK TABLE` locks.
-pub(crate) fn with_descendants(catalog: &Catalog, table: &str) -> Vec<String> {
-    let descendants = children(catalog, table).into_iter().flat_map(|(child, _)| with_descendants(catalog, child));
-    [table.to_owned()].into_iter().chain(descendants).collect()
-}
-
-/// ` KEYWORD value`, or nothing without a value.
-pub(crate) fn clause(keyword: &str, value: Option<impl Display>) -> String {
-    value.map(|value| format!(" {keyword} {value}")).unwrap_or_default()
-}
-
-/// A text as a statement writes it.
-pub(crate) fn literal(text: &str) -> String {
-    lockstep_sql::literal(Engine::Postgres, text)
 }
 
 /// SQL for an index of the table; NULL if there is none of that name.

@@ -1,14 +1,16 @@
 //! INSERT, UPDATE, DELETE, TRUNCATE and queries. A table in use is updated and deleted from in batches.
 
 use crate::draft::{Drafts, together};
+use crate::fold::postgres::foreign_key::ForeignKey;
+use crate::fold::postgres::lookup::{children, primary_key};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::{clause, lex};
 use crate::name::{joined, quote, quoted_list};
 use crate::rules::batchable::{self, RowClauses};
 use crate::rules::postgres::column::derived::{self, Repetition};
 use crate::rules::postgres::column::order;
-use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, IncomingKey};
-use crate::rules::postgres::dialect::{self, RuleContext, TableInfo, children, clause};
-use crate::rules::postgres::syntax::lex;
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::postgres::{computed_update, procedural, set_sequence};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::rules::strategy::row_writes;
@@ -44,7 +46,7 @@ pub(crate) fn insert(rule: &mut RuleContext<'_>, insert: &Insert) -> Planned {
     let literal = |value: &Expression| matches!(value.kind, ExpressionKind::Literal(_)).then(|| value.to_string());
     let literals = rows.iter().map(|row| row.iter().map(literal).collect()).collect();
     // Otherwise a revert by these keys could delete a row that was there before.
-    let key = dialect::primary_key(&found.table).filter(|_| !insert.may_differ);
+    let key = primary_key(&found.table).filter(|_| !insert.may_differ);
     let keys =
         key.and_then(|(_, key)| row_writes::Keys::of(&found, &key.columns, insert.columns.clone(), &literals));
     Ok(row_writes::insert(rule, &found, insert.sql.clone(), rows.len(), keys, cascades(rule, &found)))

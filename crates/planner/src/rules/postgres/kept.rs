@@ -4,12 +4,12 @@
 use crate::catalog::Catalog;
 use crate::catalog::postgres::{IndexDefinition, is_same_sql};
 use crate::draft::{Draft, Drafts, step};
-use crate::rules::postgres::column::{alter_type, rename_column};
-use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, is_key};
-use crate::rules::postgres::index::build;
-use crate::rules::postgres::references;
-use crate::rules::postgres::table_name::Name;
+use crate::fold::postgres::foreign_key::target_of;
+use crate::fold::postgres::lookup::is_key;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::{self as fold, new_constraint, references};
+use crate::rules::postgres::column::alter_type;
+use crate::rules::postgres::dialect::{NOTED_REACH, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo};
 use crate::rules::rule::{nothing_at_all, on};
 use crate::script::{Directive, Statement};
 use crate::wording::notice;
@@ -26,7 +26,7 @@ pub(crate) fn key(rule: &mut RuleContext<'_>, found: &TableInfo, action: &TableA
             }
             _ => false,
         };
-        return match foreign_key::target_of(found.table.constraints.get(old)?) {
+        return match target_of(found.table.constraints.get(old)?) {
             Some(target) => keep(rule, found, old, &target, creates_it),
             None => keep_key(rule, found, old, creates_it),
         };
@@ -35,7 +35,7 @@ pub(crate) fn key(rule: &mut RuleContext<'_>, found: &TableInfo, action: &TableA
     if old == new {
         return Some(Drafts::default());
     }
-    rule.rename_index_or_constraint(found, &old, &new);
+    fold::index::rename(rule.catalog, &found.name, &old, &new);
     let (forward, revert) = (found.name.rename_constraint(&old, &new), found.name.rename_constraint(&new, &old));
     Some(renaming(found, found.ddl(format!("name {new} of {found}"), Phase::Expand, forward, revert)))
 }
@@ -55,7 +55,7 @@ pub(crate) fn created_index(
     create: &CreateIndex,
 ) -> Option<Drafts> {
     let (old, new) = take(rule, found, |catalog, old| same_index(catalog, &found.name, old, create))?;
-    rule.rename_index_or_constraint(found, &old, &new);
+    fold::index::rename(rule.catalog, &found.name, &old, &new);
     let (from, to) = (found.name.beside(&old), found.name.beside(&new));
     let step = step(format!("rename index {from}"), Phase::Expand, from.rename_index(&new), to.rename_index(&old));
     Some(renaming(found, step.holds(found, SHARE_UPDATE_EXCLUSIVE)))
@@ -70,7 +70,7 @@ fn same_key(catalog: &Catalog, table: &Name, name: &str, action: &TableAction) -
     let TableAction::AddConstraint(added @ sql::Constraint { not_valid: false, .. }) = action else { return None };
     let mut without = catalog.schema.tables.get(&table.key())?.clone();
     let old = without.constraints.remove(name)?;
-    let new = constraint::read(catalog, table, &without, added).ok()?;
+    let new = new_constraint::read(catalog, table, &without, added).ok()?;
     // A key that keeps its name is rebuilt, which may be the purpose of the file.
     let can_stay = match &added.rule {
         ConstraintRule::Key(key) => key.storage == Default::default() && new.name != name,
@@ -87,7 +87,7 @@ fn same_index(catalog: &Catalog, table: &Name, old: &str, create: &CreateIndex) 
     let new = create.name.clone()?;
     let is_same = old.unique == create.is_unique
         && create.storage.tablespace.is_none()
-        && is_same_sql(&old.body, &build::body(create));
+        && is_same_sql(&old.body, &fold::index::body(create));
     (is_same && Name::of(&create.table) == *table && !indexes.contains_key(&new)).then_some(new)
 }
 
@@ -180,7 +180,7 @@ fn needs_it_gone(
         let is_used = |column| references::mentions(definition, column);
         let is_in_the_way = match action {
             TableAction::RenameColumn { from, to } => {
-                rename_column::rename_in_catalog(catalog.to_mut(), &table, from, to);
+                fold::column::rename(catalog.to_mut(), &table, NOTED_REACH, from, to);
                 false
             }
             TableAction::AlterColumn { column, change: ColumnChange::SetType { data_type, using } }
@@ -200,7 +200,7 @@ fn needs_it_gone(
                 let mut without = known.clone();
                 without.constraints.remove(old);
                 same_key(catalog, &table, old, action).is_none()
-                    && constraint::read(catalog, &table, &without, added).ok()?.name == old
+                    && new_constraint::read(catalog, &table, &without, added).ok()?.name == old
             }
             TableAction::AddColumn { .. }
             | TableAction::AlterColumn { .. }

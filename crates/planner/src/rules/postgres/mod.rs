@@ -15,13 +15,11 @@ mod node_partitions;
 mod object;
 pub(super) mod outline;
 mod procedural;
-pub(crate) mod references;
 mod related_copies;
 pub(super) mod rewrite;
 mod set_sequence;
 mod swap;
 pub(crate) mod sync;
-pub(crate) mod syntax;
 mod table;
 mod table_name;
 mod temporary;
@@ -31,7 +29,6 @@ mod users;
 mod views_around;
 mod volatility;
 
-pub(crate) use column::types::printed as printed_type;
 pub(crate) use dependents::has_replica_identity;
 pub(crate) use dependents::is_own_publication;
 pub(crate) use procedural::is_self_contained;
@@ -40,6 +37,8 @@ pub(crate) use undo_log::set_up_first as set_up_undo_log;
 
 use crate::catalog::Catalog;
 use crate::draft::add_missing;
+use crate::fold::postgres as fold;
+use crate::fold::postgres::name::Name;
 use crate::plan::Target;
 use crate::rules::postgres::column::{alter_type, identity};
 use crate::rules::postgres::dialect::RuleContext;
@@ -48,15 +47,13 @@ use crate::rules::postgres::object::{
     alter_object, comment, create_object, drop_object, owner, policy, publication, rewrite_rule, rights,
     statistics, trigger, view,
 };
-use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::table::{alter_table, create_table};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
-use crate::script::{Directive, Kind, Statement};
-use crate::wording::Refused::{self, Unreadable};
-use crate::wording::{refusal, statements};
+use crate::script::{Directive, Statement};
+use crate::wording::Refused::Unreadable;
+use crate::wording::refusal;
 use lockstep_sql::postgres as sql;
-use lockstep_sql::token::Reader;
 
 /// What to do for the first of the statements that are left, and how many it takes together.
 pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
@@ -74,7 +71,7 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
 /// The catalog's name of a table as a statement would write it.
 pub(super) fn table_key(written: &str) -> Option<String> {
     match sql::parse(&format!("TRUNCATE {written}")).ok()? {
-        sql::Statement::Truncate { tables, .. } => Some(table_name::Name::of(tables.first()?).key()),
+        sql::Statement::Truncate { tables, .. } => Some(Name::of(tables.first()?).key()),
         _ => None,
     }
 }
@@ -105,8 +102,8 @@ fn of_statement(rule: &mut RuleContext<'_>) -> Planned {
         Some(parsed) => owner::of_new(rule, parsed).map_or_else(|| dispatch(rule, parsed), Ok),
         None => Err(Unreadable),
     };
-    let mut drafts =
-        planned.map_err(|refused| if refused == Unreadable { without_rule(statement) } else { refused })?;
+    let mut drafts = planned
+        .map_err(|refused| if refused == Unreadable { fold::not_understood(statement) } else { refused })?;
 
     if let Some(parsed) = statement.parsed() {
         owner::follow_other_tables(rule, parsed, &mut drafts);
@@ -157,17 +154,6 @@ fn dispatch(rule: &mut RuleContext<'_>, statement: &sql::Statement) -> Planned {
         sql::Statement::RoleMembership => Err(refusal!(OfTheServer { what: "a role as a member of another" })),
         sql::Statement::Other => Err(Unreadable),
     }
-}
-
-/// Why no rule plans the statement. Its first words only choose the advice.
-fn without_rule(statement: &Statement) -> Refused {
-    let tokens = lex(&statement.sql);
-    statements::refusal(statements::POSTGRES, |head| Reader::new(&tokens).is_word(head)).unwrap_or(
-        match &statement.kind {
-            Kind::Opaque(reason) => refusal!(NotUnderstood { detail: reason }),
-            _ => Refused::NoRule,
-        },
-    )
 }
 
 #[cfg(test)]

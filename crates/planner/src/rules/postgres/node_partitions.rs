@@ -4,11 +4,13 @@
 //! A partition that the plan knows gets the planned name for its part, so that nodes which have it in common stay equal.
 
 use crate::catalog::Catalog;
+use crate::fold::postgres::lookup::{children, is_key};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::partitioned;
+use crate::fold::postgres::syntax::literal;
 use crate::name::{joined, quote};
-use crate::rules::postgres::constraint::{self, partitioned};
-use crate::rules::postgres::dialect::{TableInfo, children, is_key, literal};
-use crate::rules::postgres::sync;
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::dialect::TableInfo;
+use crate::rules::postgres::{constraint, sync};
 use lockstep_core::schema::{Constraint, Table};
 use lockstep_sql::generator;
 use lockstep_sql::postgres::quote_if_needed;

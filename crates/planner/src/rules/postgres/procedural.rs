@@ -3,10 +3,10 @@
 
 use crate::catalog::Catalog;
 use crate::draft::add_missing;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::{full_name, lex};
 use crate::name;
 use crate::rules::postgres::dialect::RuleContext;
-use crate::rules::postgres::syntax::{full_name, lex};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
 use crate::script::Statement;

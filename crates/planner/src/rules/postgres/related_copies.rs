@@ -3,11 +3,11 @@
 //! As separate steps, the later copy would find rows whose parents the old release wrote after the earlier one, and fail.
 
 use crate::draft::{Drafts, add_missing, statements_of, together};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::lex;
 use crate::name::joined;
 use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::dialect::RuleContext;
-use crate::rules::postgres::syntax::lex;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::views_around::{PlanNext, planned, run_of};
 use crate::rules::postgres::{swap, table_key};
 use crate::script::Statement;

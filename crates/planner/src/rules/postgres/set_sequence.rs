@@ -1,9 +1,9 @@
 //! `SELECT setval(...)`. Where a sequence stands is no part of the schema, and no number that was given is given back.
 
 use crate::draft::{Draft, Drafts, together};
+use crate::fold::postgres::syntax::lex;
 use crate::name;
 use crate::rules::postgres::dialect::RuleContext;
-use crate::rules::postgres::syntax::lex;
 use crate::rules::rule::anywhere;
 use crate::wording::hazard;
 use lockstep_core::step::Phase;

@@ -1,8 +1,8 @@
 //! Triggers that keep two forms of a row in step while clients of two releases write it.
 
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::literal;
 use crate::name::{self, quote as q};
-use crate::rules::postgres::dialect::literal;
-use crate::rules::postgres::table_name::Name;
 pub(crate) use lockstep_sql::conditional::{do_block, dollar_quoted, unless};
 
 /// A row trigger before INSERT and UPDATE, and its function.

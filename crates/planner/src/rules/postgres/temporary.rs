@@ -1,11 +1,11 @@
 //! A temporary table between data statements. It ends with its session, so all statements that use it are one step.
 
 use crate::draft::{Draft, Drafts, EVERYTHING, Role, together};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::lex;
 use crate::rules::dialect::Dialect as _;
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{Postgres, RuleContext};
-use crate::rules::postgres::syntax::lex;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::on_all;
 use crate::script::Statement;
 use crate::wording::hazard;

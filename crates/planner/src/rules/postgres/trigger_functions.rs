@@ -3,9 +3,9 @@
 //! For a drop, the function is replaced first. For a rename, it is replaced in the transaction that exchanges the two names.
 
 use crate::draft::{Drafts, Role, statements_of};
+use crate::fold::postgres::syntax::lex;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::swap;
-use crate::rules::postgres::syntax::lex;
 use crate::rules::postgres::views_around::{PlanNext, planned, run_of};
 use crate::script::Statement;
 use crate::wording::hazard;

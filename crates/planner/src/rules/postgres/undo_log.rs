@@ -3,10 +3,10 @@
 
 use crate::catalog::Catalog;
 use crate::draft::Draft;
-use crate::rules::postgres::dialect::{RuleContext, literal};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::{lex, literal};
+use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::sync;
-use crate::rules::postgres::syntax::lex;
-use crate::rules::postgres::table_name::Name;
 use lockstep_core::step::Action;
 use lockstep_sql::token::Reader;
 

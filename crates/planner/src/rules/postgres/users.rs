@@ -3,9 +3,10 @@
 use crate::catalog::Catalog;
 use crate::catalog::dependencies::KINDS;
 use crate::catalog::table::{Options, PARTITION_BY};
-use crate::rules::postgres::dialect::{TableInfo, literal};
-use crate::rules::postgres::references;
-use crate::rules::postgres::table_name::Name;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::references;
+use crate::fold::postgres::syntax::literal;
+use crate::rules::postgres::dialect::TableInfo;
 use lockstep_core::facts::{ObjectKind, ObjectRef};
 
 /// These can read any table, and the server drops none of them along with a column.

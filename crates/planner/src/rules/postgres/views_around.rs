@@ -2,10 +2,10 @@
 //! swap, so they are never missing.
 
 use crate::draft::{Draft, Drafts, Effect, Object, Swap};
+use crate::fold::postgres::syntax::lex;
 use crate::rules::postgres::column::altered;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::swap::{self, AroundSwap};
-use crate::rules::postgres::syntax::lex;
 use crate::rules::rule::Planned;
 use crate::script::Statement;
 use lockstep_core::step::{ClientRequirement, Phase};

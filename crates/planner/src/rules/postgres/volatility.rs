@@ -1,7 +1,7 @@
 //! Whether a default is the same for all rows of a statement: then the server computes it once and notes it in its catalog.
 
+use crate::fold::postgres::syntax;
 use crate::name::is_listed;
-use crate::rules::postgres::syntax;
 use lockstep_sql::postgres::{Expression, ExpressionKind};
 
 /// Functions that are stable or immutable, and usual in defaults. What is not here counts as volatile.

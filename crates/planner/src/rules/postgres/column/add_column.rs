@@ -2,12 +2,14 @@
 
 use crate::catalog::column::generated_clause;
 use crate::draft::{Draft, Drafts, Impact, Sql, switch};
+use crate::fold::postgres::lookup::children;
+use crate::fold::postgres::new_column::{self, Identity, NewColumn, sequence_of};
+use crate::fold::postgres::syntax::{clause, literal};
+use crate::fold::postgres::{self as fold};
 use crate::name::{joined, quote};
-use crate::rules::postgres::column::{
-    self, Identity, NewColumn, Numbering, fill, move_sequence, not_null, time_zone,
-};
+use crate::rules::postgres::column::{Numbering, fill, move_sequence, not_null, time_zone};
 use crate::rules::postgres::constraint::{add_constraint, not_null_constraint};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, children, clause, literal};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, TableInfo};
 use crate::rules::postgres::{dependents, volatility};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::{backfill, unknown_objects};
@@ -22,7 +24,7 @@ pub(crate) fn plan(
     if_not_exists: bool,
     definition_sql: &str,
 ) -> Planned {
-    let new = column::read(rule.target, rule.catalog, written)?;
+    let new = new_column::read(rule.target, rule.catalog, written)?;
     let shown = found.display_name(&new.name);
     if found.column(&new.name).is_ok() {
         let skipped = if_not_exists.then(|| nothing(found, notice!(Exists { kind: "column", name: shown })));
@@ -44,7 +46,12 @@ pub(crate) fn plan(
         return Err(refusal!(HeirHasColumn { heir, column: shown }));
     }
     steps.extend(new.not_null_name.iter().map(|name| not_null_constraint::naming(found, &new.name, name)));
-    note(rule, found, &NewColumn { constraints: Vec::new(), ..new.clone() })?;
+    fold::column::add(
+        rule.catalog,
+        &found.name,
+        NOTED_REACH,
+        &NewColumn { constraints: Vec::new(), ..new.clone() },
+    )?;
     rule.catalog.create_column(&found.name.key(), &new.name);
     let as_written = cost(rule, found, &new);
     let mut new_keys = Vec::new();
@@ -104,7 +111,7 @@ fn rewriting(found: &TableInfo, new: &NewColumn) -> Draft {
 
 /// Nobody uses the table: the statement is run just so.
 fn at_once(rule: &mut RuleContext<'_>, found: &TableInfo, new: &NewColumn, definition_sql: &str) -> Planned {
-    note(rule, found, new)?;
+    fold::column::add(rule.catalog, &found.name, NOTED_REACH, new)?;
     let forward = found.name.alter(format!("ADD COLUMN {definition_sql}"));
     let step = expand(found, new, vec![forward]).why("The table is new: nobody waits for it.");
     Ok(on(found, vec![step]))
@@ -152,7 +159,7 @@ fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Ve
 
 /// The sequence of a `serial` column.
 fn serial(found: &TableInfo, new: &NewColumn) -> Numbering {
-    Numbering::new(&column::sequence_of(&found.name, &new.name), found, &new.name, &new.data_type, "")
+    Numbering::new(&sequence_of(&found.name, &new.name), found, &new.name, &new.data_type, "")
 }
 
 /// The sequence, the column, numbers for new rows, numbers for existing rows, and NOT NULL.
@@ -228,10 +235,4 @@ fn cost(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Option<Im
     }
     let fills = rule.statement.backfill_of(&new.name).is_some();
     (fills || !new.constraints.is_empty()).then(|| ACCESS_EXCLUSIVE.scanning(found, found.rows))
-}
-
-/// Puts the column into the catalog.
-fn note(rule: &mut RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<(), Refused> {
-    let mut table = found.table.clone();
-    column::put(rule.catalog, &found.name, &mut table, new).map(|()| *rule.table_mut(found) = table)
 }

@@ -2,12 +2,14 @@
 
 use crate::catalog::column::Generation;
 use crate::draft::{Finish, switch};
+use crate::fold::postgres::lookup::Reach;
+use crate::fold::postgres::new_column::Identity;
+use crate::fold::postgres::{self as fold, types};
 use crate::rules::postgres::column::alter_type::{self, NewDefault, Retyping};
 use crate::rules::postgres::column::column_option::{self, Collating, Setting};
-use crate::rules::postgres::column::{Identity, fill, identity, not_null, time_zone, types};
+use crate::rules::postgres::column::{fill, identity, not_null, time_zone};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo};
-use crate::rules::postgres::table_name::Reach;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, TableInfo};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
 use crate::wording::Refused::Unreadable;
@@ -81,8 +83,7 @@ fn set_default(
     if known.generated.is_some() {
         return Err(refusal!(DefaultOnComputed { column: found.display_name(column) }));
     }
-    let after = value.and_then(|value| types::kept_default(value, &known.data_type));
-    rule.edit_column(found, column, |mine| mine.default = after);
+    fold::alter_column::set_default(rule.catalog, &found.name, NOTED_REACH, column, value);
     let change = |default: Option<String>| match default {
         Some(default) => found.name.alter_column_within(reach, column, format!("SET DEFAULT {default}")),
         None => found.name.alter_column_within(reach, column, "DROP DEFAULT"),
@@ -114,7 +115,7 @@ pub(crate) fn set_not_null(rule: &mut RuleContext<'_>, found: &TableInfo, column
     if !known.nullable {
         return Ok(nothing(found, notice!(AlreadySet { name: shown, state: "NOT NULL" })));
     }
-    rule.edit_column(found, column, |mine| mine.nullable = false);
+    fold::not_null::set(rule.catalog, &found.name, NOTED_REACH, column, true);
     if found.is_new {
         let [set, drop] = ["SET NOT NULL", "DROP NOT NULL"].map(|change| found.name.alter_column(column, change));
         let step = found.ddl(format!("not null {shown}"), Phase::Expand, set, drop);
@@ -140,8 +141,7 @@ fn drop_not_null(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str) ->
     if known.nullable {
         return Ok(nothing(found, notice!(AlreadySet { name: found.display_name(column), state: "nullable" })));
     }
-    rule.edit_column(found, column, |mine| mine.nullable = true);
-    rule.catalog.not_null_names.retain(|(table, _), named| *table != found.name.key() || named != column);
+    fold::not_null::set(rule.catalog, &found.name, NOTED_REACH, column, false);
     Ok(on(found, vec![not_null::drop(found, column)])
         .with_hazard(hazard!(UnexpectedNull { column: found.display_name(column) })))
 }

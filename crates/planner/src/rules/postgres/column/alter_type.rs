@@ -4,14 +4,16 @@ use crate::catalog::Catalog;
 use crate::catalog::column::{Attributes, set_collation};
 use crate::catalog::postgres::is_same_sql;
 use crate::draft::{Draft, Drafts, Swap};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::{self, clause};
+use crate::fold::postgres::{self as fold, types};
 use crate::name::{joined, quote};
 use crate::rules::postgres::column::conversion::{self, is_assignable, is_widening, moves_zone};
 use crate::rules::postgres::column::replace_column::{self, Replacement, Ways};
-use crate::rules::postgres::column::{altered, move_sequence, shadow, time_zone, types};
+use crate::rules::postgres::column::{altered, move_sequence, shadow, time_zone};
 use crate::rules::postgres::constraint::foreign_key;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, clause};
-use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{dependents, syntax};
+use crate::rules::postgres::dependents;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, TableInfo};
 use crate::rules::rule::{nothing, on};
 use crate::script::{Directive, Statement};
 use crate::wording::{Hazard, Refused, hazard, notice, refusal};
@@ -113,10 +115,7 @@ impl Retyping<'_> {
     /// One step that changes the column in place. The catalog is moved on.
     fn step(&self, rule: &mut RuleContext<'_>, forward: &[Option<String>], revert: &[Option<String>]) -> Draft {
         let Self { found, existing, to, .. } = *self;
-        rule.edit_column(found, &existing.name, |column| {
-            to.clone_into(&mut column.data_type);
-            set_collation(column, None);
-        });
+        fold::alter_column::set_type(rule.catalog, &found.name, NOTED_REACH, &existing.name, to, None);
         let given = |statements: &[Option<String>]| statements.iter().flatten().cloned().collect::<Vec<_>>();
         found.ddl(
             format!("type of {}", found.display_name(&existing.name)),
@@ -132,7 +131,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Result<(
     let Retyping { found, existing, to, using, default } = change;
     let column = &existing.name;
     let shown = found.display_name(column);
-    move_sequence::retype(rule, found, existing, to);
+    fold::alter_column::retype_sequence(rule.catalog, &found.name, existing, to);
     if found.is_new {
         return Ok((at_once(rule, change), !matches!(default, NewDefault::Kept)));
     }
@@ -195,8 +194,7 @@ fn refuse_unconverted(
     let shares_name = match rule.statement.conversion_of(&existing.name) {
         None => true,
         Some((name, using, _)) => {
-            let only_casts = crate::rules::postgres::syntax::expression(using)
-                .is_some_and(|using| is_cast(&existing.name, &using));
+            let only_casts = syntax::expression(using).is_some_and(|using| is_cast(&existing.name, &using));
             crate::name::same(name, &existing.name) && rule.statement.says(&Directive::Compatible) && !only_casts
         }
     };
@@ -239,7 +237,7 @@ fn while_empty(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
 }
 
 fn at_once(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
-    let Retyping { found, existing, to, .. } = change;
+    let Retyping { found, existing, .. } = change;
     let using = match existing.nullable {
         true => "NULL".to_owned(),
         false => format!("{}::text::{}", quote(&existing.name), existing.data_type),
@@ -257,11 +255,10 @@ fn at_once(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
     let has_default = existing.default.is_some() || forward[2].is_some();
     let step =
         change.step(rule, &forward, &[drop_default.filter(|_| has_default), Some(back), change.old_default()]);
-    rule.edit_column(found, &existing.name, |column| match change.default {
-        NewDefault::Kept => {}
-        NewDefault::Dropped => column.default = None,
-        NewDefault::Set(value) => column.default = types::kept_default(value, to),
-    });
+    if !matches!(change.default, NewDefault::Kept) {
+        let value = if let NewDefault::Set(value) = change.default { Some(value) } else { None };
+        fold::alter_column::set_default(rule.catalog, &found.name, NOTED_REACH, &existing.name, value);
+    }
     on(change.found, vec![step.why("The table is new: nobody waits for it.")])
 }
 

@@ -1,13 +1,14 @@
 //! ALTER COLUMN: settings, collations, and the end of a computed column.
 
-use crate::catalog::column::{Attributes, set_collation};
+use crate::catalog::column::Attributes;
 use crate::draft::{Drafts, step, switch};
+use crate::fold::postgres::lookup::{Reach, children};
+use crate::fold::postgres::{self as fold, references};
 use crate::rules::postgres::column::shadow;
 use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, children,
+    ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo,
 };
-use crate::rules::postgres::table_name::Reach;
-use crate::rules::postgres::{references, undo_log};
+use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, on};
 use crate::wording::{hazard, refusal};
 use lockstep_core::schema::Column;
@@ -84,18 +85,14 @@ pub(crate) fn collate(
     let mut step =
         found.ddl(format!("type of {}", found.display_name(column)), Phase::Expand, forward, back).why(why);
     step.require((is_empty && !found.is_new).then(|| found.without_rows()));
-    let schema = if collation.contains('.') { "" } else { "pg_catalog." };
-    rule.edit_column(found, column, |mine| {
-        mine.data_type = printed;
-        set_collation(mine, Some(&format!("{schema}{collation}")));
-    });
+    fold::alter_column::set_type(rule.catalog, &found.name, NOTED_REACH, column, &printed, Some(collation));
     Ok(on(found, vec![step]))
 }
 
 /// DROP EXPRESSION: the values stay as they are, and clients write them.
 pub(crate) fn no_longer_computed(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str) -> Planned {
     let shown = found.display_name(column);
-    rule.edit_column(found, column, |mine| mine.generated = None);
+    fold::alter_column::drop_expression(rule.catalog, &found.name, NOTED_REACH, column);
     let forward = vec![found.name.alter_column(column, "DROP EXPRESSION")];
     let revert = rule.statement.directed_revert();
     let told = switch(Phase::SwitchWrites, format!("write {shown}"))

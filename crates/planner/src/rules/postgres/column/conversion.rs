@@ -4,6 +4,7 @@
 //! type can hold, and must give the same in every session.
 
 use crate::catalog::Catalog;
+use crate::fold::postgres::types::parts;
 use crate::name::quote;
 use crate::rules::postgres::dialect::TableInfo;
 use crate::wording::{Refused, refusal};
@@ -161,14 +162,6 @@ fn grows(size: &[u32], room: &[u32]) -> bool {
 /// True for text without regard to case, of the extension of that name.
 pub(crate) fn is_citext(data_type: &str) -> bool {
     data_type == "citext" || data_type.ends_with(".citext")
-}
-
-/// `numeric(10,2)`: `numeric` and its numbers; `timestamp(3) with time zone`: `timestamp with time zone` and 3.
-pub(crate) fn parts(data_type: &str) -> (String, Vec<u32>) {
-    let pieces = data_type.split_once('(').and_then(|(head, rest)| Some((head, rest.split_once(')')?)));
-    let (head, (numbers, tail)) = pieces.unwrap_or((data_type, ("", "")));
-    let numbers = numbers.split(',').filter_map(|number| number.trim().parse().ok()).collect();
-    (format!("{head}{tail}"), numbers)
 }
 
 /// True when a value of `from` may be assigned to a column of type `to` without a cast.

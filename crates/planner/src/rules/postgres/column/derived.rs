@@ -6,13 +6,13 @@
 //! Otherwise, a column that becomes NOT NULL is filled once the old release has left. In any other column, the new release may mean a NULL.
 
 use crate::draft::{Draft, Drafts, Finish, switch};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::references::mentions;
+use crate::fold::postgres::syntax::lex;
 use crate::name::{joined, quote};
 use crate::rules::postgres::column::fill_trigger::FillTrigger;
 use crate::rules::postgres::column::move_sequence;
 use crate::rules::postgres::dialect::{RuleContext, SHARE_ROW_EXCLUSIVE, TableInfo};
-use crate::rules::postgres::references::mentions;
-use crate::rules::postgres::syntax::lex;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::volatility::{can_be_on_both, is_constant};
 use crate::script::Statement;
 use crate::wording::hazard;

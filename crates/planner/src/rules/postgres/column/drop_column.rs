@@ -1,19 +1,22 @@
 //! DROP COLUMN: first nobody must need it, then it is hidden, then it goes.
 
 use crate::catalog::column::{Attributes, generated_clause};
-use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, catalog_assertion};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::column::{constraint_uses, index_uses};
+use crate::fold::postgres::lookup::children;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::literal;
 use crate::name::quote;
-use crate::rules::postgres::column::{self, fill, move_sequence, not_null, order, shadow};
+use crate::rules::postgres::column::{fill, move_sequence, not_null, order, shadow};
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
-use crate::rules::postgres::dialect::{RuleContext, TableInfo, children, literal};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::dialect::{NOTED_REACH, RuleContext, TableInfo};
 use crate::rules::postgres::volatility::has_stable_value;
-use crate::rules::postgres::{dependents, references, users};
+use crate::rules::postgres::{dependents, users};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, notice, refusal};
-use lockstep_core::schema::{Column, Constraint, Index};
+use lockstep_core::schema::Column;
 use lockstep_core::step::{Action, Assertion, Phase};
 
 pub(crate) fn plan(
@@ -29,7 +32,7 @@ pub(crate) fn plan(
     }
     let known = found.column(&name)?.clone();
     if found.is_new {
-        forget(rule, found, &name);
+        fold::column::drop(rule.catalog, &found.name, NOTED_REACH, &name);
         let drop = found.name.alter_part("DROP COLUMN", &name);
         let filled = add_filled(found, &known).filter(|_| needs_value(&known));
         let hazard =
@@ -44,7 +47,7 @@ pub(crate) fn plan(
     let shown = found.display_name(&name);
     let mut attached = found.clone();
     attached.table.constraints.retain(|_, constraint| constraint_uses(constraint, &name));
-    attached.table.indexes.retain(|_, index| index_uses(index, &name));
+    attached.table.indexes.retain(|_, index| !found.table.is_partitioned() && index_uses(index, &name));
     let names_on_it =
         Vec::from_iter(attached.table.indexes.keys().chain(attached.table.constraints.keys()).cloned());
     let detach = drop_constraint::before_hiding(rule, &mut attached, Some(&name));
@@ -58,7 +61,7 @@ pub(crate) fn plan(
         .with_hazard(hazard!(PreparedSelectAll { table: found }))
         .with_hazard(dependents::subscribers(found, &[&hidden_name(found, &name)]))
         .with_hazards(by_position);
-    forget(rule, found, &name);
+    fold::column::drop(rule.catalog, &found.name, NOTED_REACH, &name);
     let staying = attached.table.indexes.keys().chain(attached.table.constraints.keys());
     rule.catalog.outgoing.extend(staying.chain([&name]).map(|part| (found.to_string(), part.clone())));
     if needs_value(&known) && rule.statement.backfill_of(&name).is_none() {
@@ -217,22 +220,4 @@ fn no_heir_keeps(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Opt
         literal(column)
     );
     Some(catalog_assertion(format!("no heir keeps {}", found.display_name(column)), query))
-}
-
-/// The catalog without the column, and without what goes with it.
-fn forget(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str) {
-    let table = rule.table_mut(found);
-    table.columns.retain(|known| known.name != column);
-    table.constraints.retain(|_, constraint| !constraint_uses(constraint, column));
-    table.indexes.retain(|_, index| !index_uses(index, column));
-    rule.catalog.drop_object("sequence", &column::sequence_of(&found.name, column).key());
-}
-
-fn constraint_uses(constraint: &Constraint, column: &str) -> bool {
-    let own = foreign_key::own_part(constraint);
-    constraint.columns.iter().any(|known| known == column) || references::mentions(own, column)
-}
-
-fn index_uses(index: &Index, column: &str) -> bool {
-    IndexDefinition::of(index).is_some_and(|index| !index.is_only && references::mentions(&index.body, column))
 }

@@ -2,10 +2,10 @@
 //! clients write it themselves, then it becomes NOT NULL. Until then no write fails for lack of a value.
 
 use crate::draft::{Draft, switch};
+use crate::fold::postgres::references;
 use crate::name::quote;
 use crate::rules::postgres::column::not_null;
 use crate::rules::postgres::dialect::{RuleContext, SHARE_ROW_EXCLUSIVE, TableInfo};
-use crate::rules::postgres::references;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::strategy::backfill;
 use crate::wording::{Hazard, Refused, hazard};

@@ -1,9 +1,9 @@
 //! The trigger that repeats an UPDATE of a new column for the old release's writes. [`super::derived`] decides when there is one.
 
+use crate::fold::postgres::syntax::tests_for_null;
 use crate::name::{joined, quote};
 use crate::rules::postgres::dialect::TableInfo;
 use crate::rules::postgres::sync::{self, Trigger};
-use crate::rules::postgres::syntax::tests_for_null;
 use crate::rules::postgres::volatility::is_constant;
 use lockstep_core::schema::Column;
 

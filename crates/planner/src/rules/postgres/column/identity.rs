@@ -1,14 +1,16 @@
 //! An identity on an existing column: added, dropped, made stricter, or made from a `serial`. Clients are notified before their
 //! writes must change.
 
-use crate::catalog::column::{Attributes, Generation, set_identity};
-use crate::catalog::postgres::Sequence;
+use crate::catalog::column::{Attributes, Generation};
 use crate::draft::{Draft, one_by_one, switch};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::new_column::{Identity, sequence_of};
+use crate::fold::postgres::syntax::literal;
 use crate::name::quote;
-use crate::rules::postgres::column::{self, Identity, Numbering, move_sequence};
-use crate::rules::postgres::dialect::{RuleContext, TableInfo, literal};
-use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{object, sync, undo_log};
+use crate::rules::postgres::column::{self, Numbering, move_sequence};
+use crate::rules::postgres::dialect::{NOTED_REACH, RuleContext, TableInfo};
+use crate::rules::postgres::{sync, undo_log};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::script::Statement;
 use crate::wording::{Refused, hazard, notice, refusal};
@@ -33,13 +35,6 @@ fn kind(found: &TableInfo, column: &str, to: Generation) -> Vec<Draft> {
     vec![notify, step(found, &name, Phase::Contract, set(to), set(other))]
 }
 
-/// Notes a new identity and its sequence in the catalog.
-fn note(rule: &mut RuleContext<'_>, found: &TableInfo, column: &Column, identity: &Identity) {
-    rule.edit_column(found, &column.name, |mine| set_identity(mine, Some(identity.generation)));
-    let sequence = identity.sequence(&found.name, &column.name);
-    object::put(rule, "sequence", &sequence.key(), Sequence::plain(&column.data_type).to_string());
-}
-
 /// SET GENERATED.
 pub(crate) fn set(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str, to: Generation) -> Planned {
     let shown = found.display_name(column);
@@ -50,17 +45,14 @@ pub(crate) fn set(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str, t
             notice!(AlreadySet { name: shown, state: format!("generated {}", to.words()) }),
         ));
     }
-    rule.edit_column(found, column, |mine| set_identity(mine, Some(to)));
+    fold::alter_column::set_generation(rule.catalog, &found.name, column, to);
     Ok(on(found, kind(found, column, to)))
 }
 
 /// ADD GENERATED.
 pub(crate) fn add(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str, identity: &Identity) -> Planned {
-    let known = found.column(column)?.clone();
+    fold::alter_column::add_identity(rule.catalog, &found.name, column, identity)?;
     let shown = found.display_name(column);
-    if known.nullable || known.default.is_some() || known.generated.is_some() || !known.options.is_empty() {
-        return Err(refusal!(CannotBeIdentity { column: shown }));
-    }
     // Clients that write the column go on doing so until they know.
     let generation = if found.is_new { identity.generation } else { Generation::ByDefault };
     let forward =
@@ -70,7 +62,6 @@ pub(crate) fn add(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str, i
     if generation != identity.generation {
         steps.extend(kind(found, column, Generation::Always));
     }
-    note(rule, found, &known, identity);
     let sequence = identity.sequence(&found.name, column);
     Ok(on(found, steps).with_hazards((!found.is_new).then(|| hazard!(IdentityStartsOver { sequence }))))
 }
@@ -92,14 +83,13 @@ pub(crate) fn drop(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str, 
     let dropped = found.ddl(format!("no identity of {shown}"), Phase::Contract, forward, None);
     let why = "No client is left that leaves the column out. A rollback makes it again behind the highest number.";
     steps.push(dropped.reverted_by(one_by_one(revert)).why(why));
-    rule.edit_column(found, column, |mine| set_identity(mine, None));
-    rule.catalog.drop_object("sequence", &column::sequence_of(&found.name, column).key());
+    fold::alter_column::drop_identity(rule.catalog, &found.name, column);
     Ok(on(found, steps))
 }
 
 /// The identity with the sequence that it has now, by what the catalog says of it.
 fn made_again(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<Vec<String>, Refused> {
-    let sequence = column::sequence_of(&found.name, &column.name);
+    let sequence = sequence_of(&found.name, &column.name);
     let known = rule.catalog.sequence(&sequence.key());
     let options =
         known.ok_or_else(|| refusal!(UnknownSequence { column: found.display_name(&column.name) }))?.options();
@@ -179,8 +169,8 @@ pub(crate) fn from_serial(rule: &mut RuleContext<'_>, rest: &[Statement]) -> Opt
     if identity.generation == Generation::Always {
         steps.extend(kind(found, &known.name, Generation::Always));
     }
-    rule.edit_column(found, &known.name, |mine| mine.default = None);
+    fold::alter_column::set_default(rule.catalog, &found.name, NOTED_REACH, &known.name, None);
     rule.catalog.drop_object("sequence", &sequence.key());
-    note(rule, found, known, &identity);
-    Some((length, Ok(on(found, steps))))
+    let added = fold::alter_column::add_identity(rule.catalog, &found.name, &known.name, &identity);
+    Some((length, added.map(|()| on(found, steps))))
 }

@@ -9,18 +9,21 @@
 
 use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, Swap, one_by_one, statements_of, together};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::new_constraint::list;
+use crate::fold::postgres::syntax::literal;
+use crate::fold::postgres::{partitioned, references};
 use crate::name::quote;
 use crate::rules::postgres::column::conversion::family;
 use crate::rules::postgres::column::move_sequence;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
-use crate::rules::postgres::constraint::{self, drop_constraint, partitioned};
+use crate::rules::postgres::constraint::{self, drop_constraint};
 use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, literal, regclass,
+    ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, regclass,
 };
 use crate::rules::postgres::index::{build, partition_index};
 use crate::rules::postgres::node_partitions::{self, PART, Parts};
-use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{dependents, references, sync};
+use crate::rules::postgres::{dependents, sync};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{Action, Phase};
@@ -68,7 +71,7 @@ impl KeyIndex {
 pub(crate) fn key(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Option<Key> {
     let (name, known) = found.primary_key_over(column)?;
     let pointing = foreign_key::pointing_at(rule.catalog, &found.name, |columns| {
-        columns == constraint::list(&known.columns) && references::mentions(columns, column)
+        columns == list(&known.columns) && references::mentions(columns, column)
     });
     let has_node_partitions = node_partitions::may_differ(rule.catalog, &found.name);
     let tables = if found.table.is_partitioned() && !has_node_partitions {

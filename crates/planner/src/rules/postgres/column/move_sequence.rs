@@ -4,9 +4,11 @@
 use crate::catalog::column::{Attributes, Generation};
 use crate::catalog::postgres::bounds;
 use crate::draft::Draft;
-use crate::rules::postgres::dialect::{RuleContext, TableInfo, literal};
-use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{column, object, sync};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::new_column::sequence_of;
+use crate::fold::postgres::syntax::literal;
+use crate::rules::postgres::dialect::{RuleContext, TableInfo};
+use crate::rules::postgres::sync;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Action;
@@ -22,15 +24,6 @@ pub(crate) fn moved(table: &Name, column: &Column, [from, to]: [&Column; 2]) -> 
     match Attributes::of(column).identity {
         Some(kind) => Some(sync::do_block(&identity_moved(table, kind, from, to))),
         None => is_numbered(column).then(|| owned_moved(table, &from.name, &to.name)),
-    }
-}
-
-/// Notes in the catalog that the sequence of an identity gets its column's new type.
-pub(crate) fn retype(rule: &mut RuleContext<'_>, found: &TableInfo, column: &Column, to: &str) {
-    let key = column::sequence_of(&found.name, &column.name).key();
-    let sequence = rule.catalog.sequence(&key).filter(|_| Attributes::of(column).identity.is_some());
-    if let Some(after) = sequence.map(|sequence| sequence.retyped(to).to_string()) {
-        object::put(rule, "sequence", &key, after);
     }
 }
 
@@ -105,7 +98,7 @@ pub(crate) fn hand_over(rule: &RuleContext<'_>, table: &Name, (going, staying): 
 /// True when a sequence is known that numbers no column. Whose it is, the catalog does not say.
 fn may_have_one(rule: &RuleContext<'_>) -> bool {
     let numbers = |key: &str, table: &str, known: &Column| {
-        let is_own = |table: Name| column::sequence_of(&table, &known.name).key() == key;
+        let is_own = |table: Name| sequence_of(&table, &known.name).key() == key;
         let by_identity = !known.options.is_empty() && Name::from_key(table).is_some_and(is_own);
         by_identity || known.default.as_ref().is_some_and(|text| text.contains(&format!("nextval('{key}'::")))
     };

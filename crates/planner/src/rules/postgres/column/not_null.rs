@@ -2,10 +2,10 @@
 //! (from PostgreSQL 12 on SET NOT NULL does not scan when a valid check proves it).
 
 use crate::draft::{Draft, Finish, one_by_one, together};
+use crate::fold::postgres::name::Name;
 use crate::name::{joined, quote};
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::sync;
-use crate::rules::postgres::table_name::Name;
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Phase};
 

@@ -1,9 +1,9 @@
 //! Functions and statements that take a table's columns by position. A column with a new type moves to the end, and a hidden one keeps a position
 //! that it should have given up: such a function would put values into the wrong columns, without an error.
 
+use crate::fold::postgres::name::Name;
 use crate::rules::postgres::dependents::BEFORE_TABLE;
 use crate::rules::postgres::dialect::{RuleContext, TableInfo};
-use crate::rules::postgres::table_name::Name;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_sql::token::plain_words;
@@ -106,7 +106,7 @@ fn outermost<'a>(words: &[&'a str]) -> Vec<&'a str> {
 #[cfg(test)]
 mod tests {
     use super::goes_by_position;
-    use crate::rules::postgres::table_name::Name;
+    use crate::fold::postgres::name::Name;
 
     #[test]
     fn lists_are_told_from_whole_rows() {

@@ -4,9 +4,10 @@
 //! A twin's name has the id of its original, so an index that was rebuilt meanwhile has no twin, and blocks the swap.
 
 use crate::draft::Draft;
+use crate::fold::postgres::syntax::literal;
 use crate::name::{joined, quote};
 use crate::rules::postgres::column::shadow;
-use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, literal};
+use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::sync;
 use lockstep_core::own_indexes::TWIN_PREFIX;
 use lockstep_core::step::{Assertion, Phase};

@@ -2,22 +2,20 @@
 
 use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
-use crate::catalog::postgres::{Checking, IndexDefinition};
-use crate::catalog::table::PARTITION_BY;
+use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, Finish, Role};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::lookup::is_key;
 use crate::name::{self, quote};
 use crate::rules::postgres::column::shadow::{self, Carried, Flow, Misfit, Shadow};
 use crate::rules::postgres::column::{key_swap, order, second_key};
-use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::{RuleContext, TableInfo, is_key};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::dialect::{NOTED_REACH, RuleContext, TableInfo};
 use crate::rules::postgres::volatility::can_be_on_both;
-use crate::rules::postgres::{dependents, references, sync, users};
+use crate::rules::postgres::{constraint, dependents, sync, users};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::facts::{ObjectKind, ObjectRef};
-use lockstep_core::schema::{Column, Table};
+use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) -> Planned {
@@ -33,7 +31,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to
     } else {
         in_place(rule, found, &there, &to)?
     };
-    rename_in_catalog(rule.catalog, &found.name, &from, &to);
+    fold::column::rename(rule.catalog, &found.name, NOTED_REACH, &from, &to);
     rule.catalog.rename_column(&found.name.key(), &from, &to);
     Ok(drafts)
 }
@@ -171,47 +169,4 @@ fn names_exchanged(found: &TableInfo, [from, to]: [&str; 2], [before, after]: [V
     .why("Both names are still there, and hold the same. The column with all that is on it has the new one from here on.")
         .restored_at_once()
         .role(Role::Hiding)
-}
-
-/// The new name everywhere in the catalog.
-pub(crate) fn rename_in_catalog(catalog: &mut Catalog, table: &Name, from: &str, to: &str) {
-    let [old, new] = [from, to].map(|column| ObjectRef::part(ObjectKind::Column, &table.key(), column));
-    catalog.renaming(&old, &new, |catalog| rename_in_schema(catalog, table, from, to));
-}
-
-fn rename_in_schema(catalog: &mut Catalog, table: &Name, from: &str, to: &str) {
-    let users = catalog.users(
-        &[ObjectKind::Relation, ObjectKind::Statistics],
-        &ObjectRef::whole(ObjectKind::Relation, &table.key()),
-    );
-    if let Some(known) = catalog.schema.tables.get_mut(&table.key()) {
-        rename_in_table(known, from, to);
-    }
-    for constraint in catalog.schema.tables.values_mut().flat_map(|known| known.constraints.values_mut()) {
-        constraint.definition = foreign_key::with_target(constraint, table, from, to);
-    }
-    for user in users {
-        let kind = if user.kind == ObjectKind::Statistics { "statistics" } else { "view" };
-        if let Some(text) = catalog.schema.objects.get_mut(kind).and_then(|all| all.get_mut(&user.name)) {
-            *text = references::with_column(text, from, to);
-        }
-    }
-}
-
-fn rename_in_table(table: &mut Table, from: &str, to: &str) {
-    let replace = |text: &mut String| *text = references::with_column(text, from, to);
-    for column in &mut table.columns {
-        column.generated.iter_mut().for_each(replace);
-        if column.name == from {
-            to.clone_into(&mut column.name);
-        }
-    }
-    let of_columns = |name: &String| name.starts_with("policy ") || name == PARTITION_BY;
-    table.options.iter_mut().filter(|(name, _)| of_columns(name)).for_each(|(_, text)| replace(text));
-    for constraint in table.constraints.values_mut() {
-        *constraint = foreign_key::with_own_column(constraint, from, to);
-    }
-    for index in table.indexes.values_mut() {
-        *index = IndexDefinition::edited(index, |index| replace(&mut index.body));
-    }
 }

@@ -2,21 +2,22 @@
 //! a name of its own; then both work until every client uses the new one.
 
 use crate::draft::{Draft, Drafts, Role, Swap, add_missing, assertion, step};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::index::columns_of;
+use crate::fold::postgres::lookup::{is_key, with_descendants};
+use crate::fold::postgres::references::with_column;
 use crate::name::quote;
 use crate::rules::postgres::column::conversion::Kind::{Number, Time};
 use crate::rules::postgres::column::conversion::{self, family, is_citext, kind};
 use crate::rules::postgres::column::misfits::{self, Search};
 use crate::rules::postgres::column::own_indexes::{Columns, OwnIndexes};
 use crate::rules::postgres::column::shadow::{self, Flow, Misfit, Shadow};
-use crate::rules::postgres::column::{key_swap, move_sequence, not_null, order, rename_column, second_key};
-use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, Postgres, RuleContext, SHARE, TableInfo, is_key, with_descendants,
-};
+use crate::rules::postgres::column::{key_swap, move_sequence, not_null, order, second_key};
+use crate::rules::postgres::dependents;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, NOTED_REACH, Postgres, RuleContext, SHARE, TableInfo};
 use crate::rules::postgres::index::build;
-use crate::rules::postgres::references::with_column;
 use crate::rules::postgres::sync::{self, Trigger};
 use crate::rules::postgres::volatility::can_be_on_both;
-use crate::rules::postgres::{constraint, dependents};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::shadow_column::{self, Retirement, ShadowColumn};
 use crate::rules::strategy::{guard, removal};
@@ -62,7 +63,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replac
         let using = if is_directed { ways.using.clone() } else { quote(&there.name) };
         drafts.steps[0].require(dependents::default_converts(found, [there, wanted], &using)?);
     }
-    rule.edit_column(found, &wanted.name, |mine| mine.data_type.clone_from(&wanted.data_type));
+    fold::alter_column::set_type(rule.catalog, &found.name, NOTED_REACH, &wanted.name, &wanted.data_type, None);
     // The second column comes last, and an INSERT may give fewer values than there are columns.
     let (shown, is_last) = (found.display_name(&wanted.name), order::is_last(found, &there.name));
     rule.catalog.reordered.extend((!is_last).then(|| found.name.key()));
@@ -123,7 +124,7 @@ fn renamed(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     let retired = retire(rule, found, &found.display_name(from), go)?;
     steps.extend(retired.steps(shadow::renamed(rule, found, &carried, &kept)).map(Draft::housekeeping));
 
-    rename_column::rename_in_catalog(rule.catalog, &found.name, from, to);
+    fold::column::rename(rule.catalog, &found.name, NOTED_REACH, from, to);
     let follow_ups = vec![found.name.rename_column(from, to)];
     let loses_null = there.default.is_some() && new.default.is_none() && there.nullable;
     Ok(functions
@@ -289,7 +290,9 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         retired.steps(shadow::renamed(rule, found, &carried, &kept)).chain([fits]).map(Draft::housekeeping),
     );
 
-    rule.edit_column(found, name, |mine| mine.default.clone_from(&in_the_end.default));
+    fold::alter_column::edit(rule.catalog, &found.name, NOTED_REACH, name, |own| {
+        own.default.clone_from(&in_the_end.default)
+    });
     Ok(on(found, steps)
         .can_follow_release_if(only_widens)
         .with_hazards(holds_more.then(|| hazard!(WiderAfterSwap { column: shown, data_type: there.data_type })))
@@ -347,7 +350,7 @@ fn swap(found: &TableInfo, [old, new]: [&Column; 2], going: &str, [before, after
 fn distinct_as(found: &TableInfo, column: &str, to: &str) -> Vec<Assertion> {
     let keys = found.table.constraints.iter().filter(|(_, constraint)| is_key(constraint));
     let indexes = found.table.indexes.iter().filter(|(_, index)| index.unique);
-    let of_index = indexes.map(|(name, index)| (name, constraint::columns_of(index, found)));
+    let of_index = indexes.map(|(name, index)| (name, columns_of(index, &found.table)));
     let keys = keys.map(|(name, constraint)| (name, constraint.columns.clone())).chain(of_index);
     let distinct = |(name, parts): (&String, Vec<String>)| {
         let value = |part: &String| if part == column { format!("{}::{to}", quote(part)) } else { quote(part) };

@@ -6,11 +6,12 @@
 
 use crate::catalog::postgres::{Checking, typed_key};
 use crate::draft::{Draft, statements_of};
+use crate::fold::postgres::lookup::is_key;
+use crate::fold::postgres::references;
 use crate::name::joined;
 use crate::rules::postgres::column::conversion::is_citext;
 use crate::rules::postgres::column::move_sequence::is_numbered;
-use crate::rules::postgres::dialect::{TableInfo, is_key};
-use crate::rules::postgres::references;
+use crate::rules::postgres::dialect::TableInfo;
 use crate::rules::strategy::shadow_column::ShadowColumn;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::schema::{Column, Constraint};

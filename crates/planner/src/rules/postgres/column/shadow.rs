@@ -4,23 +4,26 @@ use crate::catalog::column::Attributes;
 use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::{Identity, Options};
 use crate::draft::{Draft, one_by_one, step, together};
+use crate::fold::postgres::foreign_key::{own_part, with_own_column};
+use crate::fold::postgres::lookup::{children, is_key};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::partitioned::{self, Part};
+use crate::fold::postgres::references;
+use crate::fold::postgres::syntax::{clause, literal};
 use crate::name::quote;
 use crate::rules::postgres::column::conversion::kind;
-use crate::rules::postgres::column::key_swap::KeyIndex;
-use crate::rules::postgres::column::{key_swap, misfits, not_null, second_key};
+use crate::rules::postgres::column::key_swap::{self, KeyIndex};
+use crate::rules::postgres::column::{misfits, not_null, second_key};
 use crate::rules::postgres::constraint::drop_constraint;
 use crate::rules::postgres::constraint::foreign_key::{self, IncomingKey};
-use crate::rules::postgres::constraint::partitioned::{self, Part};
 use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, Postgres, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, children, clause, is_key, literal,
-    regclass,
+    ACCESS_EXCLUSIVE, Postgres, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, regclass,
 };
 use crate::rules::postgres::index::{build, partition_index};
 use crate::rules::postgres::node_partitions::{self, Parts};
 use crate::rules::postgres::object::statistics::{self, Statistics};
 use crate::rules::postgres::sync::{self, Trigger};
-use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{dependents, references, users};
+use crate::rules::postgres::{dependents, users};
 use crate::rules::strategy::shadow_column::{self, ShadowColumn};
 use crate::rules::strategy::unknown_objects::{self, KnownObjects};
 use crate::rules::strategy::{backfill, guard, removal};
@@ -82,8 +85,8 @@ pub(crate) fn carried(found: &TableInfo, column: &str, other: &str, as_twins: bo
     }
     for (name, known) in &found.table.constraints {
         // There is one primary key: it is handed over.
-        if known.kind != ConstraintKind::PrimaryKey && references::mentions(foreign_key::own_part(known), column) {
-            carried.constraints.push((naming(name), foreign_key::with_own_column(known, column, other)));
+        if known.kind != ConstraintKind::PrimaryKey && references::mentions(own_part(known), column) {
+            carried.constraints.push((naming(name), with_own_column(known, column, other)));
         }
     }
     Ok(carried)
@@ -169,8 +172,7 @@ pub(crate) fn guard_unknown(
 /// SET CONSTRAINTS with a name does not reach the twin of a constraint.
 pub(crate) fn deferred_by_name(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Vec<Hazard> {
     let pointing = foreign_key::pointing_at_column(rule.catalog, &found.name, column);
-    let own =
-        found.table.constraints.iter().filter(|(_, own)| references::mentions(foreign_key::own_part(own), column));
+    let own = found.table.constraints.iter().filter(|(_, own)| references::mentions(own_part(own), column));
     let all = own.chain(pointing.iter().map(|key| (&key.name, &key.constraint)));
     all.filter(|(_, known)| Checking::of(&known.definition).validated.ends_with(" DEFERRABLE"))
         .map(|(name, _)| hazard!(TwinNotDeferred { name }))

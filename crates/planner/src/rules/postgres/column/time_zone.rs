@@ -2,9 +2,8 @@
 //! session's time zone.
 
 use crate::catalog::Catalog;
+use crate::fold::postgres::{syntax, types};
 use crate::rules::postgres::column::conversion::{changes_zone, is_of_time, is_text, is_zoned};
-use crate::rules::postgres::column::types;
-use crate::rules::postgres::syntax;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::Column;
 use lockstep_sql::postgres::{Expression, ExpressionKind};

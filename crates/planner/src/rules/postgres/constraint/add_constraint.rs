@@ -3,22 +3,24 @@
 
 use crate::catalog::postgres::Checking;
 use crate::draft::{Draft, Drafts, Mode, Role, assertion, one_by_one, step};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::foreign_key::ForeignKey;
+use crate::fold::postgres::index::columns_of;
+use crate::fold::postgres::lookup::{Reach, primary_key};
+use crate::fold::postgres::new_constraint::{NewConstraint, key_keywords};
+use crate::fold::postgres::syntax::clause;
 use crate::name::{joined, quote};
 use crate::rules::postgres::column::not_null;
-use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey};
 use crate::rules::postgres::constraint::replace_key::{self, Incoming, Key};
-use crate::rules::postgres::constraint::{
-    self, NewConstraint, add_not_null, columns_of, drop_constraint, not_null_constraint, partitioned,
-};
+use crate::rules::postgres::constraint::{add_not_null, drop_constraint, foreign_key, not_null_constraint};
 use crate::rules::postgres::dialect::{
-    self, ACCESS_EXCLUSIVE, RuleContext, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, TableInfo, clause,
+    ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, SHARE_ROW_EXCLUSIVE, SHARE_UPDATE_EXCLUSIVE, TableInfo,
 };
 use crate::rules::postgres::index::{build, partition_index, uniqueness};
-use crate::rules::postgres::table_name::has_own_index;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{Hazard, hazard, notice, refusal};
-use lockstep_core::schema::{Constraint, ConstraintKind};
+use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_sql::postgres::{self as sql, ConstraintRule, Deferral};
 
@@ -27,24 +29,15 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, written: &sql:
     match &written.rule {
         ConstraintRule::KeyUsingIndex { is_primary, index } => {
             let name = written.name.as_ref().unwrap_or(index);
-            return using_index(
-                rule,
-                found,
-                IndexAsKey { name, index, is_primary: *is_primary, deferral: written.deferral },
-                outgoing,
-            );
+            let key = IndexAsKey { name, index, is_primary: *is_primary, deferral: written.deferral };
+            let drafts = using_index(found, key, outgoing)?;
+            return fold::constraint::add(rule.catalog, &found.name, NOTED_REACH, written).map(|()| drafts);
         }
         ConstraintRule::NotNull { column } => return add_not_null::plan(rule, found, column, written),
         _ => {}
     }
 
-    let mut new = constraint::read(rule.catalog, &found.name, &found.table, written)?;
-    if found.table.constraints.contains_key(&new.name) {
-        return Err(refusal!(ConstraintExists { name: new.name, table: found }));
-    }
-    if has_own_index(&new.in_catalog()) && found.name.has_neighbour(rule.catalog, &new.name) {
-        return Err(refusal!(NewNameExists { shown: found.name.beside(&new.name), name: new.name }));
-    }
+    let new = fold::constraint::read_new(rule.catalog, &found.name, &found.table, written)?;
     let not_valid = if written.not_valid && !written.not_enforced { " NOT VALID" } else { "" };
     let mut drafts = match new.kind {
         _ if found.is_new => on(
@@ -77,14 +70,10 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, written: &sql:
     if !not_valid.is_empty() {
         drafts.steps.retain(|draft| draft.role != Some(Role::Validation));
         drafts.as_written = None;
-        new.definition.push_str(not_valid);
     }
-    constraint::put(rule.table_mut(found), &new.name, new.in_catalog());
-    if new.kind == ConstraintKind::ForeignKey {
-        for part in partitioned::all_parts(rule.catalog, &found.name, &new.name, &new.in_catalog()) {
-            constraint::put(rule.table_mut(part.table), &part.name, new.in_catalog());
-        }
-    }
+    // Later steps name the parts of a foreign key.
+    let reach = if new.kind == ConstraintKind::ForeignKey { Reach::Descendants } else { NOTED_REACH };
+    fold::constraint::add(rule.catalog, &found.name, reach, written)?;
     Ok(drafts)
 }
 
@@ -190,7 +179,7 @@ pub(crate) fn validation(found: &TableInfo, constraint: &str, definition: &str) 
 
 /// VALIDATE CONSTRAINT as a person writes it.
 pub(crate) fn validate(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str) -> Planned {
-    if not_null_constraint::may_be(rule, found, name) {
+    if fold::not_null::may_be(rule.target, rule.catalog, &found.name, name) {
         return Ok(not_null_constraint::validate(found, name));
     }
     let checking = Checking::of(&found.constraint(name)?.definition);
@@ -201,14 +190,14 @@ pub(crate) fn validate(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str
         return Ok(nothing(found, notice!(AlreadySet { name, state: "valid" })));
     }
 
-    rule.redefine_constraint(found, name, checking.validated.to_owned());
+    fold::constraint::validate(rule.catalog, &found.name, name)?;
     Ok(on(found, vec![validation(found, name, checking.validated)]))
 }
 
 fn key(rule: &RuleContext<'_>, found: &TableInfo, new: &NewConstraint, outgoing: &[Key]) -> Planned {
     let (mut steps, partitions) = (Vec::new(), partition_index::partitions(rule, found)?);
     if new.kind == ConstraintKind::PrimaryKey {
-        if let Some((name, _)) = dialect::primary_key(&found.table) {
+        if let Some((name, _)) = primary_key(&found.table) {
             return Err(refusal!(SecondPrimaryKey { table: found, name }));
         }
         for column in &new.columns {
@@ -275,11 +264,10 @@ struct IndexAsKey<'a> {
     deferral: Deferral,
 }
 
-fn using_index(rule: &mut RuleContext<'_>, found: &TableInfo, key: IndexAsKey<'_>, outgoing: &[Key]) -> Planned {
+fn using_index(found: &TableInfo, key: IndexAsKey<'_>, outgoing: &[Key]) -> Planned {
     let IndexAsKey { name, index, is_primary, deferral } = key;
     let known = found.table.indexes.get(index).ok_or_else(|| refusal!(NoIndexForKey { table: found, index }))?;
-    let (columns, head, deferral) =
-        (columns_of(known, found), constraint::key_keywords(is_primary), deferral.sql());
+    let (columns, head, deferral) = (columns_of(known, &found.table), key_keywords(is_primary), deferral.sql());
 
     let is_nullable =
         |column: &&String| is_primary && !found.is_new && found.column(column).is_ok_and(|known| known.nullable);
@@ -295,10 +283,5 @@ fn using_index(rule: &mut RuleContext<'_>, found: &TableInfo, key: IndexAsKey<'_
         let build = |other: &str| build::again_as(known, other);
         replace_key::swap(found, outgoing, Incoming { name, index, build: &build, add })
     });
-    let kind = if is_primary { ConstraintKind::PrimaryKey } else { ConstraintKind::Unique };
-
-    let definition = format!("{head} ({}){deferral}", constraint::list(&columns));
-    rule.table_mut(found).indexes.remove(index);
-    constraint::put(rule.table_mut(found), name, Constraint { kind, columns, definition });
     Ok(on(found, steps))
 }

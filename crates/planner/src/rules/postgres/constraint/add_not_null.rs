@@ -1,10 +1,12 @@
 //! Adds NOT NULL as a constraint of the table, from PostgreSQL 18 on.
 
 use crate::draft::Draft;
+use crate::fold::postgres as fold;
+use crate::fold::postgres::not_null::SINCE;
 use crate::name::quote;
 use crate::rules::postgres::column::alter_column;
-use crate::rules::postgres::constraint::not_null_constraint::{SINCE, exists, naming};
-use crate::rules::postgres::dialect::{RuleContext, TableInfo};
+use crate::rules::postgres::constraint::not_null_constraint::{exists, naming};
+use crate::rules::postgres::dialect::{NOTED_REACH, RuleContext, TableInfo};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::backfill;
 use crate::wording::refusal;
@@ -23,7 +25,7 @@ pub(crate) fn plan(
     }
     let (is_nullable, shown) = (found.column(column)?.nullable, found.display_name(column));
     let mut drafts = if written.not_valid && is_nullable {
-        rule.edit_column(found, column, |mine| mine.nullable = false);
+        fold::not_null::set(rule.catalog, &found.name, NOTED_REACH, column, true);
         let forward = found.name.alter(format!("ADD NOT NULL {} NOT VALID", quote(column)));
         let step = found
             .ddl(
@@ -47,7 +49,7 @@ pub(crate) fn plan(
                 .why("The column is NOT NULL already.")
         };
         drafts.steps.push(if is_nullable { naming(found, column, name) } else { nothing_to_do() });
-        rule.catalog.not_null_names.insert((found.name.key(), name.clone()), column.to_owned());
+        fold::not_null::set_name(rule.catalog, &found.name, column, Some(name));
     }
     Ok(drafts)
 }

@@ -2,9 +2,13 @@
 
 use crate::catalog::postgres::Checking;
 use crate::draft::{Drafts, one_by_one, together};
+use crate::fold::postgres::foreign_key::{ForeignKey, target_of};
+use crate::fold::postgres::new_constraint::{self, NewConstraint};
+use crate::fold::postgres::syntax::literal;
+use crate::fold::postgres::{self as fold};
 use crate::name::quote;
-use crate::rules::postgres::constraint::{add_constraint, foreign_key, not_null_constraint};
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, literal};
+use crate::rules::postgres::constraint::add_constraint;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo};
 use crate::rules::postgres::sync;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::Refused::{self, Unreadable};
@@ -13,10 +17,7 @@ use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, Deferral, TableAction};
 
 pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) -> Planned {
-    rule.rename_index_or_constraint(found, from, to);
-    if not_null_constraint::may_be(rule, found, from) {
-        not_null_constraint::note_rename(rule, found, from, to);
-    }
+    fold::constraint::rename(rule.target, rule.catalog, &found.name, from, to);
 
     let (forward, revert) = (found.name.rename_constraint(from, to), found.name.rename_constraint(to, from));
     let step = found.ddl(format!("name {to} of {found}"), Phase::Expand, forward, revert).can_follow_release();
@@ -43,9 +44,7 @@ pub(crate) fn plan(
 
 fn defer(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, deferral: Deferral) -> Planned {
     let known = found.constraint(name)?;
-    let before = Checking::of(&known.definition);
-    let validity = &known.definition[before.bare.len() + before.deferral.map_or(0, str::len)..];
-    let after = format!("{}{}{validity}", before.bare, deferral.sql());
+    let after = fold::constraint::set_deferral(rule.catalog, &found.name, name, deferral)?;
 
     let say = |definition: &str| {
         let deferral = Checking::of(definition).deferral.unwrap_or(" NOT DEFERRABLE");
@@ -54,8 +53,7 @@ fn defer(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, deferral: De
     let step = found
         .ddl(format!("when {name} is checked"), Phase::Expand, say(&after), say(&known.definition))
         .why("The server notes it in its catalog: no row is looked at.")
-        .holds_all(foreign_key::target_of(known), ACCESS_EXCLUSIVE);
-    rule.redefine_constraint(found, name, after);
+        .holds_all(target_of(known), ACCESS_EXCLUSIVE);
     Ok(on(found, vec![step]).with_hazard(hazard!(CheckedAtOtherTime { constraint: name })))
 }
 
@@ -63,7 +61,7 @@ fn defer(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, deferral: De
 fn enforce(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_enforced: bool) -> Planned {
     let known = found.constraint(name)?;
     // The server can change this of foreign keys only.
-    let parent = foreign_key::target_of(known).ok_or(Unreadable)?;
+    let parent = target_of(known).ok_or(Unreadable)?;
     let before = Checking::of(&known.definition);
     if before.is_enforced == is_enforced {
         return Ok(nothing(
@@ -76,7 +74,7 @@ fn enforce(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_enforce
     let for_new_rows = added_again(found, name, &format!("{enforced} NOT VALID"));
     let stop = found.name.alter(format!("ALTER CONSTRAINT {} NOT ENFORCED", quote(name)));
     if !is_enforced {
-        rule.redefine_constraint(found, name, format!("{enforced} NOT ENFORCED"));
+        fold::constraint::set_enforced(rule.catalog, &found.name, name, false)?;
         let mut revert = vec![for_new_rows];
         revert.extend(before.is_valid.then(|| found.name.alter_part("VALIDATE CONSTRAINT", name)));
         let step = found
@@ -84,7 +82,7 @@ fn enforce(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_enforce
             .reverted_by(one_by_one(revert))
             .holds(parent, ACCESS_EXCLUSIVE)
             .why("Less is checked from here on: no row is looked at.");
-        let acts = foreign_key::ForeignKey::of(known).is_some_and(|key| key.has_actions());
+        let acts = ForeignKey::of(known).is_some_and(|key| key.has_actions());
         return Ok(on(found, vec![step])
             .with_hazards(acts.then(|| hazard!(KeyActionsStop { name })))
             .with_hazard(hazard!(ViolationsBlockRollback { name })));
@@ -100,7 +98,7 @@ fn enforce(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_enforce
         .can_follow_release()
         .why("From here on the server checks rows as they are written; it looks at no other row.");
     let validation = add_constraint::validation(found, name, &enforced).reverted_by(together(for_new_rows));
-    rule.redefine_constraint(found, name, enforced);
+    fold::constraint::set_enforced(rule.catalog, &found.name, name, true)?;
     Ok(on(found, vec![start, validation])
         .touching([parent])
         .instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows))
@@ -113,11 +111,11 @@ fn as_new(
     found: &TableInfo,
     name: &str,
     definition: &str,
-) -> Result<super::NewConstraint, Refused> {
+) -> Result<NewConstraint, Refused> {
     if let Ok(sql::Statement::AlterTable(alter)) = sql::parse(&found.name.add_constraint(name, definition))
         && let [TableAction::AddConstraint(written)] = alter.actions.as_slice()
     {
-        return super::read(rule.catalog, &found.name, &found.table, written);
+        return new_constraint::read(rule.catalog, &found.name, &found.table, written);
     }
     Err(refusal!(UnreadableDefinition { what: name }))
 }

@@ -3,11 +3,15 @@
 use crate::catalog::Catalog;
 use crate::catalog::postgres::{Checking, is_temporal_key};
 use crate::draft::{Draft, one_by_one};
-use crate::rules::postgres::constraint::foreign_key::{self, ForeignKey, target_of};
-use crate::rules::postgres::constraint::partitioned::{self, Part};
-use crate::rules::postgres::constraint::{self, not_null_constraint, replace_key};
+use crate::fold::postgres::foreign_key::{ForeignKey, target_of};
+use crate::fold::postgres::lookup::is_key;
+use crate::fold::postgres::partitioned::{self, Part};
+use crate::fold::postgres::{self as fold};
+use crate::rules::postgres::constraint::{self, foreign_key, not_null_constraint, replace_key};
 use crate::rules::postgres::dependents;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, is_key};
+use crate::rules::postgres::dialect::{
+    ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo,
+};
 use crate::rules::postgres::index::build::concurrently;
 use crate::rules::postgres::node_partitions::Parts;
 use crate::rules::rule::{Planned, nothing, on};
@@ -23,7 +27,7 @@ pub(crate) fn plan(
     if_exists: bool,
     cascade: bool,
 ) -> Planned {
-    if not_null_constraint::may_be(rule, found, name) {
+    if fold::not_null::may_be(rule.target, rule.catalog, &found.name, name) {
         return Ok(not_null_constraint::drop(rule, found, name, if_exists));
     }
     if if_exists && found.constraint(name).is_err() {
@@ -44,10 +48,7 @@ pub(crate) fn plan(
         Vec::new()
     } else {
         let step = dropped(rule.catalog, found, name, &known);
-        for part in partitioned::all_parts(rule.catalog, &found.name, name, &known) {
-            rule.table_mut(part.table).constraints.remove(&part.name);
-        }
-        rule.table_mut(found).constraints.remove(name);
+        fold::constraint::drop(rule.catalog, &found.name, NOTED_REACH, name, false)?;
         vec![if found.is_new { step.at_once() } else { step }]
     };
 

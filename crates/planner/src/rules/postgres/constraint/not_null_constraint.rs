@@ -4,47 +4,18 @@
 //! steps for such a name look it up on each node, when they run.
 
 use crate::draft::{Draft, Drafts, Role, catalog_assertion, one_by_one, together};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::literal;
 use crate::name::joined;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, literal};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::dialect::{
+    ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo,
+};
 use crate::rules::postgres::{sync, undo_log};
 use crate::rules::rule::on;
 use crate::wording::hazard;
-use lockstep_core::schema::Column;
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_sql::postgres::{self as sql, ConstraintRule, TableAction};
-
-/// The first release that has them.
-pub(crate) const SINCE: u32 = 18;
-
-/// True when a name that the catalog lacks may be that of a NOT NULL constraint. Those of a primary key cannot be dropped.
-pub(crate) fn may_be(rule: &RuleContext<'_>, found: &TableInfo, name: &str) -> bool {
-    let is_candidate = |column: &Column| !column.nullable && found.primary_key_over(&column.name).is_none();
-    let is_possible =
-        column_of(rule, found, name).is_some() || (!found.is_new && found.table.columns.iter().any(is_candidate));
-    rule.target.version >= SINCE && found.constraint(name).is_err() && is_possible
-}
-
-/// The column, if a statement gave its constraint this name, or if the server would choose it.
-fn column_of(rule: &RuleContext<'_>, found: &TableInfo, name: &str) -> Option<String> {
-    let named = rule.catalog.not_null_names.get(&(found.name.key(), name.to_owned()));
-    named.cloned().or_else(|| by_default_name(found, name))
-}
-
-/// Notes the new name in the catalog, if the constraint's column is known.
-pub(crate) fn note_rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) {
-    if let Some(column) = column_of(rule, found, from) {
-        rule.catalog.not_null_names.remove(&(found.name.key(), from.to_owned()));
-        rule.catalog.not_null_names.insert((found.name.key(), to.to_owned()), column);
-    }
-}
-
-fn by_default_name(found: &TableInfo, name: &str) -> Option<String> {
-    let has_it = |column: &&Column| {
-        !column.nullable && found.name.default_name(&column.name, "not_null", |_| false) == name
-    };
-    found.table.columns.iter().find(has_it).map(|column| column.name.clone())
-}
 
 /// True for the plan of [`drop`].
 pub(crate) fn is_decided_on_node(drafts: &Drafts) -> bool {
@@ -122,10 +93,7 @@ pub(crate) fn drop(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if
     step.require((!if_exists).then(|| exists(found, name)));
     step.require(spares_altered_columns(rule, found, name, &this));
 
-    if let Some(column) = column_of(rule, found, name) {
-        rule.edit_column(found, &column, |mine| mine.nullable = true);
-        rule.catalog.not_null_names.remove(&(found.name.key(), name.to_owned()));
-    }
+    fold::not_null::drop(rule.catalog, &found.name, NOTED_REACH, name);
     on(found, vec![step]).with_hazards((!found.is_new).then(|| hazard!(MayAllowNull { name, table: found })))
 }
 
@@ -151,7 +119,7 @@ fn spares_altered_columns(
             }
         }
     }
-    let expected = by_default_name(found, name);
+    let expected = fold::not_null::by_default_name(rule.catalog, &found.name, name);
     columns.retain(|column| {
         found.column(column).is_ok_and(|known| !known.nullable) && Some(*column) != expected.as_ref()
     });

@@ -3,12 +3,13 @@
 
 use crate::catalog::postgres::is_temporal_key;
 use crate::draft::{Draft, one_by_one};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::lookup::Reach;
+use crate::fold::postgres::name::Name;
 use crate::name;
 use crate::rules::postgres::constraint;
 use crate::rules::postgres::dialect::{RuleContext, TableInfo, regclass};
-
 use crate::rules::postgres::sync::unless;
-use crate::rules::postgres::table_name::Name;
 use crate::script::{Directive, Statement};
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::Phase;
@@ -119,7 +120,7 @@ pub(crate) fn take(
     let (mut outgoing, mut without) = (Vec::new(), found.clone());
     for old in found.table.constraints.clone() {
         if replaces(written, &old) && rule.catalog.outgoing_keys.remove(&(found.name.key(), old.0.clone())) {
-            rule.table_mut(found).constraints.remove(&old.0);
+            fold::constraint::remove(rule.catalog, &found.name, Reach::Only, &old.0, &old.1);
             without.table.constraints.remove(&old.0);
             outgoing.push(old);
         }

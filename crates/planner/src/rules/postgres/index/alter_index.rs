@@ -1,10 +1,11 @@
 //! ALTER INDEX and REINDEX.
 
 use crate::draft::{Draft, EVERYTHING, one_by_one};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::name::Name;
 use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::index::partition_index;
 use crate::rules::postgres::object::expand;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::wording::Refused::{self, Unreadable};
@@ -21,8 +22,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterObject) -> Planned {
     let online = |step: Draft| vec![step.holds_all(&table, SHARE_UPDATE_EXCLUSIVE).can_follow_release()];
     match &alter.change {
         ObjectChange::Rename(to) => {
-            // The index of a key has its name, and the key gets the new one with it.
-            table.iter().for_each(|table| rule.rename_index_or_constraint(table, &name.name, to));
+            table.iter().for_each(|table| fold::index::rename(rule.catalog, &table.name, &name.name, to));
             let (forward, revert) = (name.rename_index(to), name.beside(to).rename_index(&name.name));
             let why = "No statement of a client says an index's name.";
             let steps = online(expand(format!("rename index {name}"), forward, revert, why));

@@ -1,21 +1,15 @@
-//! Statements that build an index, and what the server makes of them.
+//! Statements that build an index.
 
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::Draft;
+use crate::fold::postgres::index::with_clause;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::clause;
 use crate::name::{joined, quote};
-use crate::rules::postgres::dialect::{SHARE_UPDATE_EXCLUSIVE, clause, literal};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::dialect::SHARE_UPDATE_EXCLUSIVE;
 use lockstep_core::schema::Index;
 use lockstep_core::step::Phase;
-use lockstep_sql::postgres::{
-    CreateIndex, Expression, ExpressionKind, IndexKey, IndexStorage, StorageParameter, quote_if_needed,
-};
-
-/// The INCLUDE clause of a key or an index.
-pub(crate) fn including(columns: &[String]) -> String {
-    let names = joined(columns, ", ", |column| quote_if_needed(column));
-    if columns.is_empty() { String::new() } else { format!(" INCLUDE ({names})") }
-}
+use lockstep_sql::postgres::{CreateIndex, IndexStorage};
 
 /// One concurrent build.
 pub(crate) fn build(table: &Name, forward: String, index: &Name) -> Draft {
@@ -58,19 +52,6 @@ pub(crate) fn statement(create: &CreateIndex, index: &Name, table: &Name, manner
     )
 }
 
-/// The WITH clause as the server prints it, behind a space; empty without parameters.
-fn with_clause(storage: &IndexStorage) -> String {
-    let parameter = |StorageParameter { name, value }: &StorageParameter| {
-        let value = if quote_if_needed(value) == *value { value.clone() } else { literal(value) };
-        format!("{}={value}", quote_if_needed(name))
-    };
-    if storage.parameters.is_empty() {
-        String::new()
-    } else {
-        format!(" WITH ({})", joined(&storage.parameters, ", ", parameter))
-    }
-}
-
 /// The WITH clause, and the tablespace behind these keywords.
 pub(crate) fn storage_clauses(storage: &IndexStorage, keywords: &str) -> String {
     with_clause(storage) + &clause(keywords, storage.tablespace.as_deref().map(quote))
@@ -84,51 +65,4 @@ pub(crate) fn concurrently(definition: &str) -> String {
 /// The same under another name.
 pub(crate) fn again_as(index: &Index, name: &str) -> String {
     concurrently(&IndexDefinition::edited(index, |index| index.name = quote(name)).definition)
-}
-
-/// As `ChooseIndexColumnNames` does it.
-pub(crate) fn columns_in_name(create: &CreateIndex) -> String {
-    let mut parts: Vec<String> = Vec::new();
-    for plain in create.keys.iter().map(|key| name_in_index(&key.expression)).chain(create.include.iter().cloned())
-    {
-        let numbered = (1..).map(|number| format!("{plain}{number}"));
-        let unique = [plain.clone()].into_iter().chain(numbered).find(|name| !parts.contains(name));
-        parts.extend(unique);
-    }
-    parts.join("_")
-}
-
-/// What follows USING as the server prints it, as far as that is plain.
-pub(crate) fn body(create: &CreateIndex) -> String {
-    let method = quote_if_needed(create.method.as_deref().unwrap_or("btree"));
-    let keys = joined(&create.keys, ", ", printed_key);
-    let including = including(&create.include);
-    let nulls = if create.nulls_distinct { "" } else { " NULLS NOT DISTINCT" };
-    let condition = clause("WHERE", create.predicate.as_ref().map(|predicate| format!("({predicate})")));
-    format!("{method} ({keys}){including}{nulls}{}{condition}", with_clause(&create.storage))
-}
-
-fn printed_key(key: &IndexKey) -> String {
-    let value = match &key.expression.kind {
-        ExpressionKind::Name(column) => quote_if_needed(column),
-        _ => key.expression.to_string(),
-    };
-    let class = key.operator_class.as_ref().map(|class| format!(" {class}")).unwrap_or_default();
-    let order = match (key.is_descending, key.nulls_first) {
-        (true, false) => " DESC NULLS LAST",
-        (true, true) => " DESC",
-        (false, true) => " NULLS FIRST",
-        (false, false) => "",
-    };
-    format!("{value}{}{class}{order}", clause("COLLATE", key.collation.as_ref()))
-}
-
-/// As `FigureIndexColname` does it.
-fn name_in_index(expression: &Expression) -> String {
-    match &expression.kind {
-        ExpressionKind::Name(column) | ExpressionKind::Field(column) => column.clone(),
-        ExpressionKind::Call { function, .. } => function.name.clone(),
-        ExpressionKind::Parenthesized(operand) | ExpressionKind::Cast { operand, .. } => name_in_index(operand),
-        _ => "expr".to_owned(),
-    }
 }

@@ -6,22 +6,23 @@ mod own_partitions;
 pub(crate) mod partition_index;
 pub(crate) mod uniqueness;
 
-use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::{Catalog, Known};
 use crate::draft::{Draft, Drafts, IndexWork, Role, assertion, one_by_one, step};
-use crate::rules::postgres::constraint::{self, foreign_key};
-use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, RuleContext, SHARE, SHARE_UPDATE_EXCLUSIVE, TableInfo, clause, is_key,
-};
-use crate::rules::postgres::index::build::{Manner, body, columns_in_name, concurrently, duplicates_of};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::index::columns_of;
+use crate::fold::postgres::lookup::{Reach, is_key};
+use crate::fold::postgres::name::{Name, has_own_index};
+use crate::fold::postgres::syntax::clause;
+use crate::rules::postgres::constraint::foreign_key;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE, SHARE_UPDATE_EXCLUSIVE, TableInfo};
+use crate::rules::postgres::index::build::{Manner, concurrently, duplicates_of};
 use crate::rules::postgres::table::unknown_columns;
-use crate::rules::postgres::table_name::{Name, has_own_index};
 use crate::rules::postgres::{dependents, kept};
 use crate::rules::rule::{Planned, anywhere, nothing, on};
 use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::schema::Index;
 use lockstep_core::step::{ClientRequirement, Phase};
-use lockstep_sql::postgres::{CreateIndex, ExpressionKind, quote_if_needed};
+use lockstep_sql::postgres::{CreateIndex, ExpressionKind};
 
 pub(crate) fn create(rule: &mut RuleContext<'_>, create: &CreateIndex) -> Planned {
     let found = rule.assumed(Name::of(&create.table));
@@ -39,8 +40,7 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, create: &CreateIndex) -> Planne
 }
 
 fn create_on(rule: &mut RuleContext<'_>, found: &TableInfo, create: &CreateIndex) -> Planned {
-    let unnamed = || found.name.default_index_name(rule.catalog, &found.table, &columns_in_name(create), "idx");
-    let index = found.name.beside(&create.name.clone().unwrap_or_else(unnamed));
+    let index = fold::index::name_of(rule.catalog, &found.name, &found.table, create);
     let known = found.table.indexes.get(&index.name);
     if create.if_not_exists
         && (known.is_some() || found.table.constraints.get(&index.name).is_some_and(has_own_index))
@@ -58,25 +58,22 @@ fn create_on(rule: &mut RuleContext<'_>, found: &TableInfo, create: &CreateIndex
         };
     }
 
-    let is_whole = found.table.is_partitioned();
-    let is_only = is_whole && create.is_only;
+    let is_only = found.table.is_partitioned() && create.is_only;
     let partitions = if !is_only { partition_index::partitions(rule, found)? } else { Vec::new() };
-    let (name, table, unique) = (quote_if_needed(&index.name), found.name.key(), create.is_unique);
-    let definition = IndexDefinition { unique, name, is_only: is_whole, table, body: body(create) };
-    let made = Index { unique, valid: true, definition: definition.to_string() };
+    let made = fold::index::in_catalog(&found.name, &found.table, &index.name, create);
     let drafts = if is_only {
         partition_index::create_only(found, &index, create)
     } else {
         drafts(rule.catalog, found, &partitions, &index, &made, create)
     };
-    partition_index::put(rule, &partitions, &made, &columns_in_name(create));
-    rule.table_mut(found).indexes.insert(index.name, made);
+    let reach = if is_only { Reach::Only } else { Reach::Descendants };
+    fold::index::put(rule.catalog, &found.name, reach, &index.name, &made);
     Ok(drafts)
 }
 
 /// An index whose build did not finish: the server does not use it, and keeps no two rows apart by it.
 fn rebuilt(rule: &mut RuleContext<'_>, found: &TableInfo, index: &Name, known: &Index) -> Drafts {
-    rule.table_mut(found).indexes.insert(index.name.clone(), Index { valid: true, ..known.clone() });
+    fold::index::put(rule.catalog, &found.name, Reach::Only, &index.name, &Index { valid: true, ..known.clone() });
     let forward = format!("REINDEX INDEX CONCURRENTLY {}", index.sql());
     let step = Draft::traceless(format!("rebuild index {index}"), Phase::Expand, one_by_one(forward))
         .holds(found, SHARE_UPDATE_EXCLUSIVE)
@@ -157,13 +154,13 @@ pub(crate) fn drop(rule: &mut RuleContext<'_>, index: &Name, if_exists: bool, is
 fn drop_known(rule: &mut RuleContext<'_>, found: &TableInfo, index: &Name, known: &Index) -> Planned {
     dependents::refuse_identity(found, &index.name)?;
     // A foreign key may point at columns that only a unique index makes unique.
-    let columns = constraint::columns_of(known, found);
+    let columns = columns_of(known, &found.table);
     if known.unique && !found.table.constraints.values().any(|other| is_key(other) && other.columns == columns) {
         foreign_key::refuse_relying(rule, found, &columns, &format!("index {index}"))?;
     }
     partition_index::refuse_part(rule, found, index)?;
     let partitions = partition_index::partitions(rule, found)?;
-    rule.table_mut(found).indexes.remove(&index.name);
+    fold::index::drop(rule.catalog, &found.name, &index.name);
     let is_redundant = uniqueness::has_equal_key(rule.table_mut(found), known);
     let name = format!("drop index {index}");
     let why = "Dropped online. Queries that used it may be slow from here on; a rollback builds it again.";
@@ -179,11 +176,6 @@ fn drop_known(rule: &mut RuleContext<'_>, found: &TableInfo, index: &Name, known
     if !known.unique {
         // Nobody says an index's name: no client has to know.
         step.step.requires = ClientRequirement::Nothing;
-    }
-    for partition in &partitions {
-        if let Some((own, _)) = partition_index::part_of(partition, known) {
-            rule.table_mut(partition).indexes.remove(own);
-        }
     }
     Ok(on(found, vec![step])
         .instead_of((!found.is_new).then(|| ACCESS_EXCLUSIVE.on(found)))

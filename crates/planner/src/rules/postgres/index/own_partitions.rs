@@ -1,7 +1,7 @@
 //! An index on the partitions that a node has and the plan does not know, such as those of a cron job.
 
-use crate::rules::postgres::dialect::literal;
-use crate::rules::postgres::table_name::Name;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::literal;
 use lockstep_sql::generator;
 
 /// The partitions that have no part of an index.

@@ -5,21 +5,23 @@
 use crate::catalog::Catalog;
 use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Draft, Drafts, Lock, Role, one_by_one, step};
+use crate::fold::postgres::index::columns_in_name;
+use crate::fold::postgres::lookup::children;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::new_constraint::NewConstraint;
+use crate::fold::postgres::partitioned;
+use crate::fold::postgres::syntax::literal;
 use crate::name::{self, quote};
-use crate::rules::postgres::constraint::partitioned;
-use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, RuleContext, SHARE, SHARE_UPDATE_EXCLUSIVE, TableInfo, children, literal,
-};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE, SHARE_UPDATE_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::index::build::{self, Manner};
 use crate::rules::postgres::index::own_partitions::OwnPartitions;
 use crate::rules::postgres::node_partitions::{self, PART, Parts};
-use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{constraint, sync};
+use crate::rules::postgres::sync;
 use crate::rules::rule::{Planned, anywhere, on};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{ConstraintKind, Index};
 use lockstep_core::step::{Action, Phase};
-use lockstep_sql::postgres::{CreateIndex, quote_if_needed};
+use lockstep_sql::postgres::CreateIndex;
 
 /// The partitions, all of which must be known; none of a plain table.
 pub(crate) fn partitions(rule: &RuleContext<'_>, whole: &TableInfo) -> Result<Vec<TableInfo>, Refused> {
@@ -137,12 +139,8 @@ pub(crate) fn create(
             let build = build::again_as(there, &again.name);
             return Part { index: table.beside(own), table, make: Vec::new(), kept: Some((again, build)) };
         }
-        let index = table.beside(&table.default_index_name(
-            catalog,
-            &partition.table,
-            &build::columns_in_name(written),
-            "idx",
-        ));
+        let index =
+            table.beside(&table.default_index_name(catalog, &partition.table, &columns_in_name(written), "idx"));
         Part {
             make: vec![build::statement(written, &index, &table, Manner::Concurrent)],
             index,
@@ -232,24 +230,8 @@ pub(crate) fn attach(rule: &RuleContext<'_>, whole: &Name, part: &Name) -> Plann
     Ok(anywhere(vec![step.holds_all(tables, SHARE_UPDATE_EXCLUSIVE)]))
 }
 
-/// Notes the index of each partition.
-pub(crate) fn put(rule: &mut RuleContext<'_>, partitions: &[TableInfo], made: &Index, columns_in_name: &str) {
-    for partition in partitions.iter().filter(|partition| part_of(partition, made).is_none()) {
-        let own = partition.name.default_index_name(rule.catalog, &partition.table, columns_in_name, "idx");
-        let (name, table) = (quote_if_needed(&own), partition.name.key());
-        let index =
-            IndexDefinition::edited(made, |index| (index.name, index.table, index.is_only) = (name, table, false));
-        rule.table_mut(partition).indexes.insert(own, index);
-    }
-}
-
 /// A key over all partitions.
-pub(crate) fn key(
-    catalog: &Catalog,
-    whole: &TableInfo,
-    partitions: &[TableInfo],
-    new: &constraint::NewConstraint,
-) -> Draft {
+pub(crate) fn key(catalog: &Catalog, whole: &TableInfo, partitions: &[TableInfo], new: &NewConstraint) -> Draft {
     let is_primary = new.kind == ConstraintKind::PrimaryKey;
     let (columns, label) = if is_primary { (String::new(), "pkey") } else { (new.columns.join("_"), "key") };
     let part = |partition: &TableInfo| {

@@ -1,7 +1,7 @@
 //! Which columns a table's keys and indexes make unique. A key that repeats another rejects no further write.
 
 use crate::catalog::postgres::{Checking, typed_index, typed_key};
-use crate::rules::postgres::dialect::is_key;
+use crate::fold::postgres::lookup::is_key;
 use lockstep_core::schema::{Constraint, Index, Table};
 use lockstep_sql::postgres::{ExpressionKind, IndexKey};
 use std::collections::BTreeSet;

@@ -1,13 +1,13 @@
 //! ALTER of what is no table: owners, new names and schemas, and the rules for each kind.
 
-use crate::catalog::Catalog;
 use crate::draft::{Drafts, Finish, step, switch};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
 use crate::name::quote;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::index::alter_index;
-use crate::rules::postgres::object::{self, NOTED, Object, one_step, sequence, user_type};
-use crate::rules::postgres::table::rename_table;
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::object::{self, NOTED, one_step, sequence, user_type};
 use crate::rules::rule::{Planned, anywhere};
 use crate::rules::strategy::removal;
 use crate::wording::Refused::Unreadable;
@@ -27,7 +27,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterObject) -> Planned {
     }
 
     let forward = old.alter(&alter.change_sql);
-    match (old.kind, &alter.change) {
+    let drafts = match (old.kind, &alter.change) {
         (_, ObjectChange::SetOwner(_)) => {
             one_step(format!("owner of {old}"), forward, rule.statement.directed_revert(), NOTED)
         }
@@ -48,7 +48,9 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterObject) -> Planned {
             Ok(anywhere(vec![old.made_by(step)]))
         }
         _ => Err(Unreadable),
-    }
+    }?;
+    fold::alter_object::apply(rule.catalog, alter)?;
+    Ok(drafts)
 }
 
 /// Another name or schema for an object whose name clients say, unless this change itself made it.
@@ -58,9 +60,6 @@ fn renamed(rule: &mut RuleContext<'_>, old: &Object, new: &Object) -> Planned {
         true => from.alter(format!("SET SCHEMA {}", quote(&to.name.schema))),
         false => from.alter(format!("RENAME TO {}", quote(&to.name.name))),
     };
-    if old.catalog_kind() == "type" && new.definition(rule).is_some() {
-        return Err(refusal!(ObjectExists { kind: "type", name: new.key() }));
-    }
     let renamed = step(format!("rename {old}"), Phase::Contract, rename(old, new), rename(new, old))
         .why("No client is left that says the old name.");
     let drafts = if old.is_unused(rule) {
@@ -72,7 +71,6 @@ fn renamed(rule: &mut RuleContext<'_>, old: &Object, new: &Object) -> Planned {
             .with_hazard(hazard!(NeitherName { from: old.key(), to: new.key() }))
     };
     let is_unsaid = old.kind == ObjectKind::Sequence && !is_moved && sequence::numbers_a_column(rule, &old.name);
-    rename_in_catalog(rule, old, new);
     Ok(drafts.can_follow_release_if(is_unsaid))
 }
 
@@ -93,33 +91,4 @@ fn with_both_names(old: &Object, new: &Object, [forward, back]: [String; 2]) -> 
             hazard!(ArrayNeedsCast { name: old.name, after: new.name }),
             hazard!(RollbackDropsTypeName { name: old.name }),
         ])
-}
-
-/// Columns follow a type to its new name, and defaults follow a type or a sequence.
-fn rename_in_catalog(rule: &mut RuleContext<'_>, old: &Object, new: &Object) {
-    if old.is_table() {
-        return rename_table::rename_in_catalog(rule, &old.name, &new.name);
-    }
-    if old.is_new(rule) {
-        rule.catalog.create_object(old.catalog_kind(), &new.key());
-    }
-    match old.reference().zip(new.reference()) {
-        Some((from, to)) => rule.catalog.renaming(&from, &to, |catalog| rename_in_schema(catalog, old, new)),
-        None => rename_in_schema(rule.catalog, old, new),
-    }
-}
-
-pub(super) fn rename_in_schema(catalog: &mut Catalog, old: &Object, new: &Object) {
-    let (from, to) = (&old.key(), &new.key());
-    if let Some(definition) = catalog.drop_object(old.catalog_kind(), from) {
-        catalog.put_object(old.catalog_kind(), to, definition);
-    }
-    let said =
-        |key: &str| if old.catalog_kind() == "type" { format!("::{key}") } else { format!("nextval('{key}'::") };
-    for column in catalog.schema.tables.values_mut().flat_map(|table| &mut table.columns) {
-        if old.catalog_kind() == "type" && column.data_type.trim_end_matches("[]") == from {
-            column.data_type = column.data_type.replacen(from, to, 1);
-        }
-        column.default = column.default.take().map(|default| default.replace(&said(from), &said(to)));
-    }
 }

@@ -1,8 +1,9 @@
 //! No step says CASCADE, so a DROP that needs it to take columns, defaults or heirs along is refused.
 
 use crate::catalog::table::Options;
-use crate::rules::postgres::dialect::{RuleContext, children};
-use crate::rules::postgres::object::Object;
+use crate::fold::postgres::lookup::children;
+use crate::fold::postgres::object::Object;
+use crate::rules::postgres::dialect::RuleContext;
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;

@@ -1,8 +1,8 @@
 //! COMMENT ON: a remark for people, on which nothing depends.
 
 use crate::draft::{Draft, Role, step, together};
+use crate::fold::postgres::name::Name;
 use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere};
 use crate::wording::Hazard;

@@ -1,22 +1,25 @@
 //! CREATE of what is no table: nobody uses what was not there, and its name says all that undoes it.
 
-use crate::catalog::Catalog;
-use crate::catalog::postgres::Sequence;
-use crate::catalog::table::FOREIGN;
 use crate::draft::{Draft, Drafts, together};
-use crate::name::joined;
-use crate::rules::postgres::column::types;
-use crate::rules::postgres::dialect::{RuleContext, clause};
-use crate::rules::postgres::object::{self, Object, enum_labels, function, statistics, view};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::object::Object;
+use crate::rules::postgres::dialect::RuleContext;
+use crate::rules::postgres::object::{self, enum_labels, function, statistics, view};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{Hazard, notice, refusal};
 use lockstep_core::step::Phase;
-use lockstep_sql::postgres::{self as sql, CreateObject, Definition, ObjectKind, Persistence};
+use lockstep_sql::postgres::{CreateObject, Definition, ObjectKind, Persistence};
 
 const UNUSED: &str = "No client uses the new object yet.";
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateObject) -> Planned {
+    let drafts = drafts(rule, create)?;
+    fold::create_object::apply(rule.catalog, create, &rule.statement.sql)?;
+    Ok(drafts)
+}
+
+fn drafts(rule: &mut RuleContext<'_>, create: &CreateObject) -> Planned {
     let new = &Object::of(rule.catalog, &create.object, create.if_not_exists);
     match create.persistence {
         Persistence::Permanent if new.name.schema != "pg_temp" => {}
@@ -24,12 +27,12 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateObject) -> Planned
         Persistence::Unlogged => return Err(Unreadable),
     }
 
-    let exists = new.definition(rule).is_some() || (new.is_table() && rule.has_table(&new.name));
+    let exists = new.exists(rule.catalog);
     let mut forward = format!("CREATE {}{}", new.sql(), create.definition_sql);
-    let definition = match &create.definition {
+    match &create.definition {
         Definition::Routine { .. } => return function::create(rule, new, create),
         Definition::View { is_recursive: true, .. } => return Err(Unreadable),
-        Definition::View { query, .. } => return view::create(rule, new, create, query),
+        Definition::View { .. } => return view::create(rule, new, create),
         Definition::Enum(labels) if create.or_replace => {
             return enum_labels::replace(rule, new, &Vec::from_iter(labels.iter().map(ToString::to_string)));
         }
@@ -39,19 +42,12 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateObject) -> Planned
             return Ok(nothing_at_all(notice!(Exists { kind: new.noun(), name: new.key() })));
         }
         _ if exists => return Err(refusal!(ObjectExists { kind: new.noun(), name: new.key() })),
-        _ if new.kind == ObjectKind::ForeignTable => return Ok(foreign_table(rule, new, forward)),
-        Definition::MaterializedView { query, .. } => return view::materialized(rule, new, create, query),
+        _ if new.kind == ObjectKind::ForeignTable => return Ok(foreign_table(new, forward)),
+        Definition::MaterializedView { .. } => return view::materialized(rule, new, create),
         Definition::Statistics { table } => return statistics::create(rule, new, table),
 
-        Definition::Enum(labels) => format!("enum {}", joined(labels, ", ", ToString::to_string)),
-        Definition::Composite(fields) => format!("composite {fields}"),
-        Definition::Domain(domain) => printed_domain(rule.catalog, domain),
-        // Empty: how it counts is not known.
-        Definition::Sequence(options) => Sequence::plain("bigint").altered(options).unwrap_or_default(),
-        Definition::Extension { schema } => schema.as_deref().unwrap_or(sql::DEFAULT_SCHEMA).to_owned(),
-        Definition::Schema { is_plain: true } => String::new(),
         Definition::Schema { is_plain: false } => return Err(Refused::SchemaOfRole),
-        Definition::Other if new.kind == ObjectKind::Type => "shell".to_owned(),
+        Definition::Other if new.kind == ObjectKind::Type => {}
         // In its old syntax, an aggregate does not list its arguments.
         Definition::Other if new.kind == ObjectKind::Aggregate && create.object.signature.is_none() => {
             return Err(Unreadable);
@@ -59,40 +55,27 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateObject) -> Planned
         Definition::Other if new.is_optional && !rule.catalog.is_complete => return Err(Unreadable),
         // Introspection does not list collations. One that may have been there before is not dropped by a rollback.
         Definition::Other if new.is_optional && new.kind == ObjectKind::Collation => {
-            object::put(rule, new.catalog_kind(), &new.key(), String::new());
             let step = Draft::traceless(new, Phase::Expand, together(rule.sql())).why(UNUSED);
             return Ok(anywhere(vec![step]));
         }
         // Nor does it list the other kinds, so IF NOT EXISTS stays.
-        Definition::Other => {
-            forward = rule.sql();
-            String::new()
-        }
-    };
+        Definition::Other => forward = rule.sql(),
+        _ => {}
+    }
 
-    object::put(rule, new.catalog_kind(), &new.key(), definition);
     Ok(object::one_step(new, forward, new.drop(), UNUSED)?
         .with_hazards((new.kind == ObjectKind::Extension).then_some(Hazard::ExtensionFiles)))
 }
 
 /// CREATE CAST. `types` has its brackets.
 pub(crate) fn cast(rule: &mut RuleContext<'_>, types: &str) -> Planned {
-    object::put(rule, "cast", types, String::new());
+    fold::create_object::cast(rule.catalog, types);
     Ok(object::one_step(format!("cast {types}"), rule.sql(), format!("DROP CAST {types}"), UNUSED)?
         .with_hazard(Hazard::CastApplies))
 }
 
-/// A domain as introspection writes it.
-fn printed_domain(catalog: &Catalog, domain: &sql::Domain) -> String {
-    let not_null = if domain.not_null { " not null" } else { "" };
-    let default = clause("default", domain.default.as_ref());
-    let checks = joined(&domain.checks, "", |check| format!(" CHECK ({check})"));
-    format!("domain {}{not_null}{default}{checks}", types::printed(catalog, &domain.base))
-}
-
 /// A table of another server. Servers and mappings of users are made by hand on each node.
-fn foreign_table(rule: &mut RuleContext<'_>, new: &Object, forward: String) -> Drafts {
-    object::put_table(rule, new, FOREIGN.to_owned());
+fn foreign_table(new: &Object, forward: String) -> Drafts {
     let key = new.key();
     let why = "Nobody uses a table that was not there; no row is read.";
     on(&key, vec![object::expand(format!("create {key}"), forward, new.drop(), why).creates(&key)])

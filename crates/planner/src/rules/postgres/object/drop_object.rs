@@ -1,11 +1,13 @@
 //! DROP of one or several objects of a kind.
 
 use crate::draft::{Drafts, step};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::index;
-use crate::rules::postgres::object::{self, Object, cascade, function, statistics, view};
+use crate::rules::postgres::object::{self, cascade, function, statistics, view};
 use crate::rules::postgres::table::drop_table;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::removal;
 use crate::wording::Refused::Unreadable;
@@ -63,7 +65,7 @@ fn existing(rule: &mut RuleContext<'_>, old: &Object, cascade: bool) -> Planned 
 /// Its rows stay where they are: there is nothing to hide, only what the server notes of it is gone.
 fn foreign_table(rule: &mut RuleContext<'_>, old: &Object) -> Drafts {
     let (key, reverts) = (old.key(), rule.statement.directed_revert());
-    rule.catalog.drop_table(&key);
+    fold::drop::relation(rule.catalog, &old.name);
     let drop = |phase, revert| step(format!("drop {key}"), phase, old.drop(), revert);
     if rule.catalog.is_created_here(&key) {
         return on(&key, vec![drop(Phase::Expand, None).why("The table is new: nobody uses it.").drops(&key)]);

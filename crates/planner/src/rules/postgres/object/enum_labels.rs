@@ -5,13 +5,14 @@
 
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts, Role, step, switch};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
 use crate::name::quote;
 use crate::rules::postgres::column::replace_column::{self, Replacement, Ways};
 use crate::rules::postgres::dialect::{RuleContext, TableInfo};
-use crate::rules::postgres::object::{self, Object, alter_object};
 use crate::rules::postgres::swap::{self, AroundSwap};
-use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::undo_log;
+use crate::rules::postgres::{object, undo_log};
 use crate::rules::rule::Planned;
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{Hazard, hazard};
@@ -31,8 +32,8 @@ pub(crate) fn replace(rule: &mut RuleContext<'_>, own: &Object, labels: &[String
     // Steps name the types, so those before the swap and those after it are planned under different names.
     let (mut early, mut late) = (rule.catalog.clone(), rule.catalog.clone());
     early.put_object("type", &coming.key(), definition.clone());
-    alter_object::rename_in_schema(&mut late, own, &going);
-    late.put_object("type", &own.key(), definition.clone());
+    fold::alter_object::rename_in_schema(&mut late, own, &going);
+    late.put_object("type", &own.key(), definition);
     let (mut before, drafts) =
         replaced(&mut RuleContext { catalog: &mut early, ..*rule }, &columns, [own, &coming])?;
     let (mut after, _) = replaced(&mut RuleContext { catalog: &mut late, ..*rule }, &columns, [&going, own])?;
@@ -58,7 +59,6 @@ pub(crate) fn replace(rule: &mut RuleContext<'_>, own: &Object, labels: &[String
     steps.extend(after.after());
     steps.push(drop);
 
-    rule.catalog.put_object("type", &own.key(), definition);
     rule.catalog.reordered = early.reordered;
     let mut drafts = Drafts { steps, columns: None, ..drafts }.can_follow_release_if(true);
     drafts.hazards.retain(|hazard| !matches!(hazard, Hazard::TypeChangesAtSwap { .. }));

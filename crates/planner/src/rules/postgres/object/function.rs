@@ -1,9 +1,10 @@
 //! Functions and procedures.
 
 use crate::draft::{Drafts, Sql};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
 use crate::rules::postgres::dialect::RuleContext;
-use crate::rules::postgres::object::{self, Object, expand, trigger};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::object::{self, expand, trigger};
 use crate::rules::postgres::users;
 use crate::rules::rule::{Planned, anywhere};
 use crate::wording::refusal;
@@ -15,9 +16,6 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, create: &CreateOb
     let revert =
         new.replaced(rule, replaces)?.map_or_else(|| new.unmade(rule, replaces), |old| Ok(Some(vec![old])))?;
 
-    let again = if replaces { sql.clone() } else { format!("CREATE OR REPLACE{}", &sql["CREATE".len()..]) };
-    object::put(rule, "function", &new.key(), again);
-    rule.catalog.bind(ObjectRef::whole(ObjectKind::Function, &new.key()));
     let why = "A function is looked up each time that it is called: the one before and this one must both suit every client.";
     Ok(anywhere(vec![new.made_by(expand(new, sql, revert, why))]))
 }

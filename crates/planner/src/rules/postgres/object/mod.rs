@@ -18,21 +18,17 @@ pub(crate) mod trigger;
 pub(crate) mod user_type;
 pub(crate) mod view;
 
-use crate::catalog::Catalog;
-use crate::catalog::table::DEFINITION;
 use crate::draft::{Draft, Drafts, Revert, Sql, step};
-use crate::name::{joined, quote};
-use crate::rules::postgres::column::{conversion, types};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
+use crate::name::quote;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, notice, refusal};
-use lockstep_core::facts::{self, ObjectRef};
-use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
-use lockstep_sql::postgres::{ObjectKind, ObjectName, Signature, quote_if_needed};
+use lockstep_sql::postgres::ObjectKind;
 use std::fmt::Display;
 
 /// The statements that revert a step, if any do.
@@ -41,89 +37,7 @@ type Back = Option<Vec<String>>;
 /// Why a step is harmless.
 pub(crate) const NOTED: &str = "The server notes it in its catalog.";
 
-/// An object that a statement names. It displays as in a message: `domain public.email`.
-#[derive(Clone)]
-pub(crate) struct Object {
-    pub(crate) kind: ObjectKind,
-    /// The statement says IF EXISTS, or IF NOT EXISTS.
-    pub(crate) is_optional: bool,
-    pub(crate) name: Name,
-    /// Of a function or an aggregate: in brackets, if they are known.
-    arguments: String,
-}
-
 impl Object {
-    pub(crate) fn of(catalog: &Catalog, written: &ObjectName, is_optional: bool) -> Self {
-        let name = Name::of(&written.name);
-        let arguments = match (written.kind, &written.signature) {
-            (ObjectKind::Aggregate, Some(signature)) => signature.sql.clone(),
-            (_, Some(signature)) => known_signature(catalog, &name, printed_signature(catalog, signature)),
-            (ObjectKind::Function | ObjectKind::Procedure | ObjectKind::Routine, None) => {
-                known_arguments(catalog, &name)
-            }
-            (_, None) => String::new(),
-        };
-        Self { kind: written.kind, is_optional, name, arguments }
-    }
-
-    /// Its kind as the catalog has it.
-    pub(crate) fn catalog_kind(&self) -> &'static str {
-        match self.kind {
-            ObjectKind::Aggregate => "aggregate",
-            ObjectKind::Collation => "collation",
-            ObjectKind::Domain | ObjectKind::Type => "type",
-            ObjectKind::Extension => "extension",
-            ObjectKind::ForeignTable | ObjectKind::MaterializedView | ObjectKind::Table => "table",
-            ObjectKind::Function | ObjectKind::Procedure | ObjectKind::Routine => "function",
-            ObjectKind::Index => "index",
-            ObjectKind::Schema => "schema",
-            ObjectKind::Sequence => "sequence",
-            ObjectKind::Statistics => "statistics",
-            ObjectKind::TextSearchConfiguration => "text search configuration",
-            ObjectKind::TextSearchDictionary => "text search dictionary",
-            ObjectKind::TextSearchParser => "text search parser",
-            ObjectKind::TextSearchTemplate => "text search template",
-            ObjectKind::View => "view",
-        }
-    }
-
-    /// True when the catalog has it among its tables.
-    pub(crate) fn is_table(&self) -> bool {
-        self.catalog_kind() == "table"
-    }
-
-    pub(crate) fn is_view(&self) -> bool {
-        matches!(self.kind, ObjectKind::View | ObjectKind::MaterializedView)
-    }
-
-    /// Its kind as a message has it.
-    pub(crate) fn noun(&self) -> String {
-        self.kind.keywords().to_lowercase()
-    }
-
-    /// Its name in the catalog.
-    pub(crate) fn key(&self) -> String {
-        match self.kind {
-            ObjectKind::Extension => self.name.name.clone(),
-            ObjectKind::Schema => quote_if_needed(&self.name.name),
-            _ => self.name.key() + &self.arguments,
-        }
-    }
-
-    /// As dependencies name it; `None` for a kind that they do not cover.
-    pub(crate) fn reference(&self) -> Option<ObjectRef> {
-        let kind = match self.kind {
-            ObjectKind::ForeignTable | ObjectKind::MaterializedView | ObjectKind::Table | ObjectKind::View => {
-                facts::ObjectKind::Relation
-            }
-            ObjectKind::Function | ObjectKind::Procedure | ObjectKind::Routine => facts::ObjectKind::Function,
-            ObjectKind::Domain | ObjectKind::Type => facts::ObjectKind::Type,
-            ObjectKind::Statistics => facts::ObjectKind::Statistics,
-            _ => return None,
-        };
-        Some(ObjectRef::whole(kind, &self.key()))
-    }
-
     /// Its kind and its name, as a statement writes them.
     pub(crate) fn sql(&self) -> String {
         let name = if matches!(self.kind, ObjectKind::Extension | ObjectKind::Schema) {
@@ -154,9 +68,7 @@ impl Object {
 
     /// True when this change made it.
     pub(crate) fn is_new(&self, rule: &RuleContext<'_>) -> bool {
-        let key = &self.key();
-        rule.catalog.is_object_created_here(self.catalog_kind(), key)
-            || (self.is_table() && rule.catalog.is_created_here(key))
+        self.is_created_here(rule.catalog)
     }
 
     /// True when this change made it, under a name that no running release uses.
@@ -166,8 +78,7 @@ impl Object {
 
     /// The plan, if IF EXISTS passes over it.
     pub(crate) fn skipped(&self, rule: &RuleContext<'_>) -> Option<Drafts> {
-        let is_there = self.definition(rule).is_some() || (self.is_table() && rule.has_table(&self.name));
-        let is_skipped = self.is_optional && !is_there && rule.catalog.is_complete;
+        let is_skipped = self.is_optional && !self.exists(rule.catalog) && rule.catalog.is_complete;
         is_skipped.then(|| nothing_at_all(notice!(Absent { kind: self.noun(), name: self.key() })))
     }
 
@@ -189,39 +100,6 @@ impl Object {
             Ok(Some(vec![self.drop()]))
         }
     }
-}
-
-impl Display for Object {
-    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(formatter, "{} {}", self.noun(), self.key())
-    }
-}
-
-/// The types of a function's arguments, as `regprocedure` prints them.
-fn printed_signature(catalog: &Catalog, signature: &Signature) -> String {
-    // Lengths do not count.
-    let without_length = |data_type| conversion::parts(&types::printed(catalog, data_type)).0;
-    format!("({})", joined(&signature.input_types, ",", without_length))
-}
-
-/// The arguments of each function of this name.
-fn overloads<'a>(catalog: &'a Catalog, name: &Name) -> Vec<&'a str> {
-    let known = catalog.objects("function").filter_map(|(key, _)| key.strip_prefix(&name.key()));
-    known.filter(|rest| rest.starts_with('(')).collect()
-}
-
-/// The signature as the catalog has it. The catalog lists no types of extensions, but qualifies them in signatures.
-fn known_signature(catalog: &Catalog, name: &Name, printed: String) -> String {
-    let unqualified = |arguments: &str| arguments.replace("(public.", "(").replace(",public.", ",");
-    let overloads = overloads(catalog, name);
-    let same = overloads.iter().find(|known| **known == printed);
-    let known = same.or_else(|| overloads.iter().find(|known| unqualified(known) == unqualified(&printed)));
-    known.map_or(printed, |known| (*known).to_owned())
-}
-
-/// Those of the only function of this name.
-fn known_arguments(catalog: &Catalog, name: &Name) -> String {
-    if let [only] = overloads(catalog, name)[..] { only.to_owned() } else { String::new() }
 }
 
 /// One step that changes the server's catalog only.
@@ -275,18 +153,4 @@ pub(crate) fn locking(mut dropping: Drafts, table: &Name) -> Drafts {
     let drop = dropping.steps.pop().map(|drop| drop.holds(table, ACCESS_EXCLUSIVE));
     dropping.steps.extend(drop);
     dropping
-}
-
-/// Notes an object.
-pub(crate) fn put(rule: &mut RuleContext<'_>, kind: &str, key: &str, definition: String) {
-    if rule.catalog.is_complete && rule.object(kind, key).is_none() {
-        rule.catalog.create_object(kind, key);
-    }
-    rule.catalog.put_object(kind, key, definition);
-}
-
-/// Notes a materialized view or a foreign table.
-pub(crate) fn put_table(rule: &mut RuleContext<'_>, new: &Object, definition: String) {
-    let options = [(DEFINITION.to_owned(), definition)].into();
-    rule.catalog.create_table(&new.key(), Table { options, ..Table::default() });
 }

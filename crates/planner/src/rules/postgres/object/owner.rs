@@ -3,11 +3,13 @@
 
 use crate::catalog::table::Options;
 use crate::draft::{Draft, Drafts, Role, catalog_assertion, together};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::new_column::sequence_of;
+use crate::fold::postgres::object::Object;
+use crate::fold::postgres::syntax::literal;
 use crate::name::quote;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, literal};
-use crate::rules::postgres::object::Object;
-use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{body, column, sync, undo_log};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext};
+use crate::rules::postgres::{body, sync, undo_log};
 use crate::rules::rule::{anywhere, on};
 use crate::script::Statement;
 use lockstep_core::step::{Action, Phase};
@@ -40,7 +42,7 @@ fn handed_over<'a>(rule: &RuleContext<'_>, statement: &'a sql::Statement) -> Opt
 fn is_new(rule: &RuleContext<'_>, owned: &Object) -> bool {
     let has_sequence = |table: Name| {
         let columns = rule.assumed(table.clone()).table.columns;
-        columns.iter().any(|known| column::sequence_of(&table, &known.name) == owned.name)
+        columns.iter().any(|known| sequence_of(&table, &known.name) == owned.name)
     };
     let mut tables = rule.catalog.created_tables().filter_map(|key| Name::from_key(key));
     owned.is_new(rule) || (owned.kind == ObjectKind::Sequence && tables.any(has_sequence))
@@ -226,7 +228,7 @@ fn as_invoker(Object { kind, name, .. }: &Object) -> String {
 #[cfg(test)]
 mod tests {
     use super::{RowSecurity, sets_row_security};
-    use crate::rules::postgres::syntax;
+    use crate::fold::postgres::syntax;
 
     #[test]
     fn a_block_enables_row_security_by_what_it_runs() {

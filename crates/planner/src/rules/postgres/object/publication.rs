@@ -1,9 +1,9 @@
 //! Publications: what subscribers get.
 
+use crate::fold::postgres::name::Name;
 use crate::name::quote;
 use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE};
 use crate::rules::postgres::object::{self, expand};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere};
 use crate::wording::Hazard;
 use lockstep_sql::postgres::{AlterPublication, QualifiedName};

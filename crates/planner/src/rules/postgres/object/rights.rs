@@ -1,11 +1,11 @@
 //! GRANT, REVOKE and ALTER DEFAULT PRIVILEGES.
 
 use crate::draft::{Draft, Drafts, Effect, Role, together};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
 use crate::name::joined;
 use crate::rules::postgres::dialect::RuleContext;
-use crate::rules::postgres::object::{self, Object};
-use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::undo_log;
+use crate::rules::postgres::{object, undo_log};
 use crate::rules::rule::{Planned, anywhere};
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::step::Phase;

@@ -2,9 +2,9 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::step;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
 use crate::rules::postgres::dialect::RuleContext;
-use crate::rules::postgres::object::{self, Object};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, anywhere};
 use crate::wording::hazard;
 use lockstep_core::step::Phase;
@@ -21,9 +21,6 @@ pub(crate) fn alter(
     // Where it stands and to whom it belongs is not known.
     let known = rule.catalog.sequence(&key).filter(|_| !is_restart && !options.contains(&SequenceOption::Other));
     let back = known.map(|was| vec![sequence.alter(format!("AS {} {}", was.data_type, was.options()))]);
-    if let Some(after) = known.and_then(|was| was.altered(options)) {
-        object::put(rule, "sequence", &key, after);
-    }
     let phase = if is_restart { Phase::Backfill } else { Phase::Expand };
     let step = step(sequence, phase, forward, rule.statement.directed_revert().or(back))
         .why("It counts for the numbers that are given from here on.");

@@ -1,12 +1,13 @@
 //! ANALYZE and extended statistics, also as they are carried over to a second column.
 
 use crate::draft::{Draft, one_by_one};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
+use crate::fold::postgres::references;
+use crate::fold::postgres::syntax::{lex, literal};
 use crate::name::{self, quote};
-use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, literal};
-use crate::rules::postgres::object::{self, Object};
-use crate::rules::postgres::syntax::lex;
-use crate::rules::postgres::table_name::Name;
-use crate::rules::postgres::{references, sync, undo_log};
+use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo};
+use crate::rules::postgres::{object, sync, undo_log};
 use crate::rules::rule::{Planned, anywhere, on};
 use crate::wording::{Refused, refusal};
 use lockstep_core::facts::{ObjectKind, ObjectRef};
@@ -85,7 +86,6 @@ pub(crate) fn of(
 }
 
 pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, table: &QualifiedName) -> Planned {
-    object::put(rule, new.catalog_kind(), &new.key(), rule.sql());
     let step =
         object::expand(new, rule.sql(), new.drop(), "The server notes it in its catalog; ANALYZE fills it.");
 

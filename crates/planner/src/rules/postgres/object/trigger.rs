@@ -2,18 +2,14 @@
 
 use crate::catalog::trigger::State;
 use crate::draft::Drafts;
+use crate::fold::postgres as fold;
 use crate::name::quote;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE_ROW_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::object::{NOTED, expand};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all, on};
 use crate::wording::{hazard, notice, refusal};
-use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::Phase;
-use lockstep_sql::postgres::{CreateTrigger, TableObject, quote_if_needed};
-
-fn reference(found: &TableInfo, trigger: &str) -> ObjectRef {
-    ObjectRef::part(ObjectKind::Trigger, &found.name.key(), trigger)
-}
+use lockstep_sql::postgres::{CreateTrigger, TableObject};
 
 pub(crate) fn create(rule: &mut RuleContext<'_>, create: &CreateTrigger) -> Planned {
     let (trigger, found) = (&create.trigger.name, rule.table_of(&create.trigger)?);
@@ -22,12 +18,10 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, create: &CreateTrigger) -> Plan
         Some(old) if create.or_replace => {
             restored(&found, trigger, &format!("CREATE OR REPLACE{}", &old["CREATE".len()..]))
         }
-        Some(_) => return Err(refusal!(TriggerExists { trigger, table: found })),
-        None => vec![found.name.on_table("DROP TRIGGER", trigger)],
+        _ => vec![found.name.on_table("DROP TRIGGER", trigger)],
     };
 
-    rule.table_mut(&found).triggers.insert(trigger.clone(), create.definition.clone());
-    rule.catalog.bind(reference(&found, trigger));
+    fold::trigger::put(rule.catalog, &found.name, create)?;
     let why = "From here on it fires for every client, whatever release it is of.";
     let step = expand(format!("trigger {trigger} of {found}"), create.sql.clone(), revert, why)
         .holds(&found, SHARE_ROW_EXCLUSIVE);
@@ -55,7 +49,8 @@ fn restored(found: &TableInfo, trigger: &str, definition: &str) -> Vec<String> {
 
 /// Takes away a trigger that is known.
 pub(crate) fn without(rule: &mut RuleContext<'_>, found: &TableInfo, trigger: &str) -> Drafts {
-    let revert = rule.table_mut(found).triggers.remove(trigger).map(|old| restored(found, trigger, &old));
+    let revert =
+        fold::trigger::remove(rule.catalog, &found.name, trigger).map(|old| restored(found, trigger, &old));
     let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
     let drop = found.name.on_table("DROP TRIGGER", trigger);
     let step = found.ddl(format!("drop trigger {trigger} of {found}"), phase, drop, revert);
@@ -66,13 +61,7 @@ pub(crate) fn without(rule: &mut RuleContext<'_>, found: &TableInfo, trigger: &s
 /// No client says a trigger's name.
 pub(crate) fn rename(rule: &mut RuleContext<'_>, renamed: &TableObject, to: &str) -> Planned {
     let (from, found) = (&renamed.name, rule.table_of(renamed)?);
-    rule.catalog.renaming(&reference(&found, from), &reference(&found, to), |catalog| {
-        let triggers = &mut catalog.schema.tables.entry(found.name.key()).or_default().triggers;
-        if let Some(definition) = triggers.remove(from) {
-            let head = |name: &str| format!("TRIGGER {} ", quote_if_needed(name));
-            triggers.insert(to.to_owned(), definition.replacen(&head(from), &head(to), 1));
-        }
-    });
+    fold::trigger::rename(rule.catalog, &found.name, from, to);
     let rename = |from: &str, to: &str| found.name.on_table("ALTER TRIGGER", from) + " RENAME TO " + &quote(to);
     let why = "No client says a trigger's name. Triggers fire in the order of their names.";
     let step = expand(format!("rename trigger {from} of {found}"), rename(from, to), rename(to, from), why);
@@ -90,13 +79,11 @@ pub(crate) fn switch(
 ) -> Planned {
     let (trigger, table) = (name.unwrap_or(written), found.name.key());
     let say = |state: State| found.name.alter(format!("{} TRIGGER {written}", state.keywords()));
-    let mut revert = Vec::new();
-    for (own, definition) in &mut rule.table_mut(found).triggers {
-        if name.is_none_or(|name| name == own) {
-            let before = State::split(&std::mem::replace(definition, after.mark(definition))).1;
-            revert.push(found.name.alter_part(&format!("{} TRIGGER", before.keywords()), own));
-        }
-    }
+    let switched = found.table.triggers.iter().filter(|(own, _)| name.is_none_or(|name| name == *own));
+    let mut revert = Vec::from_iter(switched.map(|(own, definition)| {
+        found.name.alter_part(&format!("{} TRIGGER", State::split(definition).1.keywords()), own)
+    }));
+    fold::trigger::set_state(rule.catalog, &found.name, name, after);
     // The catalog lacks the triggers of foreign keys, which are taken to be enabled.
     match name {
         None => revert.insert(0, say(State::Enabled)),

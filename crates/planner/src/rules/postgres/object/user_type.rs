@@ -2,10 +2,11 @@
 //! that is done only where no table uses it.
 
 use crate::draft::{Draft, Drafts, step, together};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
 use crate::name::quote;
 use crate::rules::postgres::dialect::RuleContext;
-use crate::rules::postgres::object::{self, NOTED, Object, one_step};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::object::{self, NOTED, one_step};
 use crate::rules::rule::{Planned, anywhere, nothing_at_all};
 use crate::rules::strategy::{removal, shadow_column};
 use crate::wording::Refused::{self, Unreadable};
@@ -40,12 +41,9 @@ pub(crate) fn domain(
     let name = &domain.name;
     let back = |change: &str| Some(vec![domain.alter(change)]);
     let revert = match change {
-        DomainChange::AddCheck { name: check, condition, not_valid } => {
+        DomainChange::AddCheck { name: check, not_valid, .. } => {
             if !not_valid {
                 refuse_used(rule, name, |user| refusal!(CheckOnUsedDomain { user, name }))?;
-            }
-            if let Some(known) = domain.definition(rule) {
-                object::put(rule, "type", &name.key(), format!("{known} CHECK ({condition})"));
             }
             let drafts = one_step(
                 format!("{check} of {domain}"),
@@ -111,10 +109,6 @@ fn value_added(rule: &mut RuleContext<'_>, of: &Object, value: &str, forward: St
     if rule.catalog.labels(&key).is_some_and(|labels| labels.contains(&value)) {
         return nothing_at_all(notice!(HasValue { name: key, value }));
     }
-    if let Some(old) = of.definition(rule) {
-        // Where it stands among the others does not matter to any rule.
-        object::put(rule, "type", &key, format!("{old}, {value}"));
-    }
     let revert = rule.statement.directed_revert().map(together);
     let stays = revert.is_none() && !rule.catalog.rollback_needs_reverts;
     let mut draft = Draft::autocommit(format!("add label {value} to {key}"), Phase::Expand, forward, None)
@@ -136,16 +130,6 @@ fn with_if_not_exists(statement: &str) -> String {
 /// No client can say both labels at once: the rename waits until older releases have left.
 fn value_renamed(rule: &mut RuleContext<'_>, of: &Object, from: &str, to: &str) -> Planned {
     let (key, what) = (of.key(), format!("value {from} of {}", of.key()));
-    if let Some(labels) = of.definition(rule) {
-        object::put(rule, "type", &key, labels.replacen(from, to, 1));
-    }
-    for table in rule.catalog.schema.tables.values_mut() {
-        let defaults = table.columns.iter_mut().filter_map(|column| column.default.as_mut());
-        let checks = table.constraints.values_mut().map(|known| &mut known.definition);
-        for text in defaults.chain(checks).chain(table.indexes.values_mut().map(|known| &mut known.definition)) {
-            *text = text.replace(&format!("{from}::{key}"), &format!("{to}::{key}"));
-        }
-    }
     let rename = |from: &str, to: &str| of.alter(format!("RENAME VALUE {from} TO {to}"));
     let step = step(format!("value {to} of {key}"), Phase::Contract, rename(from, to), rename(to, from));
     if of.is_new(rule) {

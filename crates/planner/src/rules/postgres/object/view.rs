@@ -2,9 +2,12 @@
 
 use crate::catalog::table::Options;
 use crate::draft::{Draft, Drafts, Role, catalog_assertion};
-use crate::rules::postgres::dialect::{RuleContext, literal};
-use crate::rules::postgres::object::{self, Object, expand};
-use crate::rules::postgres::table_name::Name;
+use crate::fold::postgres as fold;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
+use crate::fold::postgres::syntax::literal;
+use crate::rules::postgres::dialect::RuleContext;
+use crate::rules::postgres::object::{self, expand};
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, anywhere};
 use crate::wording::{Hazard, hazard, refusal};
@@ -13,7 +16,7 @@ use lockstep_core::step::{Action, Assertion, Phase};
 use lockstep_sql::postgres::{CreateObject, QualifiedName};
 use std::collections::BTreeSet;
 
-pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, create: &CreateObject, query: &str) -> Planned {
+pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, create: &CreateObject) -> Planned {
     let (key, old) = (new.key(), new.replaced(rule, create.or_replace)?);
     let (mut forward, mut revert) = (Vec::new(), Vec::new());
     // The server takes no column away from a view, and drops no view that another one reads.
@@ -27,8 +30,6 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, create: &CreateOb
     }
     let revert =
         if old.is_some() { directed.unwrap_or(Some(revert)) } else { new.unmade(rule, create.or_replace)? };
-    object::put(rule, "view", &key, query.to_owned());
-    rule.catalog.bind(reference(&new.name));
     forward.push(create.sql.clone());
     let why = "A view holds no rows. Columns that were there stay: the server sees to it.";
     let mut made = new.made_by(expand(new, forward, revert, why));
@@ -48,21 +49,7 @@ fn may_recreate(view: &Name) -> Assertion {
     catalog_assertion(format!("a rollback may recreate view {view}"), query)
 }
 
-/// The triggers and rules of a view, which are dropped with it: kind, key and definition.
-fn attached(rule: &RuleContext<'_>, view: &Name) -> Vec<(&'static str, String, String)> {
-    let suffix = format!(" of {view}");
-    let of_kind = |kind| rule.catalog.objects(kind).map(move |(key, text)| (kind, key.clone(), text.clone()));
-    ["trigger", "rule"].into_iter().flat_map(of_kind).filter(|(_, key, _)| key.ends_with(&suffix)).collect()
-}
-
-pub(crate) fn materialized(
-    rule: &mut RuleContext<'_>,
-    new: &Object,
-    create: &CreateObject,
-    query: &str,
-) -> Planned {
-    object::put_table(rule, new, query.to_owned());
-    rule.catalog.bind(reference(&new.name));
+pub(crate) fn materialized(rule: &mut RuleContext<'_>, new: &Object, create: &CreateObject) -> Planned {
     let why = "Its query blocks neither reads nor writes; all in one transaction.";
     let made = new.made_by(expand(new, create.sql.clone(), new.drop(), why));
     let waiting = rule.catalog.dropped.contains(&new.drop()).then(|| hazard!(ReadersWait { view: new.name }));
@@ -121,7 +108,9 @@ fn drop_and_back(rule: &RuleContext<'_>, name: &Name, materialized: bool) -> (St
     let is_stored = Options::of(&table).query.is_some();
     let drop = format!("DROP {}VIEW {}", if materialized || is_stored { "MATERIALIZED " } else { "" }, name.sql());
     let indexes = table.indexes.into_values().map(|index| index.definition);
-    let attached = attached(rule, name).into_iter().map(|(_, _, text)| text.trim_end_matches(';').to_owned());
+    let attached = fold::drop::attached(rule.catalog, name)
+        .into_iter()
+        .map(|(_, _, text)| text.trim_end_matches(';').to_owned());
     let back = [undo_log::view_before(&drop)].into_iter().chain(indexes).chain(attached).collect();
     let is_known = is_stored || (!materialized && rule.object("view", &name.key()).is_some());
     (drop, is_known.then_some(back))
@@ -134,11 +123,7 @@ fn drop_one(rule: &mut RuleContext<'_>, name: &Name, materialized: bool) -> Draf
     }
     let drafts = object::dropping_known(rule, "view", &key, drop, back);
     let drafts = if materialized || rule.has_table(name) { object::locking(drafts, name) } else { drafts };
-    for (kind, key, _) in attached(rule, name) {
-        rule.catalog.drop_object(kind, &key);
-    }
-    rule.catalog.drop_object("view", &key);
-    rule.catalog.drop_table(&key);
+    fold::drop::relation(rule.catalog, name);
     drafts.drop_object("view", &key, None)
 }
 

@@ -4,9 +4,10 @@
 
 use super::{by_action, replaced, single_action};
 use crate::catalog::Catalog;
-use crate::rules::postgres::column::{alter_type, types};
-use crate::rules::postgres::syntax::lex;
-use crate::rules::postgres::table_name::Name;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::lex;
+use crate::fold::postgres::types;
+use crate::rules::postgres::column::alter_type;
 use crate::script::{Kind, Statement};
 use lockstep_sql::postgres::{self as sql, ColumnChange, Definition, ObjectChange, ObjectKind, TableAction};
 use lockstep_sql::token::{Token, verbatim};

@@ -3,13 +3,12 @@
 use super::net_effect::is_plain_definition;
 use super::{alter_table, replaced};
 use crate::catalog::Catalog;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::references::mentions;
+use crate::fold::postgres::syntax::{clause, lex, tests_for_null};
+use crate::fold::postgres::types;
 use crate::name::quote;
-use crate::rules::postgres::column::types;
 use crate::rules::postgres::computed_update::has_slow_join;
-use crate::rules::postgres::dialect::clause;
-use crate::rules::postgres::references::mentions;
-use crate::rules::postgres::syntax::{lex, tests_for_null};
-use crate::rules::postgres::table_name::Name;
 use crate::script::Statement;
 use lockstep_sql::postgres::{self as sql, Assignment, ColumnChange, ExpressionKind, TableAction};
 use lockstep_sql::token::Token;

@@ -2,11 +2,11 @@
 
 use super::{alter_table, replaced, single_action};
 use crate::catalog::Catalog;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::lex;
 use crate::name::has_word;
 use crate::rules::outline::KeyOutline;
 use crate::rules::postgres::constraint::foreign_key;
-use crate::rules::postgres::syntax::lex;
-use crate::rules::postgres::table_name::Name;
 use crate::script::Statement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind};

@@ -13,10 +13,11 @@ mod temporary;
 
 use self::foreign_keys::{cascaded_key_drops, key_drops, key_drops_of_column};
 use crate::catalog::Catalog;
+use crate::fold::postgres::alter_table::Pass;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::{self, lex};
 use crate::rules::postgres::column::alter_type;
-use crate::rules::postgres::syntax::{self, lex};
 use crate::rules::postgres::table::alter_table;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rewrite::replaced_key::brought_together;
 use crate::script::{Directive, Statement};
 use lockstep_sql::postgres::{self as sql, AlterTable, ConstraintRule, ObjectKind, TableAction};
@@ -98,7 +99,7 @@ fn by_action(statement: &Statement) -> Option<Vec<Statement>> {
     let if_exists = if alter.if_exists { "IF EXISTS " } else { "" };
     let only = if alter.is_only { "ONLY " } else { "" };
     let mut parts = Vec::from_iter(alter.actions.iter().zip(texts));
-    parts.sort_by_key(|(action, _)| alter_table::Pass::of(action, &alter.actions));
+    parts.sort_by_key(|(action, _)| Pass::of(action, &alter.actions));
     let part = |text: Reader<'_>| {
         replaced(statement, &format!("ALTER TABLE {if_exists}{only}{} {}", alter.table, text.text()))
     };

@@ -2,9 +2,9 @@
 
 use super::{alter_table, dropped_index, replaced, single_action};
 use crate::catalog::Catalog;
-use crate::rules::postgres::column::types;
-use crate::rules::postgres::syntax::lex;
-use crate::rules::postgres::table_name::Name;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::lex;
+use crate::fold::postgres::types;
 use crate::script::{Directive, Statement};
 use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, ObjectKind, TableAction};
 use lockstep_sql::token::{Reader, verbatim};

@@ -3,8 +3,9 @@
 use super::net_effect::{is_plain_definition, may_use_column};
 use super::{replaced, single_action};
 use crate::catalog::Catalog;
+use crate::fold::postgres::types;
 use crate::name::quote;
-use crate::rules::postgres::column::{alter_type, types};
+use crate::rules::postgres::column::alter_type;
 use crate::script::Statement;
 use lockstep_sql::postgres::{BaseType, ColumnChange, ColumnDefinition, DataType, TableAction};
 

@@ -2,9 +2,9 @@
 
 use super::net_effect::is_plain_definition;
 use crate::catalog::Catalog;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
 use crate::name::has_word;
-use crate::rules::postgres::object::Object;
-use crate::rules::postgres::table_name::Name;
 use crate::script::Statement;
 use lockstep_sql::postgres::{self as sql, Definition, ObjectKind, ObjectName, TableObject};
 

@@ -2,7 +2,7 @@
 
 use super::replaced;
 use crate::catalog::Catalog;
-use crate::rules::postgres::table_name::Name;
+use crate::fold::postgres::name::Name;
 use crate::script::Statement;
 use lockstep_sql::postgres as sql;
 

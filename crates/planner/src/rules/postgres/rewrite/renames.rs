@@ -3,11 +3,10 @@
 //! A statement stays in the way if the server would derive a name from the old one, as it does for an index without a name.
 
 use super::{alter_table, replaced, single_action};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::lex;
+use crate::fold::postgres::{references, types};
 use crate::name::quote;
-use crate::rules::postgres::column::types;
-use crate::rules::postgres::references;
-use crate::rules::postgres::syntax::lex;
-use crate::rules::postgres::table_name::Name;
 use crate::script::{Directive, Statement};
 use lockstep_core::Engine;
 use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, TableAction};

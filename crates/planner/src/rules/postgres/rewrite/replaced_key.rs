@@ -4,10 +4,10 @@ use super::net_effect::is_plain_definition;
 use super::single_action;
 use crate::catalog::Catalog;
 use crate::catalog::postgres::is_same_sql;
+use crate::fold::postgres::foreign_key::ForeignKey;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::new_constraint::{self, NewConstraint};
 use crate::name::has_word;
-use crate::rules::postgres::constraint::foreign_key::ForeignKey;
-use crate::rules::postgres::constraint::{self, NewConstraint};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rewrite::replaced_key::ReplacedKey;
 use crate::script::Statement;
 use lockstep_core::schema::{ConstraintKind, Table};
@@ -32,7 +32,7 @@ pub(super) fn find(statements: &[Statement], catalog: &Catalog) -> Option<Replac
         catalog.schema.tables.get(&name.key()).filter(|table| !table.is_partitioned() && !table.is_partition())
     };
     let table = unpartitioned(&name)?;
-    let new = constraint::read(catalog, &name, table, added).ok()?;
+    let new = new_constraint::read(catalog, &name, table, added).ok()?;
     let (parent, parent_columns) = new.refers_to.as_ref()?;
 
     let (drop, (old_name, old)) = earlier.iter().enumerate().rev().find_map(|(at, statement)| {

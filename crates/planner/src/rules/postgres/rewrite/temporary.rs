@@ -1,6 +1,6 @@
 //! Drops a temporary table right after its last use, so that only the statements which need it share its step.
 
-use crate::rules::postgres::syntax::lex;
+use crate::fold::postgres::syntax::lex;
 use crate::rules::postgres::temporary::created;
 use crate::script::Statement;
 use lockstep_sql::postgres::{self as sql, ObjectKind};

@@ -2,13 +2,15 @@
 
 use crate::catalog::Known;
 use crate::catalog::postgres::is_temporal_key;
+use crate::fold::postgres as fold;
+use crate::fold::postgres::alter_table::Pass;
+use crate::fold::postgres::name::Name;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
 use crate::rules::postgres::constraint::{add_constraint, alter_constraint, drop_constraint};
 use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::postgres::kept;
 use crate::rules::postgres::object::trigger;
 use crate::rules::postgres::table::{only, partition, rename_table, row_security, table_option, unknown_columns};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, nothing};
 use crate::wording::{Refused, notice, refusal};
 use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, ConstraintRule, TableAction};
@@ -16,12 +18,8 @@ use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, ConstraintRu
 pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterTable) -> Planned {
     let found = rule.assumed(Name::of(&alter.table));
 
-    // The server accepts ALTER TABLE for a sequence, a view or an index, too.
-    let other = ["sequence", "view"].into_iter().find(|kind| rule.object(kind, &found.name.key()).is_some());
-    if !found.is_known
-        && let Some(kind) = other.or_else(|| rule.table_of_index(&found.name).map(|_| "index"))
-    {
-        return rule.plan_text(&format!("ALTER {} {} {}", kind.to_uppercase(), found.sql(), alter.actions_sql));
+    if let Some(sql) = fold::alter_table::of_other_kind(rule.catalog, alter) {
+        return rule.plan_text(&sql);
     }
     if alter.if_exists && rule.lacks_table(&found) {
         return Ok(nothing(&found, notice!(Absent { kind: "table", name: found })));
@@ -46,43 +44,6 @@ fn needs_no_columns(action: &TableAction) -> bool {
             | TableAction::Rewrite(_)
             | TableAction::Parameters(_)
     )
-}
-
-/// The server does not go through the actions in their order, but in passes.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Pass {
-    Drop,
-    SetType,
-    AddColumn,
-    AlterColumn,
-    AddConstraint,
-    Other,
-    /// The server drops columns first. Here those that go for good come last, so that nothing else waits for them.
-    DropColumn,
-}
-
-impl Pass {
-    pub(crate) fn of(action: &TableAction, all: &[TableAction]) -> Self {
-        let is_added = |name: &str| {
-            all.iter().any(|other| matches!(other, TableAction::AddColumn { column, .. } if column.name == name))
-        };
-        match action {
-            TableAction::DropColumn { column, .. } if is_added(column) => Self::Drop,
-            TableAction::DropColumn { .. } => Self::DropColumn,
-            TableAction::DropConstraint { .. } => Self::Drop,
-            TableAction::AlterColumn { change, .. } => match change {
-                ColumnChange::DropNotNull
-                | ColumnChange::DropDefault
-                | ColumnChange::DropIdentity { .. }
-                | ColumnChange::DropExpression { .. } => Self::Drop,
-                ColumnChange::SetType { .. } | ColumnChange::SetCollatedType { .. } => Self::SetType,
-                _ => Self::AlterColumn,
-            },
-            TableAction::AddColumn { .. } => Self::AddColumn,
-            TableAction::AddConstraint(_) => Self::AddConstraint,
-            _ => Self::Other,
-        }
-    }
 }
 
 fn plan_action(rule: &mut RuleContext<'_>, alter: &AlterTable, name: &Name, action: &TableAction) -> Planned {

@@ -1,12 +1,11 @@
 //! DROP TABLE: first nobody must need it, then it is hidden, then it goes.
 
 use crate::catalog::Known;
-
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::object::Object;
 use crate::name;
 use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
 use crate::rules::postgres::dialect::RuleContext;
-use crate::rules::postgres::object::Object;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::postgres::{dependents, users};
 use crate::rules::rule::{Planned, nothing};
 use crate::rules::strategy::removal;

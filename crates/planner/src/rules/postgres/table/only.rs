@@ -1,8 +1,8 @@
 //! `ALTER TABLE ONLY`. A dump writes it for the defaults and column settings of a new table, and those steps pass it on. Other steps
 //! cannot, so an action is refused if they would reach partitions or heirs.
 
-use crate::rules::postgres::dialect::{RuleContext, TableInfo, children};
-use crate::rules::postgres::table_name::Reach;
+use crate::fold::postgres::lookup::{Reach, children};
+use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::ConstraintKind;
 use lockstep_sql::postgres::{AlterTable, ColumnChange, ConstraintRule, TableAction};

@@ -1,14 +1,15 @@
 //! Partitions: taken in with a proof of their bounds that was made before, let go online.
 
 use crate::catalog::postgres::IndexDefinition;
-use crate::catalog::table::{INHERITS, Options, PARTITION_FOR};
+use crate::catalog::table::Options;
 use crate::draft::{Draft, assertion};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::lookup::children;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::{clause, literal};
 use crate::name::{self, joined, quote};
-use crate::rules::postgres::dialect::{
-    ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo, children, clause, literal,
-};
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::sync;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, refusal};
@@ -45,9 +46,7 @@ pub(crate) fn attach(
     };
     let step =
         with_default(rule, found, step.holds(found, SHARE_UPDATE_EXCLUSIVE).holds(&child, ACCESS_EXCLUSIVE));
-    let table = rule.table_mut(&child.name);
-    table.options.insert(PARTITION_FOR.to_owned(), bound.sql.clone());
-    table.options.insert(INHERITS.to_owned(), found.name.key());
+    fold::table::attach(rule.catalog, &found.name, &child.name, bound)?;
     if !child.is_new {
         rule.catalog.put_in_use(&found.name.key());
     }
@@ -157,9 +156,7 @@ pub(crate) fn detach(rule: &mut RuleContext<'_>, found: &TableInfo, partition: &
         .holds(found, mode)
         .holds(&child.name, ACCESS_EXCLUSIVE)
         .why("No client is left that looks for its rows in the whole. A rollback proves its bounds before it takes it in again.");
-    let table = rule.table_mut(&child.name);
-    table.options.remove(PARTITION_FOR);
-    table.options.remove(INHERITS);
+    fold::table::detach(rule.catalog, &child.name)?;
     let told = removal::do_without(format!("{child} in {found}"));
     Ok(on(found, vec![told, step]).touching([&child]))
 }

@@ -1,19 +1,18 @@
 //! RENAME TABLE and SET SCHEMA: a view under the old name, as good as the table for reading and writing rows, until every client
 //! uses the new one.
 
-use crate::catalog::Catalog;
-use crate::catalog::postgres::IndexDefinition;
 use crate::catalog::table::Options;
 use crate::draft::{Drafts, Finish, catalog_assertion, step, switch};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::lookup::children;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::literal;
 use crate::name::quoted_list;
-use crate::rules::postgres::constraint::foreign_key::ForeignKey;
-use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo, children, literal};
-use crate::rules::postgres::table_name::Name;
+use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, TableInfo};
 use crate::rules::postgres::{dependents, sync};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
 use crate::wording::{Hazard, refusal};
-use lockstep_core::facts::{ObjectKind, ObjectRef};
 use lockstep_core::step::{Assertion, Phase};
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, to: &Name) -> Planned {
@@ -27,7 +26,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, to: &Name) -> 
     } else {
         both_names(rule, found, to, forward, back)?
     };
-    rename_in_catalog(rule, from, to);
+    fold::table::rename(rule.catalog, from, to);
     Ok(Drafts { touches: vec![from.key(), to.key()], ..drafts })
 }
 
@@ -138,29 +137,4 @@ fn copy_of_rights(view: &Name, table: &Name) -> String {
          EXECUTE pg_catalog.format('GRANT %s ON %s TO %s%s', given.what, {view}, given.whom,\n      \
          CASE WHEN given.passes_on THEN ' WITH GRANT OPTION' ELSE '' END);\n  END LOOP;\nEND "
     ))
-}
-
-pub(crate) fn rename_in_catalog(rule: &mut RuleContext<'_>, from: &Name, to: &Name) {
-    let [old, new] = [from, to].map(|table| ObjectRef::whole(ObjectKind::Relation, &table.key()));
-    rule.catalog.renaming(&old, &new, |catalog| rename_in_schema(catalog, from, to));
-}
-
-fn rename_in_schema(catalog: &mut Catalog, from: &Name, to: &Name) {
-    let (old, new) = (from.key(), to.key());
-    let Some(table) = catalog.rename_table(&old, &new) else { return };
-    for index in table.indexes.values_mut() {
-        *index = IndexDefinition::edited(index, |index| {
-            if !index.is_only {
-                index.table.clone_from(&new);
-            }
-        });
-    }
-    for trigger in table.triggers.values_mut() {
-        *trigger = trigger.replacen(&format!(" ON {old} "), &format!(" ON {new} "), 1);
-    }
-    for constraint in catalog.schema.tables.values_mut().flat_map(|table| table.constraints.values_mut()) {
-        if let Some(key) = ForeignKey::of(constraint).filter(|key| key.target == old) {
-            constraint.definition = ForeignKey { target: &new, ..key }.definition();
-        }
-    }
 }

@@ -3,9 +3,9 @@
 use crate::catalog::table::ROW_SECURITY;
 use crate::catalog::{Catalog, Known};
 use crate::draft::{Effect, switch};
+use crate::fold::postgres as fold;
+use crate::fold::postgres::name::Name;
 use crate::rules::postgres::dialect::{RuleContext, TableInfo};
-use crate::rules::postgres::table::table_option::set_option;
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, on};
 use crate::script::Statement;
 use lockstep_core::Engine;
@@ -16,14 +16,7 @@ use lockstep_sql::token::{Reader, opened};
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, change: RowSecurity) -> Planned {
     let before = found.table.options.get(ROW_SECURITY).map(String::as_str);
-    let after = match (change, before) {
-        (Enable, None) | (NoForce, Some("forced")) => Some("enabled"),
-        (Enable, Some("forced once enabled")) | (Force, Some("enabled")) => Some("forced"),
-        (Force, None) | (Disable, Some("forced")) => Some("forced once enabled"),
-        (Disable, Some("enabled")) | (NoForce, Some("forced once enabled")) => None,
-        _ => before,
-    };
-    set_option(rule, found, ROW_SECURITY, after);
+    let after = fold::table::set_row_security(rule.catalog, &found.name, change);
 
     let (verb, opposite) = match change {
         Enable => ("ENABLE", "DISABLE"),
@@ -32,7 +25,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, change: RowSec
         NoForce => ("NO FORCE", "FORCE"),
     };
     // A rollback must not lift a protection that the change did not bring.
-    let is_so_already = after == before && (before.is_some() || rule.catalog.is_complete);
+    let is_so_already = after.as_deref() == before && (before.is_some() || rule.catalog.is_complete);
     let say = |verb: &str| found.name.alter(format!("{verb} ROW LEVEL SECURITY"));
     let (forward, revert) = (say(verb), say(if is_so_already { verb } else { opposite }));
 

@@ -1,13 +1,13 @@
 //! ALTER TABLE: its owner, its replica identity, and its settings.
 
-use crate::catalog::table::{Identity, Options, REPLICA_IDENTITY};
+use crate::catalog::table::{Identity, Options};
+use crate::fold::postgres as fold;
 use crate::rules::postgres::dialect::{RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::object::{NOTED, expand};
 use crate::rules::postgres::undo_log;
 use crate::rules::rule::{Planned, on};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, ReplicaIdentity};
-use std::fmt::Display;
 
 /// CLUSTER ON and SET WITHOUT CLUSTER, as written.
 pub(crate) fn cluster(rule: &RuleContext<'_>, found: &TableInfo, change: &str) -> Planned {
@@ -37,25 +37,14 @@ pub(crate) fn owner(rule: &RuleContext<'_>, found: &TableInfo, role: &sql::Role)
     Ok(on(found, vec![found.ddl(format!("owner of {found}"), Phase::Expand, forward, revert).why(NOTED)]))
 }
 
-/// Sets or removes an option of the table in the catalog.
-pub(crate) fn set_option(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, value: Option<impl Display>) {
-    let options = &mut rule.table_mut(found).options;
-    options.remove(name);
-    options.extend(value.map(|value| (name.to_owned(), value.to_string())));
-}
-
 pub(crate) fn replica_identity(
     rule: &mut RuleContext<'_>,
     found: &TableInfo,
     written: &ReplicaIdentity,
 ) -> Planned {
-    let (after, option) = match written {
-        ReplicaIdentity::Default => (Identity::Default, None),
-        ReplicaIdentity::Full => (Identity::Full, Some("full".to_owned())),
-        ReplicaIdentity::Nothing => (Identity::Nothing, Some("nothing".to_owned())),
-        ReplicaIdentity::Index(index) => (Identity::Index(index), Some(format!("index {index}"))),
-    };
-    set_option(rule, found, REPLICA_IDENTITY, option);
+    fold::table::set_replica_identity(rule.catalog, &found.name, written);
+    let altered = rule.assumed(found.name.clone());
+    let after = Options::of(&altered.table).replica_identity;
 
     let say = |identity: Identity<'_>| match identity {
         Identity::Default => found.name.alter("REPLICA IDENTITY DEFAULT"),

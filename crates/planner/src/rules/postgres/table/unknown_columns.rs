@@ -2,9 +2,10 @@
 //! nobody uses the table.
 
 use crate::draft::{Drafts, EVERYTHING, Revert};
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::{self as fold, new_constraint};
 use crate::rules::postgres::constraint;
 use crate::rules::postgres::dialect::{RuleContext, SHARE_ROW_EXCLUSIVE, TableInfo};
-use crate::rules::postgres::table_name::Name;
 use crate::rules::rule::{Planned, on};
 use crate::wording::Refused;
 use lockstep_core::schema::{ConstraintKind, Table};
@@ -27,8 +28,7 @@ pub(crate) fn as_written(
 pub(crate) fn alter(rule: &mut RuleContext<'_>, found: &TableInfo, actions: &[TableAction]) -> Planned {
     let drafts = as_written(rule, found, undone(rule, &found.name, actions)?, targets(actions));
     if let Some(to) = actions.iter().find_map(new_name) {
-        rule.catalog.drop_table(&found.name.key());
-        rule.catalog.create_formless_table(&found.name.beside(to).key());
+        fold::table::rename_unknown(rule.catalog, &found.name, &found.name.beside(to));
     }
     Ok(drafts)
 }
@@ -45,7 +45,7 @@ fn undone(rule: &RuleContext<'_>, name: &Name, all: &[TableAction]) -> Result<Op
         match action {
             TableAction::AddColumn { column, .. } => reverts.push(name.alter_part("DROP COLUMN", &column.name)),
             TableAction::AddConstraint(written) => {
-                let made = constraint::read(rule.catalog, name, &Table::default(), written)?;
+                let made = new_constraint::read(rule.catalog, name, &Table::default(), written)?;
                 reverts.push(name.drop_constraint(&made.name));
                 let columns = made.columns.iter().filter(|_| made.kind == ConstraintKind::PrimaryKey);
                 reverts.extend(columns.map(|column| name.alter_column(column, "DROP NOT NULL")));

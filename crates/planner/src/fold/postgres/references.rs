@@ -1,7 +1,7 @@
 //! Finding and replacing the name of a column in SQL that the server printed or a person wrote, token by token. For text
 //! that is rewritten for another column, and for bodies. What uses what is in [`crate::catalog::dependencies`].
 
-use crate::rules::postgres::syntax::lex;
+use crate::fold::postgres::syntax::lex;
 use lockstep_core::Engine;
 use lockstep_sql::token::{Reader, Token, is_syntax};
 

@@ -1,9 +1,8 @@
 //! Types and default expressions as the server prints them.
 
 use crate::catalog::Catalog;
-use crate::rules::postgres::column::conversion;
-use crate::rules::postgres::dialect::literal;
-use crate::rules::postgres::table_name::Name;
+use crate::fold::postgres::name::Name;
+use crate::fold::postgres::syntax::literal;
 use lockstep_sql::postgres::{BaseType, DataType, Expression, ExpressionKind, Literal, QualifiedName};
 
 /// The type as `format_type` prints it with an empty search path. A type that the catalog does not know is taken as written.
@@ -37,7 +36,7 @@ pub(crate) fn is_serial(data_type: &DataType) -> bool {
 
 /// A default as the server prints it, as far as that is plain; otherwise as written.
 fn printed_default(expression: &Expression, data_type: &str) -> String {
-    let (base, _) = conversion::parts(data_type);
+    let (base, _) = parts(data_type);
     // Without a length, `character` has one character.
     let of_text = match base.as_str() {
         "character" => "bpchar",
@@ -76,4 +75,12 @@ fn printed_default(expression: &Expression, data_type: &str) -> String {
 pub(crate) fn kept_default(expression: &Expression, data_type: &str) -> Option<String> {
     let printed = printed_default(expression, data_type);
     (!printed.starts_with("NULL::") || data_type.contains('(')).then_some(printed)
+}
+
+/// `numeric(10,2)`: `numeric` and its numbers; `timestamp(3) with time zone`: `timestamp with time zone` and 3.
+pub(crate) fn parts(data_type: &str) -> (String, Vec<u32>) {
+    let pieces = data_type.split_once('(').and_then(|(head, rest)| Some((head, rest.split_once(')')?)));
+    let (head, (numbers, tail)) = pieces.unwrap_or((data_type, ("", "")));
+    let numbers = numbers.split(',').filter_map(|number| number.trim().parse().ok()).collect();
+    (format!("{head}{tail}"), numbers)
 }

@@ -2,8 +2,8 @@
 //! reads no row.
 
 use crate::catalog::Catalog;
-use crate::rules::postgres::dialect::{children, is_key};
-use crate::rules::postgres::table_name::Name;
+use crate::fold::postgres::lookup::{children, is_key};
+use crate::fold::postgres::name::Name;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 
 /// A partition's part of a constraint.

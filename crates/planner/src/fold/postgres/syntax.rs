@@ -1,10 +1,11 @@
-//! Reads text that is no statement of the file: definitions as the server prints them, bodies of functions, and directives.
+//! Reads and writes text that is no statement of the file: definitions as the server prints them, bodies of functions, and directives.
 
-use crate::rules::postgres::table_name::Name;
+use crate::fold::postgres::name::Name;
 use crate::script::{self, Statement};
 use lockstep_core::Engine;
 use lockstep_sql::postgres::{self as sql, Expression};
 use lockstep_sql::token::{Reader, Token, tokens};
+use std::fmt::Display;
 
 /// The tokens of a text.
 pub(crate) fn lex(text: &str) -> Vec<Token> {
@@ -40,4 +41,14 @@ pub(crate) fn full_name(reader: &mut Reader<'_>) -> Option<Name> {
 /// True for `column IS NULL`.
 pub(crate) fn tests_for_null(condition: &str, column: &str) -> bool {
     matches!(&lex(condition)[..], [name, is, null] if name.names(column) && is.is_word("is") && null.is_word("null"))
+}
+
+/// ` KEYWORD value`, or nothing without a value.
+pub(crate) fn clause(keyword: &str, value: Option<impl Display>) -> String {
+    value.map(|value| format!(" {keyword} {value}")).unwrap_or_default()
+}
+
+/// A text as a statement writes it.
+pub(crate) fn literal(text: &str) -> String {
+    lockstep_sql::literal(Engine::Postgres, text)
 }
