@@ -198,6 +198,14 @@ async fn a_faked_migration_does_not_count_as_done() {
 }
 
 #[tokio::test]
+async fn nothing_is_adopted_while_a_node_cannot_say_whether_it_has_it() {
+    let mut scene = Scene::start(Engine::Sqlite).await;
+    scene.migrate(&["eu", "us"], RENAME).await;
+    scene.as_owner(&["ap"], "ALTER TABLE schema_migrations RENAME TO hidden").await;
+    scene.shop.run("release prepare 2 --yes --allow already_migrated", 2, "the history of ap cannot be read");
+}
+
+#[tokio::test]
 async fn a_change_to_the_copy_of_a_renamed_column_is_not_adopted() {
     let mut scene = Scene::start(Engine::Postgres).await;
     scene.migrate(&[], RENAME).await;

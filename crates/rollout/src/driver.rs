@@ -45,7 +45,8 @@ pub trait Host {
         None
     }
 
-    /// The history tables of the nodes that answer. With `words`, also their objects that these name.
+    /// The nodes' history tables. With `words`, also their objects that these name. If only a silent node has a migration, the
+    /// preconditions of its steps stop it.
     async fn survey(&self, _words: Option<&Words>) -> Vec<ahead::Alike> {
         Vec::new()
     }

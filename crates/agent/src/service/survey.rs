@@ -33,7 +33,7 @@ impl Question {
     }
 }
 
-/// See [`lockstep_rollout::driver::Host::survey`]. A node that does not answer is still protected by the preconditions of the steps.
+/// See [`lockstep_rollout::driver::Host::survey`].
 pub(super) async fn ask(context: &Context, words: Option<&Words>) -> Vec<Alike> {
     let (history_tables, agents) = context.consensus.with_state(|state| {
         let tables = state.objects().0.keys().filter(|name| history::is_read(name));
@@ -54,7 +54,14 @@ pub(super) async fn ask(context: &Context, words: Option<&Words>) -> Vec<Alike> 
             .await
             .unwrap_or_default(),
     };
-    future::join_all(agents.into_iter().map(of_agent)).await.concat()
+    let mut groups = future::join_all(agents.into_iter().map(of_agent)).await.concat();
+    let nodes = context.consensus.with_state(|state| {
+        let asked = state.nodes().values().filter(|node| node.is_active() && !node.is_partial());
+        let silent = asked.filter(|node| groups.iter().all(|group| !group.nodes.contains(&node.name)));
+        BTreeSet::from_iter(silent.map(|node| node.name.clone()))
+    });
+    groups.extend((!nodes.is_empty()).then(|| Alike { nodes, are_silent: true, ..Alike::default() }));
+    groups
 }
 
 pub(super) async fn answer(context: &Context, question: &Question) -> Vec<Alike> {

@@ -268,14 +268,18 @@ impl History {
     #[must_use]
     pub fn lists_each(&self, engine: Engine, files: &[Change]) -> Vec<Option<bool>> {
         let table = name::bare(&self.table);
+        // A file that has come in late lies before the newest version, and has not run.
+        let mut exact = self.clone();
+        exact.applied.extend(exact.applied_up_to.take());
         let of_file = |file: &Change| {
             let statements = script::parse_as_written(engine, &file.file.text).ok()?.statements;
             let writes = statements.iter().rev().filter(|statement| name::has_word(&statement.sql, table));
             let migration = writes.filter_map(|statement| record(engine, &statement.sql)?.migration).next();
-            migration.map(|migration| self.applied.contains(&migration)).or_else(|| self.lists(file))
+            migration.map(|migration| self.applied.contains(&migration)).or_else(|| exact.lists(file))
         };
         let mut listed = Vec::from_iter(files.iter().map(of_file));
-        if WRITTEN_TABLES.iter().any(|written| written.has_only_heads && written.name == table) {
+        let has_only_heads = WRITTEN_TABLES.iter().any(|written| written.has_only_heads && written.name == table);
+        if has_only_heads || (self.applied.is_empty() && self.applied_up_to.is_some()) {
             let head = listed.iter().rposition(|listed| *listed == Some(true)).unwrap_or_default();
             listed[..head].iter_mut().flatten().for_each(|earlier| *earlier = true);
         }
@@ -307,4 +311,28 @@ fn flyway_lists(history: &History, change: &Change) -> Option<bool> {
         history.applied.iter().filter_map(position_of).any(|applied| applied == position)
             || history.applied_up_to.as_ref().and_then(position_of).is_some_and(|last| position <= last),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::History;
+    use crate::source::{self, File};
+    use lockstep_core::Engine;
+
+    #[test]
+    fn a_newest_version_lists_earlier_files_only_if_it_is_among_them() {
+        let file = |path: &str| File { path: path.into(), shown: path.into(), text: "SELECT 1".into() };
+        let files = source::folder("m", ["2_a.up.sql", "4_b.up.sql", "6_c.up.sql"].map(file).into()).unwrap();
+        let listed = |version: &str| {
+            let history = History {
+                tool: "golang-migrate".to_owned(),
+                table: "schema_migrations".to_owned(),
+                applied_up_to: Some(version.to_owned()),
+                ..History::default()
+            };
+            history.lists_each(Engine::Sqlite, &files)
+        };
+        assert_eq!(listed("4"), [true, true, false].map(Some));
+        assert_eq!(listed("5"), [Some(false); 3]);
+    }
 }

@@ -32,6 +32,7 @@ sentences! {
         "the other nodes can run it only after {change}, which cannot end while the nodes differ in {object}";
     MigratedDifferently { objects, one, other }: "{one} and {other} differ in {objects}";
     StepHalfApplied { step }: "they have only a part of the effect of step `{step}`";
+    HistoryUnknown { nodes }: "the history of {nodes} cannot be read";
     MigrateOthers { nodes }: "run the framework's migrations on {nodes} too, and repeat this command";
     PlanOnOtherAgent { endpoint }: "repeat this command with --endpoint {endpoint}";
 }

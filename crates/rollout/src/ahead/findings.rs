@@ -38,7 +38,7 @@ pub(super) struct Findings {
 }
 
 impl Findings {
-    /// Fails if a node lacks a part of the files that cannot be repeated, or an unfinished change would lose one.
+    /// Fails if a node is silent or lacks a part of the files that cannot be repeated, or an unfinished change would lose one.
     pub(super) fn of(
         target: Target,
         files: Vec<Change>,
@@ -49,6 +49,10 @@ impl Findings {
         let (repeated, in_the_way, awaited, data) = Default::default();
         let mut findings =
             Self { target, files, holders, groups, cluster, catalog, repeated, in_the_way, awaited, data };
+        if let Some(silent) = findings.groups.iter().find(|group| group.are_silent) {
+            let problem = sentence!(HistoryUnknown { nodes: listed(&silent.nodes) });
+            return Err(findings.rejection(&problem).hint(wording::FIX_NODES_AND_REPEAT));
+        }
         for group in findings.groups.clone() {
             findings.examine(&group)?;
         }

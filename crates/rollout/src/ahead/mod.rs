@@ -33,6 +33,8 @@ use std::ops::Range;
 pub struct Alike {
     /// Their names.
     pub nodes: BTreeSet<String>,
+    /// True if they are active, and have not answered.
+    pub are_silent: bool,
     /// The address of their agent, if it can plan against one of them.
     pub endpoint: Option<String>,
     /// True if they are tenants' schemas.
