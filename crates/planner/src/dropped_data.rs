@@ -2,8 +2,9 @@
 
 use crate::bookkeeping::written::last_name;
 use crate::draft::statements_of;
+use crate::fold::sqlite::lookup::column_of;
 use crate::name::is_helper;
-use crate::rules::sqlite::{column_of, new_table};
+use crate::rules::sqlite::new_table;
 use crate::rules::usage::is_keyword;
 use lockstep_core::{Engine, Step};
 use lockstep_sql::mysql::clause::Clause;

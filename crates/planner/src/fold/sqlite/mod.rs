@@ -1,9 +1,55 @@
+//! The effect of SQLite's statements.
+
+pub(crate) mod column;
+pub(crate) mod lookup;
+pub(crate) mod object;
+pub(crate) mod rename;
+
 use crate::catalog::Catalog;
 use crate::plan::Target;
-use crate::script::Statement;
-use crate::wording::Refused;
+use crate::script::{self, Directive};
+use crate::wording::{Notice, Refused, refusal, statements};
+use lockstep_sql::sqlite::Statement;
+use lockstep_sql::sqlite::table::{AlterTable, Alteration};
+use lockstep_sql::token::{Reader, Token, beginning};
 
-pub(super) fn apply(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Result<(), Refused>) {
-    let (taken, planned) = crate::rules::plan(target, rest, catalog);
-    (taken, planned.map(drop))
+/// The notice says why `IF EXISTS` or `IF NOT EXISTS` has skipped the statement.
+pub(crate) type Folded = Result<Option<Notice>, Refused>;
+
+pub(super) fn apply(_: Target, rest: &[script::Statement], catalog: &mut Catalog) -> (usize, Result<(), Refused>) {
+    (1, statement(catalog, &rest[0]).map(drop))
+}
+
+/// Moves the catalog on by one statement. The catalog does not follow an opaque one.
+pub(crate) fn statement(catalog: &mut Catalog, statement: &script::Statement) -> Folded {
+    if statement.says(&Directive::Opaque) {
+        return Ok(None);
+    }
+    match statement.sqlite().ok_or_else(|| not_understood(&statement.sql))? {
+        Statement::CreateTable(create) => object::create_table(catalog, create),
+        Statement::CreateIndex(create) => object::create_index(catalog, create),
+        Statement::CreateView(create) => object::create_view(catalog, create),
+        Statement::CreateTrigger(create) => object::create_trigger(catalog, create),
+        Statement::Drop(object) => object::drop(catalog, object),
+        Statement::AlterTable(AlterTable { table, action }) => match action {
+            Alteration::AddColumn(new) => column::add(catalog, table, new),
+            Alteration::DropColumn(name) => column::drop(catalog, table, name),
+            Alteration::RenameColumn(names) => rename::column(catalog, table, &names.from, &names.to),
+            Alteration::RenameTo(name) => rename::table(catalog, table, name),
+        }
+        .map(|()| None),
+        Statement::WriteRows(_) | Statement::Pragma(_) | Statement::Analyze(_) => Ok(None),
+        Statement::Unsupported { first_words } => Err(unsupported(first_words, &statement.sql)),
+    }
+}
+
+/// The statement `sql` has no known effect.
+pub(crate) fn unsupported(first_words: &[Token], sql: &str) -> Refused {
+    let listed = statements::refusal(statements::SQLITE, |head| Reader::new(first_words).is_word(head));
+    listed.unwrap_or_else(|| not_understood(sql))
+}
+
+/// The statement `sql` cannot be read.
+pub(crate) fn not_understood(sql: &str) -> Refused {
+    refusal!(NotUnderstood { detail: beginning(sql) })
 }

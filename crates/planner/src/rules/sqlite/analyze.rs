@@ -1,9 +1,9 @@
 //! ANALYZE.
 
 use crate::draft::{Draft, together};
+use crate::fold::sqlite::lookup::find_index;
 use crate::rules::rule::{Planned, anywhere, on};
 use crate::rules::sqlite::dialect::{LOCK, RuleContext};
-use crate::rules::sqlite::index;
 use lockstep_core::step::Phase;
 
 /// An index is analysed with its table: it may have a helper's name when the step runs.
@@ -16,7 +16,7 @@ pub(super) fn plan(rule: &RuleContext<'_>, name: Option<&str>) -> Planned {
     let Some(name) = name.filter(|name| !name.eq_ignore_ascii_case("main")) else {
         return Ok(anywhere(vec![step("analyze all tables".to_owned(), "ANALYZE".to_owned()).scans(None)]));
     };
-    let found = rule.table(index::find(rule.catalog, name).map_or(name, |(table, ..)| table))?;
+    let found = rule.table(find_index(rule.catalog, name).map_or(name, |(table, ..)| table))?;
     let step = step(format!("analyze {found}"), format!("ANALYZE {}", found.sql()));
     Ok(on(&found, vec![step.holds(&found, LOCK).scans(found.rows)]))
 }

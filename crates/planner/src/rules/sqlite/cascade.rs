@@ -4,11 +4,12 @@
 //! The actions are the trigger of a helper view: a row and its children go in one transaction, and clients' own deletes never fire it.
 
 use crate::draft::{Draft, Drafts, Role, assertion, step, together};
+use crate::fold::sqlite::lookup::{column_of, keys_to};
 use crate::lost_writes::Clauses;
 use crate::name::{own, quote, quoted_list};
 use crate::rules::sqlite::dialect::{RuleContext, TableInfo};
 use crate::rules::sqlite::table::copy::{identity, is_row};
-use crate::rules::sqlite::table::definition::{column_of, keys_to, primary_key};
+use crate::rules::sqlite::table::definition::primary_key;
 use crate::script::Statement;
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Assertion, RowWrite};

@@ -1,7 +1,7 @@
 //! SQLite as the shared strategies see it, and what its rules ask of the catalog.
 
-use crate::catalog::{Catalog, Known};
 use crate::draft::{Draft, Drafts, Mode, Revert, Sql, Stall, assertion, step};
+use crate::fold::sqlite::lookup::table_name;
 use crate::name::{is_helper, quote};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule;
@@ -12,8 +12,7 @@ use lockstep_core::Engine;
 use lockstep_core::step::Phase;
 use lockstep_sql::sqlite::Statement;
 use lockstep_sql::sqlite::object::IndexKey;
-use lockstep_sql::sqlite::text::{is_column, mentions, tokens};
-use std::collections::{BTreeMap, BTreeSet};
+use lockstep_sql::sqlite::text::is_column;
 use std::fmt::Display;
 
 /// The lock of everything that writes: SQLite locks the file, not a table.
@@ -79,26 +78,12 @@ impl TableInfo {
 impl RuleContext<'_> {
     /// The table of this name, as far as it is known; refused when there is none.
     pub(crate) fn table(&self, name: &str) -> Result<TableInfo, Refused> {
-        let name = named(&self.catalog.schema.tables, name).map_or(name, |(known, _)| known).to_owned();
-        match self.catalog.table(&name) {
-            Known::Table(_) => {
-                let found = self.assumed(name);
-                Ok(TableInfo { table: self.catalog.as_written(&found.name, found.table), ..found })
-            }
-            Known::Unknown => Ok(TableInfo::unknown(name)),
-            Known::Absent if self.view(&name).is_some() => Err(refusal!(IsView { name })),
-            Known::Absent => Err(refusal!(NoTable { table: name })),
+        let name = table_name(self.catalog, name)?;
+        if !self.has_table(&name) {
+            return Ok(TableInfo::unknown(name));
         }
-    }
-
-    /// A view's name as the catalog has it, and its definition.
-    pub(crate) fn view(&self, name: &str) -> Option<(&String, &String)> {
-        named(self.catalog.schema.objects.get("view")?, name)
-    }
-
-    /// True when a table or view is known to have this name.
-    pub(crate) fn is_taken(&self, name: &str) -> bool {
-        named(&self.catalog.schema.tables, name).is_some() || self.view(name).is_some()
+        let found = self.assumed(name);
+        Ok(TableInfo { table: self.catalog.as_written(&found.name, found.table), ..found })
     }
 
     /// What existing rows of a column are to get, by directive.
@@ -107,37 +92,7 @@ impl RuleContext<'_> {
     }
 }
 
-/// The entry of this name: SQLite compares names without regard to the case of ASCII letters.
-pub(crate) fn named<'a, T>(all: &'a BTreeMap<String, T>, name: &str) -> Option<(&'a String, &'a T)> {
-    all.get_key_value(name).or_else(|| in_any_case(all, name))
-}
-
-/// Tries both cases of each letter, as long as some key begins so.
-fn in_any_case<'a, T>(all: &'a BTreeMap<String, T>, name: &str) -> Option<(&'a String, &'a T)> {
-    let begins_key =
-        |start: &String| all.range::<String, _>(start..).next().is_some_and(|(key, _)| key.starts_with(start));
-    let mut starts = BTreeSet::from([String::new()]);
-    for letter in name.chars() {
-        let cases = [letter.to_ascii_lowercase(), letter.to_ascii_uppercase()];
-        let longer = starts.iter().flat_map(|start| cases.map(|case| format!("{start}{case}")));
-        starts = longer.filter(begins_key).collect();
-        if starts.is_empty() {
-            return None;
-        }
-    }
-    starts.iter().find_map(|key| all.get_key_value(key))
-}
-
 /// A later statement that may be planned together with an earlier one: `None` if it is opaque, or cannot be read.
 pub(crate) fn unless_opaque(later: &script::Statement) -> Option<Statement> {
     later.sqlite().filter(|_| !later.says(&Directive::Opaque)).cloned()
-}
-
-/// A view or trigger whose text has all of these names, as a message shows it. `counts` is asked with its kind and name.
-pub(crate) fn user_of(catalog: &Catalog, names: &[&str], counts: impl Fn(&str, &str) -> bool) -> Option<String> {
-    let objects = catalog.schema.objects.iter().map(|(kind, all)| (kind.as_str(), all));
-    let kinds = objects.chain(catalog.schema.tables.values().map(|table| ("trigger", &table.triggers)));
-    let mut all = kinds.flat_map(|(kind, all)| all.iter().map(move |(name, text)| (kind, name, tokens(text))));
-    let user = all.find(|(kind, name, text)| counts(kind, name) && names.iter().all(|name| mentions(text, name)));
-    user.map(|(kind, name, _)| format!("{kind} {name}"))
 }

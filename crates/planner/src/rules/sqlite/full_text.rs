@@ -1,10 +1,10 @@
 //! Full-text indexes. Such a virtual table refers to the rows of other tables by their rowids, and SQLite records no dependency.
 
 use crate::catalog::Catalog;
+use crate::fold::sqlite::lookup::{column_of, named, view};
 use crate::rules::rule::Planned;
-use crate::rules::sqlite::dialect::{RuleContext, named};
+use crate::rules::sqlite::dialect::RuleContext;
 use crate::rules::sqlite::table::copy::ROWID_NAMES;
-use crate::rules::sqlite::table::definition::column_of;
 use crate::wording::hazard;
 use lockstep_core::schema::Table;
 use lockstep_sql::sqlite::table::ExternalContent;
@@ -90,8 +90,4 @@ pub(crate) fn with_hazards(
 
 fn virtual_definition(table: &Table) -> Option<&String> {
     table.options.get("virtual")
-}
-
-fn view<'a>(catalog: &'a Catalog, name: &str) -> Option<(&'a String, &'a String)> {
-    named(catalog.schema.objects.get("view")?, name)
 }

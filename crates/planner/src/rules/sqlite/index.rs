@@ -1,14 +1,13 @@
 //! CREATE INDEX and DROP INDEX.
 
-use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts, assertion};
+use crate::fold::sqlite::lookup::find_index;
+use crate::fold::sqlite::object as fold;
 use crate::name::{joined, own};
-use crate::rules::rule::{Planned, on};
+use crate::rules::rule::{Planned, nothing_at_all, on};
 use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo};
-use crate::rules::sqlite::object::{drop_steps, drop_unknown, name_taken};
-use crate::rules::sqlite::table::definition;
+use crate::rules::sqlite::object::{drop_steps, drop_unknown};
 use crate::wording::Hazard;
-use lockstep_core::schema::Index;
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_sql::sqlite::object::{CreateIndex, IndexKey, Object};
 use lockstep_sql::sqlite::text::{self, render};
@@ -18,11 +17,8 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, index: &CreateIndex) -> Planned
     let CreateIndex { object, is_unique, table, key, sql } = index;
     let (name, is_unique) = (&object.name, *is_unique);
     let found = rule.table(table)?;
-    if let Some((owner, ..)) = find(rule.catalog, name) {
-        return name_taken(object, *owner == found.name);
-    }
-    if found.is_known {
-        definition::add_index(rule.table_mut(&found), index);
+    if let Some(notice) = fold::create_index(rule.catalog, index)? {
+        return Ok(nothing_at_all(notice));
     }
     let build = found.step(format!("build index {name}"), Phase::Expand, sql.clone(), object.drop_sql());
     let why = "SQLite builds an index in one go: writes wait while it reads the table, reads go on.";
@@ -37,12 +33,14 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, index: &CreateIndex) -> Planned
 /// `DROP INDEX [IF EXISTS] name`.
 pub(crate) fn drop(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
     let name = &object.name;
-    let Some((owner, known, index)) = find(rule.catalog, name) else { return drop_unknown(rule, object, None) };
+    let Some((owner, known, index)) = find_index(rule.catalog, name) else {
+        return drop_unknown(rule, object, None);
+    };
     let (found, revert) = (rule.table(owner)?, text::definition_of(known, &index.definition));
     // An upsert that names the columns of a unique index fails without it.
     let is_unique = index.unique;
     let is_relied_on = is_unique && !found.is_new && !found.table.indexes.contains_key(&twin_name(known));
-    rule.table_mut(&found).indexes.retain(|known, _| !known.eq_ignore_ascii_case(name));
+    fold::drop(rule.catalog, object)?;
     let steps = drop_steps(object, Some(&found), is_relied_on.then_some(Phase::SwitchWrites), revert);
     let drafts = drafts(&found, name, steps, is_unique).of_index(found.dropping(name, is_relied_on));
     let drafts = drafts.instead_of(is_relied_on.then(|| LOCK.on(&found)));
@@ -66,12 +64,4 @@ fn no_duplicates(found: &TableInfo, key: &IndexKey) -> Assertion {
         format!("{} WHERE {}", found.sql(), key.rows_where(|term| format!("({}) IS NOT NULL", render(term))));
     let query = format!("SELECT {list}, count(*) AS \"rows\" FROM {rows} GROUP BY {list} HAVING count(*) > 1");
     assertion(format!("no two rows of {found} are equal in {list}"), query)
-}
-
-/// The table of an index, its name, and the index.
-pub(crate) fn find<'a>(catalog: &'a Catalog, name: &str) -> Option<(&'a String, &'a String, &'a Index)> {
-    let tables = catalog.schema.tables.iter();
-    let mut all =
-        tables.flat_map(|(table, known)| known.indexes.iter().map(move |(name, index)| (table, name, index)));
-    all.find(|(_, known, _)| known.eq_ignore_ascii_case(name))
 }

@@ -17,12 +17,13 @@ pub(super) mod rewrite;
 mod table;
 mod touched;
 
+pub(crate) use table::definition::collation;
 pub(super) use table::definition::placeholder;
-pub(crate) use table::definition::{collation, column_of};
 pub(crate) use table::rebuild_script::new_table;
 
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
+use crate::fold::sqlite::{not_understood, unsupported};
 use crate::plan::Target;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::{add_column, drop_column, rename_column};
@@ -46,18 +47,18 @@ fn of_statements(rule: &mut RuleContext<'_>) -> (usize, Planned) {
     if rule.statement.says(&Directive::Opaque) {
         return (1, opaque::plan(rule).map(|drafts| Drafts { touches: touched(rule.catalog, sql), ..drafts }));
     }
-    let Some(statement) = rule.statement.sqlite().cloned() else { return (1, Err(refused::not_understood(sql))) };
+    let Some(statement) = rule.statement.sqlite().cloned() else { return (1, Err(not_understood(sql))) };
     rebuild_script::plan(rule, &statement).unwrap_or_else(|| dispatch(rule, statement))
 }
 
 fn dispatch(rule: &mut RuleContext<'_>, statement: Statement) -> (usize, Planned) {
     let planned = match statement {
-        Statement::CreateTable(create) => create_table::plan(rule, create),
+        Statement::CreateTable(create) => create_table::plan(rule, &create),
         Statement::CreateIndex(create) => index::create(rule, &create),
         Statement::CreateView(create) => object::create_view(rule, &create),
         Statement::CreateTrigger(create) => object::create_trigger(rule, &create),
         Statement::AlterTable(AlterTable { table, action }) => match action {
-            Alteration::AddColumn(new) => add_column::plan(rule, &table, new),
+            Alteration::AddColumn(new) => add_column::plan(rule, &table, &new),
             Alteration::DropColumn(column) => {
                 full_text::with_hazards(rule, |rule| drop_column::plan(rule, &table, &column))
             }
@@ -73,7 +74,7 @@ fn dispatch(rule: &mut RuleContext<'_>, statement: Statement) -> (usize, Planned
         Statement::WriteRows(write) => dml::plan(rule, write),
         Statement::Analyze(name) => analyze::plan(rule, name.as_deref()),
         Statement::Pragma(pragma) => refused::pragma(&pragma, &rule.statement.sql),
-        Statement::Unsupported { first_words } => Err(refused::statement(&first_words, &rule.statement.sql)),
+        Statement::Unsupported { first_words } => Err(unsupported(&first_words, &rule.statement.sql)),
     };
     (1, planned)
 }

@@ -3,9 +3,8 @@
 use crate::draft::Drafts;
 use crate::name;
 use crate::rules::rule::{Planned, nothing_at_all};
-use crate::wording::{Refused, hazard, notice, refusal, statements};
+use crate::wording::{hazard, notice, refusal};
 use lockstep_sql::sqlite::Pragma;
-use lockstep_sql::token::{Reader, Token, beginning};
 
 /// Pragmas that matter to one connection or to statistics only are left out; the executor's own has foreign keys off, and checks them.
 const OF_THE_CONNECTION: &str = "foreign_keys defer_foreign_keys foreign_key_check legacy_alter_table integrity_check \
@@ -26,15 +25,4 @@ pub(crate) fn pragma(pragma: &Pragma, sql: &str) -> Planned {
         }
         false => Err(refusal!(Pragma { name: pragma.name })),
     }
-}
-
-/// The statement `sql` has no rule.
-pub(crate) fn statement(first_words: &[Token], sql: &str) -> Refused {
-    let listed = statements::refusal(statements::SQLITE, |head| Reader::new(first_words).is_word(head));
-    listed.unwrap_or_else(|| not_understood(sql))
-}
-
-/// The statement `sql` cannot be read.
-pub(crate) fn not_understood(sql: &str) -> Refused {
-    refusal!(NotUnderstood { detail: beginning(sql) })
 }

@@ -2,7 +2,7 @@
 
 use crate::catalog::Catalog;
 use crate::draft::add_missing;
-use crate::rules::sqlite::dialect::named;
+use crate::fold::sqlite::lookup::named;
 use crate::rules::sqlite::full_text;
 use lockstep_sql::sqlite::text::tokens;
 use lockstep_sql::token::Token;

@@ -2,6 +2,7 @@
 
 use crate::catalog::column::Attributes;
 use crate::draft::Draft;
+use crate::fold::sqlite::column;
 use crate::name::quote;
 use crate::rules::rule::{Planned, on};
 use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo};
@@ -21,25 +22,21 @@ pub(crate) fn statement(found: &TableInfo, column: &Column) -> Result<String, Re
 }
 
 /// `ALTER TABLE table ADD [COLUMN] ...`.
-pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, new: NewColumn) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, new: &NewColumn) -> Planned {
     let NewColumn { column, constraints } = new;
     let found = rule.table(table)?;
     let (name, shown) = (&column.name, found.display_name(&column.name));
     let has = |kind| constraints.values().any(|constraint| constraint.kind == kind);
-    found.refuse_taken(name)?;
-    if has(ConstraintKind::Unique) || has(ConstraintKind::PrimaryKey) {
-        return Err(refusal!(AddUniqueColumn { table: found, quoted: quote(name) }));
-    }
-    if !found.is_new && matches!(Attributes::of(&column).generated, Some((_, true))) {
+    let mut becomes = found.table.clone();
+    column::add_to(&found.name, &mut becomes, new)?;
+    if !found.is_new && matches!(Attributes::of(column).generated, Some((_, true))) {
         return Err(Refused::AddStoredColumn);
     }
     let has_condition = has(ConstraintKind::Check) || (column.generated.is_some() && !column.nullable);
     let is_tested = has_condition && !found.is_new;
-    let mut becomes = found.table.clone();
-    becomes.columns.push(column.clone());
-    becomes.constraints.extend(constraints);
-    if !found.is_new && (is_mandatory(&column) || !column.default.as_deref().is_none_or(is_constant)) {
-        return through_a_copy(rule, found, &column, becomes);
+    if !found.is_new && (is_mandatory(column) || !column.default.as_deref().is_none_or(is_constant)) {
+        let drafts = through_a_copy(rule, found, column, &becomes)?;
+        return column::add(rule.catalog, table, new).map(|()| drafts);
     }
     let add =
         found.step(format!("add {shown}"), Phase::Expand, rule.statement.sql.clone(), found.drop_column(name));
@@ -49,11 +46,9 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, new: NewColumn) -> P
         add.why("Only the definition is written; rows that are there get the default when they are read.")
     };
     unknown_objects::guard_added_column(rule, &found, name, &mut add);
-    let fill = rule.backfill_of(name).map(|value| fill(&found, &column, value)).transpose()?;
+    let fill = rule.backfill_of(name).map(|value| fill(&found, column, value)).transpose()?;
     let hazard = fill.is_some().then(|| hazard!(InsertsGetDefault { name }));
-    if found.is_known {
-        *rule.table_mut(&found) = becomes;
-    }
+    column::add(rule.catalog, table, new)?;
     rule.catalog.create_column(&found.name, &name.to_ascii_lowercase());
     let drafts = on(&found, [add].into_iter().chain(fill).collect());
     Ok(drafts.instead_of(is_tested.then(|| LOCK.scanning(&found, found.rows))).with_hazards(hazard))
@@ -74,9 +69,9 @@ fn fill(found: &TableInfo, column: &Column, expression: &str) -> Result<Draft, R
 
 /// The steps to a column that SQLite cannot add to a table with rows: one with a default that is another for each row, or one that
 /// must be filled.
-fn through_a_copy(rule: &mut RuleContext<'_>, mut found: TableInfo, column: &Column, becomes: Table) -> Planned {
+fn through_a_copy(rule: &RuleContext<'_>, mut found: TableInfo, column: &Column, becomes: &Table) -> Planned {
     let (name, shown, directed) = (&column.name, found.display_name(&column.name), rule.backfill_of(&column.name));
-    let (mut values, mut steps) = (values_with_rowid(&becomes), Vec::new());
+    let (mut values, mut steps) = (values_with_rowid(becomes), Vec::new());
     values.retain(|value| value.column != *name);
     let expression = if is_mandatory(column) {
         let filled = directed.ok_or_else(|| refusal!(NeedsBackfill { column: shown, quoted: quote(name) }))?;
@@ -94,8 +89,7 @@ fn through_a_copy(rule: &mut RuleContext<'_>, mut found: TableInfo, column: &Col
     found.must_be_known()?;
     values.push(Value { column: name.clone(), expression });
     let purpose = format!("add {shown}");
-    steps.extend(Redefinition { found: &found, added: Vec::new(), becomes: &becomes, values, purpose }.steps()?);
-    *rule.table_mut(&found) = becomes;
+    steps.extend(Redefinition { found: &found, added: Vec::new(), becomes, values, purpose }.steps()?);
     Ok(on(&found, steps)
         .instead_of(LOCK.rewriting(&found, found.rows))
         .with_hazard(hazard!(Rebuilt { table: found })))

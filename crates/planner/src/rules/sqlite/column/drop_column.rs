@@ -2,34 +2,35 @@
 
 use crate::catalog::Catalog;
 use crate::draft::Draft;
+use crate::fold::sqlite::column::{self, check_drop, is_own};
+use crate::fold::sqlite::lookup::{keys_to, user_of};
 use crate::name::{own, quote};
 use crate::rules::rule::{Planned, on};
 use crate::rules::sqlite::column::add_column;
-use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, user_of};
+use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo};
 use crate::rules::sqlite::table::copy::values_with_rowid;
-use crate::rules::sqlite::table::definition::{is_constant, is_mandatory, keys_to, placeholder};
+use crate::rules::sqlite::table::definition::{is_constant, is_mandatory, placeholder};
 use crate::rules::sqlite::table::redefine::Redefinition;
 use crate::rules::strategy::removal;
 use crate::wording::{Hazard, Refused, hazard, refusal};
-use lockstep_core::schema::{Column, Constraint, ConstraintKind};
+use lockstep_core::schema::{Column, ConstraintKind};
 use lockstep_core::step::Phase;
-use lockstep_sql::sqlite::text::{includes, uses};
+use lockstep_sql::sqlite::text::includes;
 
 /// `ALTER TABLE table DROP [COLUMN] column`.
 pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, column: &str) -> Planned {
     let found = rule.table(table)?;
     found.must_be_known()?;
     let known = found.column(column)?.clone();
-    check_uses(rule.catalog, &found, &known.name)?;
+    check_drop(&found.name, &found.table, &known.name)?;
+    check_users(rule.catalog, &found, &known.name)?;
     let steps = if found.is_new {
         let (name, revert) = (format!("drop {found}.{}", known.name), add_column::statement(&found, &known)?);
         vec![found.step(name, Phase::Expand, found.drop_column(&known.name), revert).why("The table is new.")]
     } else {
         steps(rule, &found, &known)?
     };
-    let table = rule.table_mut(&found);
-    table.columns.retain(|other| other.name != known.name);
-    table.constraints.retain(|_, constraint| !is_own(constraint, &known.name));
+    column::drop(rule.catalog, table, column)?;
     let drafts = on(&found, steps).instead_of((!found.is_new).then(|| LOCK.rewriting(&found, found.rows)));
     let drafts = removal::with_constraints_named(&found, Some(&known.name), drafts).with_hazards(values_lost(
         rule.catalog,
@@ -106,36 +107,10 @@ fn give_default(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> R
         .steps()
 }
 
-/// True for a constraint that goes with the column.
-fn is_own(constraint: &Constraint, column: &str) -> bool {
-    match constraint.kind {
-        ConstraintKind::Check => uses(&constraint.definition, column),
-        _ => constraint.columns.len() == 1 && constraint.columns[0].eq_ignore_ascii_case(column),
-    }
-}
-
-/// Refuses in advance what SQLite would refuse to drop.
-fn check_uses(catalog: &Catalog, found: &TableInfo, column: &str) -> Result<(), Refused> {
-    let others = || found.table.columns.iter().filter(|other| other.name != column);
-    for constraint in found.table.constraints.values() {
-        let is_in_key = includes(&constraint.columns, column);
-        let uses_others = || others().any(|other| uses(&constraint.definition, &other.name));
-        let what = match constraint.kind {
-            ConstraintKind::PrimaryKey if is_in_key => "the primary key",
-            ConstraintKind::Unique if is_in_key => "a UNIQUE constraint",
-            ConstraintKind::ForeignKey if is_in_key && constraint.columns.len() > 1 => "a foreign key",
-            ConstraintKind::Check if is_own(constraint, column) && uses_others() => "a CHECK",
-            _ => continue,
-        };
-        return Err(refusal!(InConstraint { table: found, column, what }));
-    }
-    let index = found.table.indexes.iter().find(|(_, index)| uses(&index.definition, column));
-    let generated = others().find(|other| other.generated.as_ref().is_some_and(|text| uses(text, column)));
+/// Refuses to drop a column that a view, a trigger or a foreign key may use.
+fn check_users(catalog: &Catalog, found: &TableInfo, column: &str) -> Result<(), Refused> {
     let child = keys_to(catalog, &found.name).find(|(.., key)| includes(&key.columns, column));
-    let user = index
-        .map(|(name, _)| format!("index {name}"))
-        .or_else(|| generated.map(|other| format!("generated column {}", other.name)))
-        .or_else(|| user_of(catalog, &[&found.name, column], |_, _| true))
+    let user = user_of(catalog, &[&found.name, column], |_, _| true)
         .or_else(|| child.map(|(name, ..)| format!("a foreign key of table {name}")));
     user.map_or(Ok(()), |user| Err(refusal!(DropUsed { user, name: found.display_name(column) })))
 }

@@ -6,15 +6,14 @@
 
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Finish};
+use crate::fold::sqlite::lookup::user_of;
+use crate::fold::sqlite::rename;
 use crate::name::{joined, own, quote};
 use crate::rules::rule::{Planned, on};
-use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, unless_opaque, user_of};
+use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, unless_opaque};
 use crate::rules::sqlite::full_text;
 use crate::rules::sqlite::table::copy::{self, Copy, copied_indexes, rename_silently, same_sequence};
-use crate::rules::sqlite::table::definition::{
-    self, Affinity, default_of, edit_keys_to, is_clock, is_constant, write_table,
-};
-use crate::rules::sqlite::table::key_clauses;
+use crate::rules::sqlite::table::definition::{self, Affinity, default_of, is_clock, is_constant, write_table};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::Phase;
@@ -82,7 +81,7 @@ fn rename_all(rule: &mut RuleContext<'_>, table: &str, renames: &[ColumnRename])
         let steps = Rename { found, renamed: &renamed, key: found.batch_key()? }.steps(&title, forth, back)?;
         on(found, steps).instead_of(LOCK.on(found)).with_hazards(hazards)
     };
-    renamed.iter().for_each(|(column, to)| move_on(rule.catalog, &found.name, &column.name, to));
+    renamed.iter().try_for_each(|(column, to)| rename::column(rule.catalog, &found.name, &column.name, to))?;
     Ok(drafts)
 }
 
@@ -124,9 +123,7 @@ fn keeps_its_columns(view: &str, column: &str) -> bool {
         item => !item.iter().any(|token| token.names(column) || token.is_symbol("*")),
     };
     let are_named = rest.take_until(&["from"]).items().into_iter().all(has_own_name);
-    let has_one_source = matches!(rest.take_until(&["where", "group", "order"]).rest, [_, table] if !table.names(column))
-        && tokens.iter().filter(|token| token.is_word("select")).count() == 1;
-    are_named && has_one_source && !text::mentions(head.rest, column)
+    are_named && rename::has_one_source(view, column) && !text::mentions(head.rest, column)
 }
 
 /// Renames of one table in use.
@@ -250,41 +247,4 @@ fn given(column: &Column, to: &str, row: &str) -> String {
         (_, default) => format!("{old} COLLATE BINARY IS NOT {default}"),
     };
     format!("CASE WHEN {is_given} THEN {old} ELSE {new} END")
-}
-
-/// The catalog after one rename.
-pub(crate) fn move_on(catalog: &mut Catalog, name: &str, from: &str, to: &str) {
-    let rename = |sql: &mut String| *sql = text::renamed(sql, from, to);
-    let views = catalog.schema.objects.get_mut("view").into_iter().flat_map(|views| views.values_mut());
-    views.filter(|view| uses(view, name) && uses(view, from) && keeps_its_columns(view, from)).for_each(rename);
-    for (other, table) in &mut catalog.schema.tables {
-        if other == name {
-            rename_in_table(table, from, to);
-        }
-        table.triggers.values_mut().filter(|text| other == name || uses(text, name)).for_each(rename);
-        edit_keys_to(table, name, |key| rename_in(&mut key.columns, from, to));
-    }
-}
-
-/// Renames a column in a table's columns, indexes and constraints.
-pub(crate) fn rename_in_table(table: &mut Table, from: &str, to: &str) {
-    let rename = |sql: &mut String| *sql = text::renamed(sql, from, to);
-    table.indexes.values_mut().for_each(|index| rename(&mut index.definition));
-    key_clauses::rename_column(table, from, to);
-    for column in &mut table.columns {
-        rename_in(std::slice::from_mut(&mut column.name), from, to);
-        column.generated.iter_mut().for_each(rename);
-    }
-    for constraint in table.constraints.values_mut() {
-        rename_in(&mut constraint.columns, from, to);
-        if constraint.kind == ConstraintKind::Check {
-            rename(&mut constraint.definition);
-        }
-    }
-}
-
-fn rename_in(columns: &mut [String], from: &str, to: &str) {
-    for column in columns.iter_mut().filter(|column| column.eq_ignore_ascii_case(from)) {
-        to.clone_into(column);
-    }
 }

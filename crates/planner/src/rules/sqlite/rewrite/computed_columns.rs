@@ -3,10 +3,10 @@
 
 use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
+use crate::fold::sqlite::lookup::{column_of, named};
 use crate::name::{joined, quote};
-use crate::rules::sqlite::dialect::named;
 use crate::rules::sqlite::table::copy::Value;
-use crate::rules::sqlite::table::definition::{Affinity, column_of, is_constant, keys, write_column};
+use crate::rules::sqlite::table::definition::{Affinity, is_constant, keys, write_column};
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, new_table};
 use crate::script::Statement;
 use lockstep_core::Engine;

@@ -1,8 +1,7 @@
 //! SQLite lets a file drop a table before the foreign keys, views and triggers that name it. Such a drop moves behind theirs.
 
 use crate::catalog::Catalog;
-use crate::rules::sqlite::dialect::named;
-use crate::rules::sqlite::table::definition::keys_to;
+use crate::fold::sqlite::lookup::{keys_to, named};
 use crate::rules::sqlite::table::drop_table::user;
 use crate::rules::sqlite::table::interim::acts_on_delete;
 use crate::script::Statement;

@@ -15,14 +15,13 @@ mod round_trip;
 
 use self::rename::Rename;
 use crate::catalog::Catalog;
+use crate::fold::sqlite::lookup::{column_of, keys_to, named};
 use crate::name::{joined, own, quote, quoted_list};
 use crate::plan::Target;
 use crate::rules::plan;
-use crate::rules::sqlite::dialect::{named, unless_opaque};
+use crate::rules::sqlite::dialect::unless_opaque;
 use crate::rules::sqlite::table::copy::{Value, plain_values};
-use crate::rules::sqlite::table::definition::{
-    added_columns, belongings, column_of, is_mandatory, keys, keys_to, write_table,
-};
+use crate::rules::sqlite::table::definition::{added_columns, belongings, is_mandatory, keys, write_table};
 use crate::rules::sqlite::table::drop_table::is_replaced;
 use crate::rules::sqlite::table::interim;
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, with_other_inserts_first};

@@ -2,12 +2,10 @@
 
 use super::rebuilding;
 use crate::catalog::Catalog;
+use crate::fold::sqlite::lookup::{column_of, find_index as find, keys_to, named};
 use crate::name::quote;
 use crate::rules::rewrite::new_columns::is_blind;
-use crate::rules::sqlite::dialect::named;
-use crate::rules::sqlite::index::find;
 use crate::rules::sqlite::table::copy::plain_values;
-use crate::rules::sqlite::table::definition::{column_of, keys_to};
 use crate::rules::sqlite::table::interim;
 use crate::script::Statement;
 use lockstep_core::Engine;

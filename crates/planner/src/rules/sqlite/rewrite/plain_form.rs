@@ -2,10 +2,9 @@
 
 use super::computed_columns;
 use crate::catalog::Catalog;
+use crate::fold::sqlite::lookup::{find_index as find, named};
 use crate::name::quote;
 use crate::rules::rewrite::table_name;
-use crate::rules::sqlite::dialect::named;
-use crate::rules::sqlite::index::find;
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, table_rename};
 use crate::script::Statement;
 use lockstep_core::Engine;

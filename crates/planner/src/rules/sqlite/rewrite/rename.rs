@@ -3,10 +3,9 @@
 
 use super::rebuilding;
 use crate::catalog::Catalog;
+use crate::fold::sqlite::lookup::{column_of, named};
 use crate::name::quote;
-use crate::rules::sqlite::dialect::named;
 use crate::rules::sqlite::table::copy::Value;
-use crate::rules::sqlite::table::definition::column_of;
 use crate::rules::sqlite::table::rebuild_script::Rebuild;
 use crate::script::Statement;
 use lockstep_core::Engine;

@@ -4,11 +4,11 @@
 use super::rename::{ColumnRename, Rename};
 use super::{catalog_after, computed_columns, normalize};
 use crate::catalog::Catalog;
+use crate::fold::sqlite::lookup::{column_of, keys_to, named, user_of};
 use crate::plan::Target;
 use crate::rules::plan;
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
-use crate::rules::sqlite::dialect::{named, user_of};
-use crate::rules::sqlite::table::definition::{Affinity, column_of, is_mandatory, keys_to};
+use crate::rules::sqlite::table::definition::{Affinity, is_mandatory};
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, rebuilt_table};
 use crate::script::{Directive, Statement};
 use lockstep_core::Engine;

@@ -1,8 +1,9 @@
 //! A unique index is replaced under its name, while the old release's upserts need it. SQLite renames no index, so a twin stands in.
 
 use crate::catalog::Catalog;
+use crate::fold::sqlite::lookup::find_index as find;
 use crate::name::quote;
-use crate::rules::sqlite::index::{find, twin_name};
+use crate::rules::sqlite::index::twin_name;
 use crate::script::Statement;
 use lockstep_core::Engine;
 use lockstep_sql::sqlite;

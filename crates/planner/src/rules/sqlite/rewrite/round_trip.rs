@@ -2,9 +2,9 @@
 //! drop the backup. That amounts to the plain rebuild, with one copy.
 
 use crate::catalog::Catalog;
+use crate::fold::sqlite::lookup::{column_of, named};
 use crate::name::{joined, own, quote, quoted_list};
-use crate::rules::sqlite::dialect::named;
-use crate::rules::sqlite::table::definition::{Affinity, column_of};
+use crate::rules::sqlite::table::definition::Affinity;
 use crate::rules::sqlite::table::rebuild_script::new_table;
 use crate::script::Statement;
 use lockstep_core::Engine;

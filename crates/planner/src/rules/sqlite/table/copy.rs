@@ -6,11 +6,12 @@
 use crate::catalog::column::Attributes;
 use crate::catalog::trigger::Event;
 use crate::draft::{Draft, Revert, assertion};
+use crate::fold::sqlite::lookup::column_of;
 use crate::name::{joined, own, quote, quoted_list};
 use crate::rules::sqlite::dialect::Sqlite;
 use crate::rules::sqlite::dialect::TableInfo;
 use crate::rules::sqlite::table::definition;
-use crate::rules::sqlite::table::definition::{column_of, is_row_id, keys};
+use crate::rules::sqlite::table::definition::{is_row_id, keys};
 use crate::rules::strategy::guard;
 use crate::rules::strategy::shadow_column;
 use crate::rules::strategy::table_copy::TableCopy;

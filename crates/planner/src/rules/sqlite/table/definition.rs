@@ -64,11 +64,6 @@ pub(crate) fn is_row_id(table: &Table, column: &Column) -> bool {
         && primary_key(table).is_some_and(|key| key.len() == 1 && includes(key, &column.name))
 }
 
-/// The table's column of this name.
-pub(crate) fn column_of<'a>(table: &'a Table, name: &str) -> Option<&'a Column> {
-    table.columns.iter().find(|known| known.name.eq_ignore_ascii_case(name))
-}
-
 /// The columns that the change has added to a table.
 pub(crate) fn added_columns(catalog: &Catalog, table: &str) -> Vec<String> {
     catalog.created_columns().filter(|(of, _)| of == table).map(|(_, column)| column.clone()).collect()
@@ -203,28 +198,6 @@ pub(crate) fn shown(constraint: &Constraint) -> String {
     }
 }
 
-/// The foreign keys that point at a table, its own too, each with the table that has it.
-pub(crate) fn keys_to<'a>(
-    catalog: &'a Catalog,
-    parent: &str,
-) -> impl Iterator<Item = (&'a String, &'a Constraint, References)> {
-    let tables = catalog.schema.tables.iter();
-    let all = tables.flat_map(|(name, table)| table.constraints.values().map(move |key| (name, key)));
-    let foreign = all.filter_map(|(name, key)| Some((name, key, References::of(key)?)));
-    foreign.filter(move |(.., key)| key.parent.eq_ignore_ascii_case(parent))
-}
-
-/// Changes the table's foreign keys that point at `parent`. Every constraint is then listed under its new description.
-pub(crate) fn edit_keys_to(table: &mut Table, parent: &str, edit: impl Fn(&mut References)) {
-    for mut constraint in std::mem::take(&mut table.constraints).into_values() {
-        if let Some(mut key) = References::of(&constraint).filter(|key| key.parent.eq_ignore_ascii_case(parent)) {
-            edit(&mut key);
-            constraint.definition = key.definition();
-        }
-        table.constraints.insert(constraint.describe(), constraint);
-    }
-}
-
 fn write_references(constraint: &Constraint) -> Result<String, Refused> {
     let key = References::of(constraint).ok_or_else(|| refusal!(Unwritable { what: constraint.definition }))?;
     let columns = if key.columns.is_empty() { String::new() } else { format!(" ({})", quoted_list(&key.columns)) };
@@ -264,12 +237,6 @@ pub(crate) fn can_stand_in(old: &Column, new: &Column) -> bool {
         (Affinity::Text, Affinity::Blob) => !new.data_type.is_empty(),
         (old, new) => old == new,
     }
-}
-
-/// Notes an index that a statement creates.
-pub(crate) fn add_index(table: &mut Table, index: &CreateIndex) {
-    let known = Index { unique: index.is_unique, valid: true, definition: index.sql.clone() };
-    table.indexes.insert(index.object.name.clone(), known);
 }
 
 /// What makes a table's indexes and triggers.

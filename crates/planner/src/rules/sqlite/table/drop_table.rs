@@ -3,12 +3,13 @@
 use crate::catalog::Catalog;
 use crate::catalog::table::Options;
 use crate::draft::step;
+use crate::fold::sqlite::lookup::{keys_to, user_of};
+use crate::fold::sqlite::object as fold;
 use crate::name::{own, quote};
-use crate::rules::rule::{Planned, on};
-use crate::rules::sqlite::dialect::{RuleContext, TableInfo, unless_opaque, user_of};
+use crate::rules::rule::{Planned, nothing_at_all, on};
+use crate::rules::sqlite::dialect::{RuleContext, TableInfo, unless_opaque};
 use crate::rules::sqlite::full_text;
-use crate::rules::sqlite::object::absent;
-use crate::rules::sqlite::table::definition::{self, keys_to, write_table};
+use crate::rules::sqlite::table::definition::{self, write_table};
 use crate::rules::sqlite::table::rebuild_script::table_rename;
 use crate::rules::strategy::removal;
 use crate::script::Statement;
@@ -20,9 +21,8 @@ use lockstep_sql::sqlite::text::renaming;
 
 /// `DROP TABLE [IF EXISTS] name`.
 pub(crate) fn plan(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
-    let found = match rule.table(&object.name) {
-        Err(_) if object.is_conditional => return absent(object),
-        found => found?,
+    let Ok(found) = rule.table(&object.name) else {
+        return Ok(fold::drop(rule.catalog, object)?.map(nothing_at_all).unwrap_or_default());
     };
     let name = found.name.as_str();
     if let Some(user) = user(rule.catalog, name, rule.later) {
@@ -51,7 +51,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
         vec![removal::do_without(name), hide.restored_at_once(), drop]
     };
     let sources = full_text::sources(rule.catalog, name);
-    rule.catalog.drop_table(name);
+    fold::drop(rule.catalog, object)?;
     let drafts = if found.is_new { on(name, steps) } else { removal::of_name(&found, name, steps) };
     let indexes = found.table.indexes.keys().map(|index| format!("index {}", index.to_lowercase()));
     let drafts = drafts

@@ -1,10 +1,10 @@
 //! The definition that a table has while both releases run: it takes the writes of both, and has the columns of both.
 
 use crate::catalog::column::set_collation;
+use crate::fold::sqlite::lookup::column_of;
 use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::definition::{
-    can_stand_in, collation, column_of, default_of, has_default, is_literal, is_mandatory, placeholder,
-    primary_key,
+    can_stand_in, collation, default_of, has_default, is_literal, is_mandatory, placeholder, primary_key,
 };
 use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
 use crate::rules::sqlite::table::key_clauses;

@@ -6,7 +6,6 @@ use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use lockstep_sql::sqlite::clauses::{self, Clause};
 use lockstep_sql::sqlite::text;
-use lockstep_sql::token::Token;
 use std::collections::BTreeMap;
 
 /// The table's options, without the clauses that only spell out the default.
@@ -35,17 +34,4 @@ pub(crate) fn spelled_keys(table: &Table) -> Result<Vec<(&Constraint, String)>, 
         }
     }
     Ok(keys)
-}
-
-/// Renames one of the table's own columns in its clauses.
-pub(crate) fn rename_column(table: &mut Table, from: &str, to: &str) {
-    let renamed = |clause: Clause| {
-        let is_own = |tokens: &[Token], at: usize| {
-            tokens[..at].last().is_some_and(|last| last.is_symbol("(") || last.is_symbol(","))
-                && !tokens[..at].iter().any(|token| token.is_word("references"))
-        };
-        text::render(&text::renamed_where(&clause.sql, from, to, is_own))
-    };
-    let all = clauses::of(table);
-    clauses::set(table, all.into_iter().map(renamed));
 }

@@ -2,9 +2,9 @@
 
 use crate::catalog::Catalog;
 use crate::draft::assertion;
+use crate::fold::sqlite::lookup::{column_of, named};
 use crate::name::{joined, quote};
-use crate::rules::sqlite::dialect::named;
-use crate::rules::sqlite::table::definition::{column_of, primary_key, shown};
+use crate::rules::sqlite::table::definition::{primary_key, shown};
 use lockstep_core::schema::Constraint;
 use lockstep_core::step::Assertion;
 use lockstep_sql::sqlite::references::References;

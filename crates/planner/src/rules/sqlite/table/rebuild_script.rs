@@ -3,13 +3,15 @@
 
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
+use crate::fold::sqlite::lookup::{column_of, named};
+use crate::fold::sqlite::object::add_index;
 use crate::name::{is_helper, quote};
 use crate::rules::rule::{Planned, on};
 use crate::rules::sqlite::column::drop_column::values_lost;
-use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, named, unless_opaque};
+use crate::rules::sqlite::dialect::{LOCK, RuleContext, TableInfo, unless_opaque};
 use crate::rules::sqlite::table::copy::{ROWID_NAMES, Value, hidden_rowid, plain_values};
 use crate::rules::sqlite::table::definition;
-use crate::rules::sqlite::table::definition::{Affinity, column_of};
+use crate::rules::sqlite::table::definition::Affinity;
 use crate::rules::sqlite::table::orphans;
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::sqlite::{full_text, refused};
@@ -328,7 +330,7 @@ fn as_string(expression: &str) -> Option<String> {
 fn add_belonging(table: &mut Table, name: &str, statement: Statement) -> Option<String> {
     match statement {
         Statement::CreateIndex(index) if index.table.eq_ignore_ascii_case(name) => {
-            definition::add_index(table, &index);
+            add_index(table, &index);
             Some(index.sql)
         }
         Statement::CreateTrigger(trigger) if trigger.table.eq_ignore_ascii_case(name) => {

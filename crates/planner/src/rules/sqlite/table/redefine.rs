@@ -1,11 +1,12 @@
 //! A table gets another definition: a copy that has it is filled beside it, and takes its place in one transaction.
 
 use crate::draft::{Draft, assertion, switch};
+use crate::fold::sqlite::lookup::column_of;
 use crate::name::{is_helper, own, quote, quoted_list};
 use crate::rules::sqlite::dialect::TableInfo;
 use crate::rules::sqlite::table::copy::{self, Copy, Value};
 use crate::rules::sqlite::table::definition::{
-    self, Affinity, belongings, can_stand_in, collation, column_of, has_default, has_key, is_mandatory, is_row_id,
+    self, Affinity, belongings, can_stand_in, collation, has_default, has_key, is_mandatory, is_row_id,
     unique_columns, write_table,
 };
 use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};

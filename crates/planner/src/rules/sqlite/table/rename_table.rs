@@ -3,26 +3,25 @@
 //!
 //! A view under one of the names would not do: an INSERT into it tells no row id, gives no default, and takes no upsert.
 
-use crate::catalog::Catalog;
 use crate::draft::Draft;
+use crate::fold::sqlite::lookup::{keys_to, user_of};
+use crate::fold::sqlite::rename::{self, rename_in_table};
 use crate::name::{own, quote};
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
 use crate::rules::rule::{Planned, on};
-use crate::rules::sqlite::column::rename_column::{self, rename_in_table};
-use crate::rules::sqlite::dialect::{RuleContext, TableInfo, user_of};
+use crate::rules::sqlite::dialect::{RuleContext, TableInfo};
 use crate::rules::sqlite::full_text;
 use crate::rules::sqlite::table::copy::{
     Copy, Value, copied_indexes, identity, offers, rename_silently, same_sequence, values_with_rowid,
 };
-use crate::rules::sqlite::table::definition::{edit_keys_to, keys_to, write_table};
+use crate::rules::sqlite::table::definition::write_table;
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, refusal};
-use lockstep_core::schema::{ConstraintKind, Table};
+use lockstep_core::schema::Table;
 use lockstep_core::step::Phase;
 use lockstep_sql::sqlite::object::CreateTrigger;
 use lockstep_sql::sqlite::table::ColumnRename;
-use lockstep_sql::sqlite::text::{self, includes, renaming, render, uses};
-use lockstep_sql::token::{Token, is_syntax};
+use lockstep_sql::sqlite::text::{includes, renaming};
 
 /// The steps of `ALTER TABLE table RENAME TO name`, and how many statements they are for.
 pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, name: &str) -> (usize, Planned) {
@@ -54,11 +53,8 @@ fn following_renames(rule: &RuleContext<'_>, found: &TableInfo, name: &str) -> V
 
 fn rename(rule: &mut RuleContext<'_>, table: &str, name: &str, columns: &[ColumnRename]) -> Planned {
     let found = rule.table(table)?;
-    found.must_be_known()?;
+    rename::check_table(rule.catalog, table, name)?;
     let is_same = found.name.eq_ignore_ascii_case(name);
-    if rule.is_taken(name) && !is_same {
-        return Err(refusal!(TableExists { name }));
-    }
     let child = keys_to(rule.catalog, name).next().filter(|_| !is_same);
     let replaces_new_parent = child.is_some() && found.is_new && rule.catalog.is_created_here(name);
     if let Some((child, ..)) = child.filter(|_| !replaces_new_parent) {
@@ -86,8 +82,8 @@ fn rename(rule: &mut RuleContext<'_>, table: &str, name: &str, columns: &[Column
         let hazard = reacts.then(|| hazard!(ReplaceActsAsUpdate { table: name }));
         removal::of_name(&found, &found, with_both_names(&found, name, columns)?).with_hazards(hazard)
     };
-    move_on(rule.catalog, &found.name, name);
-    columns.iter().for_each(|column| rename_column::move_on(rule.catalog, name, &column.from, &column.to));
+    rename::table(rule.catalog, &found.name, name)?;
+    columns.iter().try_for_each(|column| rename::column(rule.catalog, name, &column.from, &column.to))?;
     Ok(drafts.touching([name]))
 }
 
@@ -130,34 +126,4 @@ fn with_both_names(found: &TableInfo, to: &str, columns: &[ColumnRename]) -> Res
 fn by_position(from: &Table, to: &Table) -> Vec<Value> {
     let pairs = values_with_rowid(from).into_iter().zip(values_with_rowid(to));
     pairs.map(|(from, to)| Value { column: to.column, expression: from.expression }).collect()
-}
-
-/// The catalog after the rename.
-fn move_on(catalog: &mut Catalog, from: &str, to: &str) {
-    // Before a list of columns, the name looks like a call.
-    let is_table = |tokens: &[Token], at: usize| {
-        !is_syntax(tokens, at) || (at > 0 && ["on", "into"].iter().any(|word| tokens[at - 1].is_word(word)))
-    };
-    let rename = |sql: &mut String| *sql = render(&text::renamed_where(sql, from, to, is_table));
-    if let Some(table) = catalog.rename_table(from, to) {
-        // In an index, the same name elsewhere is that of a column, unless it qualifies one.
-        let is_indexed = |tokens: &[Token], at: usize| {
-            tokens[..at].last().is_some_and(|before| before.is_word("on")) || text::is_qualifier(tokens, at)
-        };
-        for index in table.indexes.values_mut() {
-            index.definition = render(&text::renamed_where(&index.definition, from, to, is_indexed));
-        }
-        for check in table.constraints.values_mut().filter(|one| one.kind == ConstraintKind::Check) {
-            check.definition = text::for_table(&check.definition, to);
-        }
-    }
-    if let Some(size) = catalog.sizes.remove(from) {
-        catalog.sizes.insert(to.to_owned(), size);
-    }
-    for table in catalog.schema.tables.values_mut() {
-        table.triggers.values_mut().filter(|text| uses(text, from)).for_each(rename);
-        edit_keys_to(table, from, |key| to.clone_into(&mut key.parent));
-    }
-    let objects = catalog.schema.objects.values_mut().flat_map(|all| all.values_mut());
-    objects.filter(|text| uses(text, from)).for_each(rename);
 }
