@@ -8,7 +8,6 @@ use crate::tenant_schemas::Resolver;
 use crate::wording::Refused;
 use crate::{fold, name};
 use lockstep_core::schema::Table;
-use lockstep_sql::postgres::{self, ObjectChange, ObjectKind, Query, TableAction};
 use lockstep_sql::session::{Control, is_setting};
 use lockstep_sql::token::{Reader, opened};
 
@@ -69,18 +68,10 @@ pub(crate) fn apply(
     mut skipped: Option<&mut Vec<Statement>>,
 ) -> Result<(), Error> {
     while let Some(statement) = rest.first() {
-        let (taken, outcome) = fold::apply(target, rest, catalog);
-        match outcome {
-            Err(why) if !is_of_no_table(statement) => match (&mut skipped, why) {
-                (None, why) => return Err(Error::refused(target, file, (statement.line.clone(), why))),
-                (Some(_), Refused::NoTable { table }) if !catalog.is_created_here(&table) => {
-                    catalog.create_table(&table, Table::default());
-                    continue;
-                }
-                (Some(skipped), _) => skipped.push(statement.clone()),
-            },
+        match (fold::apply(target, statement, catalog), &mut skipped) {
+            (Ok(()), _) => {}
             // A block that cannot be opened is taken to have run those of its renames that fit the schema.
-            Err(_) if name::first_word(&statement.sql) == "do" => {
+            (Err(_), _) if name::first_word(&statement.sql) == "do" => {
                 for piece in opened(target.engine, &statement.sql).split(|token| token.is_symbol(";")) {
                     let mut words = Reader::new(piece);
                     if words.skip_past("ALTER") && words.find(&["RENAME"]).is_some() {
@@ -88,54 +79,16 @@ pub(crate) fn apply(
                     }
                 }
             }
-            _ => {}
+            (Err(why), None) => return Err(Error::refused(target, file, (statement.line.clone(), why))),
+            (Err(Refused::NoTable { table }), Some(_)) if !catalog.is_created_here(&table) => {
+                catalog.create_table(&table, Table::default());
+                continue;
+            }
+            (Err(_), Some(skipped)) => skipped.push(statement.clone()),
         }
-        rest = &rest[taken.max(1)..];
+        rest = &rest[1..];
     }
     Ok(())
-}
-
-/// Kinds of objects that tables may use, but whose definitions do not matter to the plan of a table.
-const KINDS: &str = "aggregate cast collation default domain extension function operator procedure publication schema \
-    sequence server type";
-
-/// True when the statement leaves every table as it is, with what belongs to it, as far as the planner can see.
-fn is_of_no_table(statement: &Statement) -> bool {
-    let is_relation = |kind| {
-        matches!(
-            kind,
-            ObjectKind::ForeignTable | ObjectKind::Index | ObjectKind::MaterializedView | ObjectKind::View
-        )
-    };
-    match statement.parsed() {
-        Some(postgres::Statement::AlterTable(alter)) => {
-            matches!(alter.actions.as_slice(), [TableAction::SetOwner(_)])
-        }
-        // Dumps attach the index of each partition to that of the parent.
-        Some(postgres::Statement::AlterObject(alter)) => {
-            !is_relation(alter.object.kind)
-                || matches!(alter.change, ObjectChange::SetOwner(_) | ObjectChange::AttachIndex(_))
-        }
-        Some(postgres::Statement::Query(Query::Insert(_) | Query::Update(_) | Query::Delete(_))) => true,
-        _ => begins_as_of_no_table(&statement.sql),
-    }
-}
-
-/// The same by its first words, which is all that is known of a statement without a typed form.
-fn begins_as_of_no_table(sql: &str) -> bool {
-    let sql = sql.to_lowercase();
-    let words = name::words_in(&sql);
-    let kind = words.get(1).filter(|word| **word != "or").or(words.get(3));
-    let has = |wanted: [&str; 2]| words.windows(2).any(|pair| pair == wanted);
-    match words.first() {
-        Some(
-            &("comment" | "do" | "grant" | "revoke" | "select" | "insert" | "update" | "delete" | "truncate"),
-        ) => true,
-        Some(&("create" | "alter")) if kind.is_some_and(|kind| name::is_listed(KINDS, kind)) => true,
-
-        Some(&"alter") => has(["owner", "to"]) && !sql.contains(','),
-        _ => false,
-    }
 }
 
 #[cfg(test)]
@@ -159,11 +112,30 @@ CREATE TABLE public.users (id bigint NOT NULL, name text NOT NULL, CONSTRAINT na
 ALTER TABLE public.users OWNER TO postgres;
 COMMENT ON TABLE public.users IS 'people';
 CREATE SEQUENCE public.users_id_seq START WITH 1 INCREMENT BY 1 NO MINVALUE NO MAXVALUE CACHE 1;
+ALTER TABLE public.users_id_seq OWNER TO postgres;
 ALTER SEQUENCE public.users_id_seq OWNED BY public.users.id;
 ALTER TABLE ONLY public.users ALTER COLUMN id SET DEFAULT nextval('public.users_id_seq'::regclass);
 ALTER TABLE ONLY public.users ADD CONSTRAINT users_pkey PRIMARY KEY (id);
 CREATE INDEX users_name ON public.users USING btree (name);
 GRANT SELECT ON TABLE public.users TO PUBLIC;
+ALTER DEFAULT PRIVILEGES FOR ROLE a IN SCHEMA app GRANT SELECT ON TABLES TO b;
+CREATE EXTENSION IF NOT EXISTS citext WITH SCHEMA public;
+CREATE DOMAIN app.age AS integer CONSTRAINT positive CHECK ((VALUE > 0));
+ALTER DOMAIN app.age OWNER TO postgres;
+ALTER TYPE app.mood OWNER TO postgres;
+CREATE FUNCTION app.g(a integer) RETURNS integer LANGUAGE sql AS $$ SELECT 1 $$;
+CREATE FUNCTION app.g(a text) RETURNS integer LANGUAGE sql AS $$ SELECT 1 $$;
+ALTER FUNCTION app.g(a text) OWNER TO postgres;
+CREATE AGGREGATE app.total(integer) (SFUNC = int4pl, STYPE = integer);
+CREATE COLLATION app.german (provider = icu, locale = 'de');
+CREATE VIEW public.names AS SELECT users.name FROM public.users;
+ALTER TABLE public.names OWNER TO postgres;
+ALTER VIEW public.names OWNER TO postgres;
+CREATE PUBLICATION everything WITH (publish = 'insert');
+ALTER PUBLICATION everything OWNER TO postgres;
+ALTER PUBLICATION everything ADD TABLE ONLY public.users;
+CREATE SERVER far FOREIGN DATA WRAPPER postgres_fdw;
+SELECT pg_catalog.setval('public.users_id_seq', 1, false);
 DO $$ BEGIN EXECUTE format('DROP TRIGGER IF EXISTS %I ON users', 'old'); END $$;
 CREATE TABLE public.events (at date NOT NULL) PARTITION BY RANGE (at);
 CREATE TABLE public.events_1 PARTITION OF public.events DEFAULT;

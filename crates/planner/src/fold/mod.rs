@@ -13,12 +13,12 @@ use crate::script::Statement;
 use crate::wording::Refused;
 use lockstep_core::Engine;
 
-/// Moves the catalog on by the first statement. Returns how many statements it has taken.
-pub(crate) fn apply(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Result<(), Refused>) {
+/// Moves the catalog on by one statement.
+pub(crate) fn apply(target: Target, statement: &Statement, catalog: &mut Catalog) -> Result<(), Refused> {
     match target.engine {
-        _ if rest[0].job().is_some() => (1, Ok(())),
-        Engine::Postgres => postgres::apply(target, rest, catalog),
-        Engine::Mariadb | Engine::Mysql => mysql::apply(target, rest, catalog),
-        Engine::Sqlite => sqlite::apply(target, rest, catalog),
+        _ if statement.job().is_some() => Ok(()),
+        Engine::Postgres => postgres::apply(target, statement, catalog),
+        Engine::Mariadb | Engine::Mysql => mysql::apply(target, statement, catalog),
+        Engine::Sqlite => sqlite::statement(catalog, statement).map(drop),
     }
 }

@@ -33,19 +33,14 @@ const VERBS_WITHOUT_EFFECT: &str = "analyze begin check checksum commit delete d
 const SERVER_OBJECTS: &str = "logfile role server tablespace user";
 
 /// A statement that fails leaves the catalog as it was.
-pub(super) fn apply(
-    target: Target,
-    rest: &[script::Statement],
-    catalog: &mut Catalog,
-) -> (usize, Result<(), Refused>) {
-    let statement = &rest[0];
+pub(super) fn apply(target: Target, statement: &script::Statement, catalog: &mut Catalog) -> Result<(), Refused> {
     let outcome = match typed(target, statement) {
         Ok(typed) => apply_typed(target, &typed, &statement.sql, catalog),
         Err(_) if begins_without_effect(&statement.sql) => Ok(()),
         Err(why) => Err(why),
     };
     // The author has accepted that the effect may be unknown.
-    (1, if statement.says(&Directive::Opaque) { Ok(()) } else { outcome })
+    if statement.says(&Directive::Opaque) { Ok(()) } else { outcome }
 }
 
 /// The statement as this version of the server understands it.

@@ -53,14 +53,13 @@ const UNTRACKED: [&str; 12] = [
     "TYPE",
 ];
 
-pub(super) fn apply(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Result<(), Refused>) {
-    let outcome = match statement(target, catalog, &rest[0]) {
+pub(super) fn apply(target: Target, written: &Statement, catalog: &mut Catalog) -> Result<(), Refused> {
+    match statement(target, catalog, written) {
         // The directive accepts that the effect is not known.
-        Err(Unreadable) if rest[0].says(&Directive::Opaque) => Ok(()),
-        Err(Unreadable) => Err(not_understood(&rest[0])),
+        Err(Unreadable) if written.says(&Directive::Opaque) => Ok(()),
+        Err(Unreadable) => Err(not_understood(written)),
         outcome => outcome,
-    };
-    (1, outcome)
+    }
 }
 
 /// Fails with [`Unreadable`] if the effect is not known.

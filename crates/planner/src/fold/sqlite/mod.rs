@@ -6,7 +6,6 @@ pub(crate) mod object;
 pub(crate) mod rename;
 
 use crate::catalog::Catalog;
-use crate::plan::Target;
 use crate::script::{self, Directive};
 use crate::wording::{Notice, Refused, refusal, statements};
 use lockstep_sql::sqlite::Statement;
@@ -15,10 +14,6 @@ use lockstep_sql::token::{Reader, Token, beginning};
 
 /// The notice says why `IF EXISTS` or `IF NOT EXISTS` has skipped the statement.
 pub(crate) type Folded = Result<Option<Notice>, Refused>;
-
-pub(super) fn apply(_: Target, rest: &[script::Statement], catalog: &mut Catalog) -> (usize, Result<(), Refused>) {
-    (1, statement(catalog, &rest[0]).map(drop))
-}
 
 /// Moves the catalog on by one statement. The catalog does not follow an opaque one.
 pub(crate) fn statement(catalog: &mut Catalog, statement: &script::Statement) -> Folded {
@@ -39,6 +34,7 @@ pub(crate) fn statement(catalog: &mut Catalog, statement: &script::Statement) ->
         }
         .map(|()| None),
         Statement::WriteRows(_) | Statement::Pragma(_) | Statement::Analyze(_) => Ok(None),
+        Statement::Unsupported { first_words } if Reader::new(first_words).is_word("select") => Ok(None),
         Statement::Unsupported { first_words } => Err(unsupported(first_words, &statement.sql)),
     }
 }

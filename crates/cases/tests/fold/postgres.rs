@@ -1,8 +1,6 @@
-//! The fold of PostgreSQL gives the structure that the server has, and the one that the rules leave. No server is needed: each snapshot
-//! stores a server's catalog.
+//! PostgreSQL.
 
-use lockstep_cases::snapshot::{self, Snapshot};
-use lockstep_cases::{Case, Reading};
+use super::{check_cases, differing_lines};
 use lockstep_core::{Engine, Schema};
 use lockstep_planner::catalog::Known;
 use lockstep_planner::script::{self, Directive};
@@ -21,9 +19,6 @@ enum Exclusion {
     /// Only partitions and heirs differ: the rules note most changes on the parent alone.
     Descendants,
 }
-
-/// What one side has and the other lacks.
-type Differences = Vec<String>;
 
 /// One line for each fact, without the texts of expressions.
 fn structure(schema: &Schema, is_compared: impl Fn(&str) -> bool) -> BTreeSet<String> {
@@ -49,44 +44,23 @@ fn structure(schema: &Schema, is_compared: impl Fn(&str) -> bool) -> BTreeSet<St
 }
 
 /// Tables that a statement makes from a query, a type or another table are left out: the fold says that it does not know them.
-fn differences(folded: &Catalog, expected: &Schema, is_compared: impl Fn(&str) -> bool) -> Differences {
+fn differences(folded: &Catalog, expected: &Schema, is_compared: impl Fn(&str) -> bool) -> Vec<String> {
     let is_known = |table: &str| is_compared(table) && folded.table(table) != Known::Unknown;
     let [folded, expected] = [&folded.schema, expected].map(|schema| structure(schema, is_known));
-    let surplus = folded.difference(&expected).map(|fact| format!("the fold has {fact}"));
-    surplus.chain(expected.difference(&folded).map(|fact| format!("the fold lacks {fact}"))).collect()
-}
-
-fn target(reading: &Reading) -> Target {
-    Target { engine: reading.engine, version: reading.version }
-}
-
-fn check(compare: impl Fn(&Case, &Reading) -> Result<Differences, Exclusion>) {
-    let (mut compared, mut excluded, mut problems) = (0, BTreeMap::<_, usize>::new(), Vec::new());
-    for case in snapshot::KINDS.into_iter().flat_map(|kind| Case::in_folder(kind, Engine::Postgres).unwrap()) {
-        match compare(&case, &Snapshot::of(&case).unwrap().reading) {
-            Ok(differences) => {
-                compared += 1;
-                problems.extend(differences.iter().map(|difference| format!("{}: {difference}", case.name)));
-            }
-            Err(reason) => *excluded.entry(reason).or_default() += 1,
-        }
-    }
-    println!("compared {compared}, excluded {excluded:?}");
-    assert!(compared > excluded.values().sum::<usize>(), "most cases are excluded");
-    assert!(problems.is_empty(), "{}", problems.join("\n"));
+    differing_lines(&folded, &expected)
 }
 
 #[test]
 fn a_folded_schema_has_the_servers_structure() {
-    check(|case, reading| {
-        let (_, folded) = case.catalog_from_text(target(reading));
-        Ok(differences(&folded, &reading.schema, |_| true))
+    check_cases(&[Engine::Postgres], |case, target, reading| {
+        let (_, folded) = case.catalog_from_text(target);
+        Ok::<_, Exclusion>(differences(&folded, &reading.schema, |_| true))
     });
 }
 
 #[test]
 fn a_folded_change_has_the_structure_that_its_plan_leaves() {
-    check(|case, reading| {
+    check_cases(&[Engine::Postgres], |case, target, reading| {
         if !reading.recordings.is_empty() {
             return Err(Exclusion::RecordedCode);
         }
@@ -100,8 +74,8 @@ fn a_folded_change_has_the_structure_that_its_plan_leaves() {
 
         let mut folded = Catalog::of(reading.schema.clone(), case.sizes.clone()).with_facts(reading.facts.clone());
         let mut planned = folded.clone();
-        case.plan_with(target(reading), &mut planned).map_err(|_| Exclusion::Refused)?;
-        if let Err(error) = replay(target(reading), "change.sql", &case.files.join("\n;\n"), &mut folded) {
+        case.plan_with(target, &mut planned).map_err(|_| Exclusion::Refused)?;
+        if let Err(error) = replay(target, "change.sql", &case.files.join("\n;\n"), &mut folded) {
             return Ok(vec![error.to_string()]);
         }
 

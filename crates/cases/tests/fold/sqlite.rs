@@ -1,13 +1,13 @@
-//! SQLite's fold gives the structure that the server reports, and the one that the rules end with. No server is needed.
+//! SQLite.
 
-use lockstep_cases::snapshot::{self, Snapshot};
-use lockstep_cases::{Case, Reading};
+use super::{check_cases, differing_lines};
 use lockstep_core::schema::ConstraintKind;
 use lockstep_core::{Engine, Schema};
-use lockstep_planner::{Catalog, Target, replay};
+use lockstep_planner::{Catalog, replay};
+use std::collections::BTreeSet;
 
 /// One line an object, without the texts of expressions: a server prints those in its own way.
-fn structure(schema: &Schema) -> Vec<String> {
+fn structure(schema: &Schema) -> BTreeSet<String> {
     let mut lines = Vec::new();
     for (name, table) in &schema.tables {
         // The server derives the columns of a virtual table from its module.
@@ -29,52 +29,41 @@ fn structure(schema: &Schema) -> Vec<String> {
     for (kind, objects) in &schema.objects {
         lines.extend(objects.keys().map(|name| format!("{kind} {name}")));
     }
+    // A table may have several checks.
     lines.sort();
-    lines
+    lines.chunk_by(PartialEq::eq).map(|same| format!("{} ({})", same[0], same.len())).collect()
 }
 
-fn check(compare: impl Fn(&Case, &Reading, Target) -> Option<[Schema; 2]>) {
-    let (mut compared, mut problems) = (0, Vec::new());
-    for case in snapshot::KINDS.into_iter().flat_map(|kind| Case::in_folder(kind, Engine::Sqlite).unwrap()) {
-        let reading = Snapshot::of(&case).unwrap().reading;
-        let target = Target { engine: reading.engine, version: reading.version };
-        let Some(schemas) = compare(&case, &reading, target) else { continue };
-        let [folded, expected] = schemas.each_ref().map(structure);
-        compared += 1;
-        if folded != expected {
-            let only = |one: &[String], other: &[String]| {
-                Vec::from_iter(one.iter().filter(|line| !other.contains(line)).cloned())
-            };
-            problems.push(format!(
-                "{}: {:?} instead of {:?}",
-                case.name,
-                only(&folded, &expected),
-                only(&expected, &folded)
-            ));
-        }
-    }
-    assert!(compared > 150 && problems.is_empty(), "of {compared} cases:\n{}", problems.join("\n"));
+/// Why the fold and the rules cannot leave the same catalog.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Exclusion {
+    /// There is no plan.
+    Refused,
+    /// The fold of one statement does not know its effect.
+    TemporaryTable,
 }
 
 #[test]
 fn the_folded_schema_has_the_structure_of_the_servers() {
-    check(|case, reading, target| Some([case.catalog_from_text(target).1.schema, reading.schema.clone()]));
+    check_cases(&[Engine::Sqlite], |case, target, reading| {
+        let (_, folded) = case.catalog_from_text(target);
+        Ok::<_, Exclusion>(differing_lines(&structure(&folded.schema), &structure(&reading.schema)))
+    });
 }
 
 #[test]
 fn the_folded_change_has_the_structure_of_the_planned_one() {
-    check(|case, reading, target| {
+    check_cases(&[Engine::Sqlite], |case, target, reading| {
         let mut planned = Catalog::of(reading.schema.clone(), case.sizes.clone());
         let mut folded = planned.clone();
-        case.plan_with(target, &mut planned).ok()?;
-        // The effect of a temporary table is not known to the fold of one statement.
+        case.plan_with(target, &mut planned).map_err(|_| Exclusion::Refused)?;
         if case.text.contains("CREATE TEMP") {
-            return None;
+            return Err(Exclusion::TemporaryTable);
         }
         for file in &case.files {
             replay(target, "change.sql", file, &mut folded)
                 .unwrap_or_else(|error| panic!("{}: {error}", case.name));
         }
-        Some([folded.schema, planned.schema])
+        Ok(differing_lines(&structure(&folded.schema), &structure(&planned.schema)))
     });
 }

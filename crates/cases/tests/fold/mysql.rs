@@ -1,6 +1,6 @@
-//! The fold of MariaDB and MySQL agrees with their servers, and with the rules. No server is needed: snapshots have its catalog.
+//! MariaDB and MySQL.
 
-use lockstep_cases::snapshot::{self, Snapshot};
+use super::differing_lines;
 use lockstep_cases::{Case, Reading};
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::{Engine, Schema};
@@ -41,11 +41,8 @@ fn structure(schema: &Schema) -> BTreeSet<String> {
     lines
 }
 
-/// The lines that only the fold has (`+`), and those that it lacks (`-`).
 fn differences(folded: &Schema, expected: &Schema) -> Vec<String> {
-    let (folded, expected) = (structure(folded), structure(expected));
-    let surplus = folded.difference(&expected).map(|line| format!("+ {line}"));
-    surplus.chain(expected.difference(&folded).map(|line| format!("- {line}"))).collect()
+    differing_lines(&structure(folded), &structure(expected))
 }
 
 fn folded(target: Target, before: &Schema, texts: &[String]) -> Result<Schema, String> {
@@ -106,22 +103,10 @@ fn has_superseded_index(table: &Table) -> bool {
 
 /// `compare` gives the fold's schema and the expected one.
 fn check_cases(compare: impl Fn(&Case, Target, &Reading) -> Result<(Result<Schema, String>, Schema), Exclusion>) {
-    let (mut compared, mut excluded, mut problems) = (0, BTreeMap::<Exclusion, usize>::new(), Vec::new());
-    let folders = snapshot::KINDS.into_iter().flat_map(|kind| [(kind, Engine::Mariadb), (kind, Engine::Mysql)]);
-    for case in folders.flat_map(|(kind, engine)| Case::in_folder(kind, engine).unwrap()) {
-        let reading = Snapshot::of(&case).unwrap().reading;
-        match compare(&case, Target { engine: reading.engine, version: reading.version }, &reading) {
-            Ok((folded, expected)) => {
-                compared += 1;
-                let lines = folded.map_or_else(|error| vec![error], |folded| differences(&folded, &expected));
-                problems.extend(lines.iter().map(|line| format!("{}: {line}", case.path().unwrap().display())));
-            }
-            Err(exclusion) => *excluded.entry(exclusion).or_default() += 1,
-        }
-    }
-    println!("{compared} compared, excluded: {excluded:?}");
-    assert!(excluded.values().sum::<usize>() < compared, "too many are excluded: {excluded:?}");
-    assert!(problems.is_empty(), "{}", problems.join("\n"));
+    super::check_cases(&[Engine::Mariadb, Engine::Mysql], |case, target, reading| {
+        let (folded, expected) = compare(case, target, reading)?;
+        Ok::<_, Exclusion>(folded.map_or_else(|error| vec![error], |folded| differences(&folded, &expected)))
+    });
 }
 
 #[test]

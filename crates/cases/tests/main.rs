@@ -1,0 +1,4 @@
+//! The cases, checked against their snapshots. No server is needed.
+
+mod fold;
+mod plans;
