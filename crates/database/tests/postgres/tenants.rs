@@ -141,7 +141,8 @@ async fn a_visit_gives_way_to_the_drop_of_its_database() {
     let read_twice = async {
         let drops = "SELECT count(*) FROM pg_locks WHERE locktype = 'object' AND mode = 'AccessExclusiveLock'";
         while one_integer(&observer, drops).await == 0 {}
-        let _ = tokio::join!(tenant.ledger(), tenant.ledger());
+        // The first read may end before the second begins, which then needs no new connection.
+        while let (Ok(_), Ok(_)) = tokio::join!(tenant.ledger(), tenant.ledger()) {}
         std::future::pending().await
     };
     tokio::select! {
