@@ -3,7 +3,7 @@
 use super::{check_cases, differing_lines};
 use lockstep_core::schema::ConstraintKind;
 use lockstep_core::{Engine, Schema};
-use lockstep_planner::{Catalog, replay};
+use lockstep_planner::{Catalog, Target, replay};
 use std::collections::BTreeSet;
 
 /// One line an object, without the texts of expressions: a server prints those in its own way.
@@ -66,4 +66,34 @@ fn the_folded_change_has_the_structure_of_the_planned_one() {
         }
         Ok(differing_lines(&structure(&folded.schema), &structure(&planned.schema)))
     });
+}
+
+#[test]
+fn a_legacy_rename_leaves_the_users_of_a_table_alone() {
+    const SCHEMA: &str = "CREATE TABLE parent (id integer PRIMARY KEY);
+        CREATE TABLE child (id integer PRIMARY KEY, owner integer REFERENCES parent (id));
+        CREATE VIEW ids AS SELECT id FROM parent;
+        CREATE TRIGGER adopt AFTER INSERT ON child BEGIN DELETE FROM parent; END;
+        CREATE TRIGGER own AFTER INSERT ON parent BEGIN DELETE FROM parent; END;";
+    const ON: &str = "PRAGMA legacy_alter_table = ON;";
+    // How often the key, the view, the child's trigger and the table's own trigger have the new name.
+    let renamed = |earlier_file: &str, pragmas: &str| {
+        let mut catalog = Catalog::of(Schema::default(), Default::default());
+        for file in [SCHEMA, earlier_file, &format!("{pragmas} ALTER TABLE parent RENAME TO aside")] {
+            replay(Target { engine: Engine::Sqlite, version: 3 }, "file.sql", file, &mut catalog).unwrap();
+        }
+        let Schema { tables, objects, .. } = &catalog.schema;
+        let key = tables["child"].constraints.values().find(|key| key.kind == ConstraintKind::ForeignKey).unwrap();
+        [
+            &key.definition,
+            &objects["view"]["ids"],
+            &tables["child"].triggers["adopt"],
+            &tables["aside"].triggers["own"],
+        ]
+        .map(|definition| definition.matches("aside").count())
+    };
+    assert_eq!(renamed("", ON), [0, 0, 0, 1]);
+    assert_eq!(renamed("", &format!("{ON} PRAGMA legacy_alter_table;")), [0, 0, 0, 1]);
+    assert_eq!(renamed("", &format!("{ON} PRAGMA legacy_alter_table = OFF;")), [1, 1, 1, 2]);
+    assert_eq!(renamed(ON, ""), [1, 1, 1, 2]);
 }

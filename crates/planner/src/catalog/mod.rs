@@ -90,6 +90,8 @@ pub struct Catalog {
     pub(crate) exchanges_triggers: bool,
     /// The tables that this change copies by the binary log, once for each copy.
     pub(crate) log_copies: Vec<String>,
+    /// True while the folded statements have SQLite's `PRAGMA legacy_alter_table` on.
+    pub(crate) legacy_alter_table: bool,
     /// What objects use; see [`dependencies`].
     bindings: BTreeMap<ObjectRef, Binding<Uses>>,
     /// Domains as the server has reported them.
@@ -343,5 +345,6 @@ impl Catalog {
         self.dropped.clear();
         self.outgoing.clear();
         self.log_copies.clear();
+        self.legacy_alter_table = false;
     }
 }

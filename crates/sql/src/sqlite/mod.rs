@@ -50,6 +50,13 @@ pub struct Pragma {
     pub value: String,
 }
 
+impl Pragma {
+    /// True when it switches a boolean setting on.
+    pub fn is_on(&self) -> bool {
+        ["on", "1", "true", "yes"].contains(&self.value.as_str())
+    }
+}
+
 /// Reads one statement, without its semicolon. `None`: a token is missing, out of place or left over.
 pub fn parse(sql: &str) -> Option<Statement> {
     let tokens = text::tokens(sql);

@@ -33,6 +33,10 @@ pub(crate) fn statement(catalog: &mut Catalog, statement: &script::Statement) ->
             Alteration::RenameTo(name) => rename::table(catalog, table, name),
         }
         .map(|()| None),
+        Statement::Pragma(pragma) if pragma.name == "legacy_alter_table" && !pragma.value.is_empty() => {
+            catalog.legacy_alter_table = pragma.is_on();
+            Ok(None)
+        }
         Statement::WriteRows(_) | Statement::Pragma(_) | Statement::Analyze(_) => Ok(None),
         Statement::Unsupported { first_words } if Reader::new(first_words).is_word("select") => Ok(None),
         Statement::Unsupported { first_words } => Err(unsupported(first_words, &statement.sql)),

@@ -19,7 +19,8 @@ pub(crate) fn check_table(catalog: &Catalog, from: &str, to: &str) -> Result<Str
     Ok(from)
 }
 
-/// Foreign keys, views and triggers follow the table.
+/// Foreign keys, views and triggers follow the table. Under `legacy_alter_table` they keep the old name, and the table only takes its
+/// own indexes and triggers along. That assumes `foreign_keys = OFF`, which is the default and the executor's setting.
 pub(crate) fn table(catalog: &mut Catalog, from: &str, to: &str) -> Result<(), Refused> {
     let from = &check_table(catalog, from, to)?;
     // Before a list of columns, the name looks like a call.
@@ -38,6 +39,19 @@ pub(crate) fn table(catalog: &mut Catalog, from: &str, to: &str) -> Result<(), R
         for check in table.constraints.values_mut().filter(|one| one.kind == ConstraintKind::Check) {
             check.definition = text::for_table(&check.definition, to);
         }
+    }
+    if catalog.legacy_alter_table {
+        let is_target = |tokens: &[Token], at: usize| {
+            tokens
+                .iter()
+                .position(|token| token.is_word("on"))
+                .is_some_and(|on| at == on + 1 || (at == on + 3 && tokens[on + 2].is_symbol(".")))
+        };
+        for trigger in catalog.schema.tables.get_mut(to).into_iter().flat_map(|table| table.triggers.values_mut())
+        {
+            *trigger = render(&text::renamed_where(trigger, from, to, is_target));
+        }
+        return Ok(());
     }
     for table in catalog.schema.tables.values_mut() {
         table.triggers.values_mut().filter(|text| uses(text, from)).for_each(rename);

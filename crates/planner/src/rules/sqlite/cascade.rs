@@ -30,7 +30,7 @@ pub(crate) fn mark(statements: &mut [Statement]) {
     for statement in statements {
         match statement.sqlite() {
             Some(sqlite::Statement::Pragma(pragma)) if pragma.name == "foreign_keys" => {
-                are_keys_on = ["on", "1", "true", "yes"].contains(&pragma.value.as_str());
+                are_keys_on = pragma.is_on();
             }
             Some(sqlite::Statement::WriteRows(WriteRows { action: Write::Delete(Some(_)), .. })) => {
                 statement.cascades = are_keys_on && statement.is_of_upgrade() && statement.reverts().is_empty();
