@@ -163,7 +163,8 @@ async fn on_all_nodes_during_a_rename(engine: Engine) {
     scene.migrate(&[], RENAME).await;
     scene.prepare(2);
     scene.finish(2);
-    scene.migrate(&NODES, &format!("CREATE INDEX by_heading ON notes (heading);\n{STARS}")).await;
+    let on_one_line = "CREATE INDEX by_heading ON notes (heading); CREATE INDEX by_both ON notes (heading, id);";
+    scene.migrate(&NODES, &format!("{on_one_line}\n{STARS}")).await;
     let said = scene.recover(3, "2_shop itself on ap, eu, us");
     assert!(said[0].contains("already_migrated,data_counts_as_done,ends_retention"), "{said:#?}");
     scene.finish(3);

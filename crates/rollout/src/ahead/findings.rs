@@ -87,7 +87,9 @@ impl Findings {
                     for key in keys.iter().filter(exists).filter(|_| replacing.is_some()) {
                         self.in_the_way.entry(key.clone()).or_default().extend(group.nodes.clone());
                     }
-                    if (is_missing || replacing.is_some()) && !self.is_repeated(&line) {
+                    // One line may hold several statements.
+                    let is_same = |known: &Examined| Line::from(&known.line) == line && known.sql == statement.sql;
+                    if (is_missing || replacing.is_some()) && !self.repeated.iter().any(is_same) {
                         self.awaited.extend(replacing);
                         self.repeated.push(statement);
                     }
