@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 
 /// Drops the keys that an unfinished change would otherwise lose with the column or table that it replaces.
 pub(super) fn drop_keys(findings: &Findings) -> Option<Plan> {
-    // A constraint may need its index.
+    // Constraints sort before indexes, so no index is dropped while a constraint needs it.
     let steps = Vec::from_iter(findings.in_the_way.iter().map(|(key, nodes)| {
         let statements = vec![drop_key(findings.target.engine, key)];
         let action = Action::Statements { statements, transactional: true };

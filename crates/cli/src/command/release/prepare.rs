@@ -33,7 +33,7 @@ use std::time::{Duration, Instant};
 /// For a tenant that is signing up just now.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Some times the interval at which a node looks at drift that blocks a change.
+/// Several times the interval at which a node looks at drift that blocks a change.
 const DRIFT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Repeating the command is safe: it follows the same upgrade again.

@@ -32,7 +32,7 @@ const VERBS_WITHOUT_EFFECT: &str = "analyze begin check checksum commit delete d
 /// Objects of the server, which no catalog has.
 const SERVER_OBJECTS: &str = "logfile role server tablespace user";
 
-/// A statement that fails leaves the catalog as it was.
+/// A statement that fails leaves the catalog unchanged.
 pub(super) fn apply(target: Target, statement: &script::Statement, catalog: &mut Catalog) -> Result<(), Refused> {
     let outcome = match typed(target, statement) {
         Ok(typed) => apply_typed(target, &typed, &statement.sql, catalog),
