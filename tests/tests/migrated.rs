@@ -207,6 +207,17 @@ async fn nothing_is_adopted_while_a_node_cannot_say_whether_it_has_it() {
 }
 
 #[tokio::test]
+async fn a_statement_on_the_line_of_a_repeated_key_does_not_run_twice() {
+    let mut scene = Scene::start(Engine::Sqlite).await;
+    scene.migrate(&[], RENAME).await;
+    scene.prepare(2);
+    let sql = "CREATE INDEX by_heading ON notes (heading); UPDATE users SET name = name || '!'";
+    scene.migrate(&["eu"], sql).await;
+    let line = "release prepare 3 --yes --allow already_migrated,data_counts_as_done";
+    scene.shop.run(line, 2, "a statement that must not run twice");
+}
+
+#[tokio::test]
 async fn a_change_to_the_copy_of_a_renamed_column_is_not_adopted() {
     let mut scene = Scene::start(Engine::Postgres).await;
     scene.migrate(&[], RENAME).await;

@@ -33,6 +33,7 @@ sentences! {
     MigratedDifferently { objects, one, other }: "{one} and {other} differ in {objects}";
     StepHalfApplied { step }: "they have only a part of the effect of step `{step}`";
     HistoryUnknown { nodes }: "the history of {nodes} cannot be read";
+    KeySharesLine { line }: "{line} has a key that must be built again, and a statement that must not run twice";
     MigrateOthers { nodes }: "run the framework's migrations on {nodes} too, and repeat this command";
     PlanOnOtherAgent { endpoint }: "repeat this command with --endpoint {endpoint}";
 }

@@ -35,6 +35,8 @@ pub(super) struct Findings {
     pub(super) awaited: BTreeSet<String>,
     /// The data statements and jobs.
     data: Vec<Line>,
+    /// The line and text of each statement that a node has run.
+    ran: Vec<(Line, String)>,
 }
 
 impl Findings {
@@ -46,9 +48,9 @@ impl Findings {
         groups: Vec<Alike>,
         (cluster, catalog): (Cluster, Catalog),
     ) -> Result<Self, Rejection> {
-        let (repeated, in_the_way, awaited, data) = Default::default();
+        let (repeated, in_the_way, awaited, data, ran) = Default::default();
         let mut findings =
-            Self { target, files, holders, groups, cluster, catalog, repeated, in_the_way, awaited, data };
+            Self { target, files, holders, groups, cluster, catalog, repeated, in_the_way, awaited, data, ran };
         if let Some(silent) = findings.groups.iter().find(|group| group.are_silent) {
             let problem = sentence!(HistoryUnknown { nodes: listed(&silent.nodes) });
             return Err(findings.rejection(&problem).hint(wording::FIX_NODES_AND_REPEAT));
@@ -73,6 +75,7 @@ impl Findings {
 
         for statement in evidence.statements.into_iter().filter(|statement| has(statement.part.as_ref())) {
             let line = Line::from(&statement.line);
+            self.ran.push((line.clone(), statement.sql.clone()));
             match (&statement.role, self.replacing(&statement)) {
                 (Role::Data, _) if !self.data.contains(&line) => self.data.push(line),
                 (Role::Definition, Some(change)) => {
@@ -87,9 +90,7 @@ impl Findings {
                     for key in keys.iter().filter(exists).filter(|_| replacing.is_some()) {
                         self.in_the_way.entry(key.clone()).or_default().extend(group.nodes.clone());
                     }
-                    // One line may hold several statements.
-                    let is_same = |known: &Examined| Line::from(&known.line) == line && known.sql == statement.sql;
-                    if (is_missing || replacing.is_some()) && !self.repeated.iter().any(is_same) {
+                    if (is_missing || replacing.is_some()) && !self.repeats(&line, &statement.sql) {
                         self.awaited.extend(replacing);
                         self.repeated.push(statement);
                     }
@@ -125,6 +126,19 @@ impl Findings {
         let mut changes = self.unfinished().filter(|change| change.steps_settled > 0);
         let found = changes.find(|change| change.footprint.iter().flat_map(|own| own.written()).any(is_named));
         found.map(|change| change.name.clone())
+    }
+
+    /// One line may hold several statements.
+    fn repeats(&self, line: &Line, sql: &str) -> bool {
+        self.repeated.iter().any(|statement| Line::from(&statement.line) == *line && statement.sql == sql)
+    }
+
+    /// A step names only its line, so a statement on the line of a repeated one would run twice.
+    pub(super) fn refuse_shared_line(&self) -> Result<(), Rejection> {
+        match self.ran.iter().find(|(line, sql)| self.is_repeated(line) && !self.repeats(line, sql)) {
+            Some((line, _)) => Err(self.rejection(&sentence!(KeySharesLine { line })).hint(self.migrate_others())),
+            None => Ok(()),
+        }
     }
 
     pub(super) fn is_repeated(&self, line: &Line) -> bool {

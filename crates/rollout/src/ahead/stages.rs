@@ -87,6 +87,7 @@ pub(super) async fn bring_level<H: Host>(
     mut pending: Vec<Change>,
     options: &PlanOptions,
 ) -> Result<Plan, H::Error> {
+    findings.refuse_shared_line()?;
     refuse_without_model(findings)?;
     pending.iter_mut().for_each(|file| file.is_on_some_nodes = true);
     let mut plan = driver::plan_pending(host, pending, options).await?.remove(0);
