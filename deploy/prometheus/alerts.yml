@@ -9,7 +9,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Agent {{ $labels.instance }} does not answer"
-          runbook: docs/alerts.md#lockstepsilent
+          runbook: docs/operate/alerts.md#lockstepsilent
 
       - alert: LockstepNoLeader
         expr: max by (job) (lockstep_has_leader) == 0
@@ -17,7 +17,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.job }} has no leader: schema changes stand still"
-          runbook: docs/alerts.md#lockstepnoleader
+          runbook: docs/operate/alerts.md#lockstepnoleader
 
       - alert: LockstepAgentUnreachable
         expr: max by (job) (lockstep_agents{health="unreachable"} and on (job, instance) lockstep_is_leader == 1) > 0
@@ -25,7 +25,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} agents of {{ $labels.job }} cannot be reached by the leader"
-          runbook: docs/alerts.md#lockstepagentunreachable
+          runbook: docs/operate/alerts.md#lockstepagentunreachable
 
       - alert: LockstepDatabaseDown
         expr: lockstep_database_up == 0
@@ -33,7 +33,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Agent {{ $labels.instance }} cannot reach its database"
-          runbook: docs/alerts.md#lockstepdatabasedown
+          runbook: docs/operate/alerts.md#lockstepdatabasedown
 
       - alert: LockstepNodeQuarantined
         expr: max by (job) (lockstep_nodes{state="quarantined"} and on (job, instance) lockstep_is_leader == 1) > 0
@@ -41,7 +41,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} databases of {{ $labels.job }} do not have the versions that they should have"
-          runbook: docs/alerts.md#lockstepnodequarantined
+          runbook: docs/operate/alerts.md#lockstepnodequarantined
 
       - alert: LockstepNodeParked
         expr: max by (job) (lockstep_nodes{state="parked"} and on (job, instance) lockstep_is_leader == 1) > 0
@@ -49,7 +49,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Changes go on without {{ $value }} databases of {{ $labels.job }}"
-          runbook: docs/alerts.md#lockstepnodeparked
+          runbook: docs/operate/alerts.md#lockstepnodeparked
 
       - alert: LockstepDrift
         expr: max by (job) (lockstep_warnings{kind="drift"} and on (job, instance) lockstep_is_leader == 1) > 0
@@ -57,7 +57,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} databases of {{ $labels.job }} were changed by hand"
-          runbook: docs/alerts.md#lockstepdrift
+          runbook: docs/operate/alerts.md#lockstepdrift
 
       # Approval, retention and the end of an old release are meant to take their time.
       - alert: LockstepChangeBlocked
@@ -65,14 +65,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A schema change of {{ $labels.job }} has been blocked by a {{ $labels.by }} for {{ $value | humanizeDuration }}"
-          runbook: docs/alerts.md#lockstepchangeblocked
+          runbook: docs/operate/alerts.md#lockstepchangeblocked
 
       - alert: LockstepChangeForgotten
         expr: max by (job) (lockstep_blocked_seconds{by=~"operator|release"} and on (job, instance) lockstep_is_leader == 1) > 3 * 86400
         labels: {severity: info}
         annotations:
           summary: "A schema change of {{ $labels.job }} has waited for a person or an old release for {{ $value | humanizeDuration }}"
-          runbook: docs/alerts.md#lockstepchangeforgotten
+          runbook: docs/operate/alerts.md#lockstepchangeforgotten
 
       - alert: LockstepThrottled
         expr: lockstep_throttled == 1
@@ -80,7 +80,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Work at {{ $labels.instance }} pauses because of {{ $labels.reading }}"
-          runbook: docs/alerts.md#lockstepthrottled
+          runbook: docs/operate/alerts.md#lockstepthrottled
 
       - alert: LockstepWarning
         expr: max by (job, kind) (lockstep_warnings{kind!~"unreachable|drift|parked"} and on (job, instance) lockstep_is_leader == 1) > 0
@@ -88,4 +88,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.job }} has a warning: {{ $labels.kind }}"
-          runbook: docs/alerts.md#lockstepwarning
+          runbook: docs/operate/alerts.md#lockstepwarning

@@ -1,4 +1,4 @@
-"""Takes an application through its releases, as the pipeline of docs/guide/releases.md does.
+"""Takes an application through its releases, as the pipeline of docs/ship/releases.md does.
 
 `../tests/applications.rs` starts the cluster and sets the environment. Each release is a process that serves requests on all shards
 and prints one line for each: `ok`, or the error. It ends when its input is closed.

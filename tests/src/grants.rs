@@ -10,7 +10,7 @@ pub(crate) const AGENT: &str = "lockstep";
 pub(crate) const OWNER: &str = "shop_owner";
 pub(crate) const APPLICATION: &str = "shop_app";
 
-/// What docs/grants.md takes for granted.
+/// What docs/operate/grants.md takes for granted.
 const POSTGRES_SHOP: &str = "CREATE ROLE shop_owner LOGIN;
 CREATE ROLE shop_app LOGIN;
 GRANT CREATE ON SCHEMA public TO shop_owner;
@@ -50,7 +50,7 @@ pub(crate) async fn give(engine: Engine, administrator: &Connection, database: &
     administrator.batch(&rights.join(";\n")).await
 }
 
-/// The right that docs/grants.md adds for databases with routines of other users.
+/// The right that docs/operate/grants.md adds for databases with routines of other users.
 pub(crate) async fn show_routines(engine: Engine, administrator: &Connection) -> Result<(), Error> {
     let right = match engine {
         Engine::Mariadb => "SELECT ON mysql.proc",
@@ -60,7 +60,7 @@ pub(crate) async fn show_routines(engine: Engine, administrator: &Connection) ->
     administrator.batch(&format!("GRANT {right} TO lockstep@'127.0.0.1'")).await
 }
 
-/// The rights that docs/grants.md adds for databases with triggers of other users.
+/// The rights that docs/operate/grants.md adds for databases with triggers of other users.
 pub(crate) async fn set_definers(engine: Engine, administrator: &Connection) -> Result<(), Error> {
     let grant =
         async |right: &str| administrator.batch(&format!("GRANT {right} ON *.* TO lockstep@'127.0.0.1'")).await;

@@ -114,7 +114,7 @@ impl Shards {
         }
     }
 
-    /// Gives the agent of MariaDB or MySQL the rights that docs/grants.md adds for copies without triggers.
+    /// Gives the agent of MariaDB or MySQL the rights that docs/operate/grants.md adds for copies without triggers.
     ///
     /// # Panics
     ///

@@ -281,7 +281,7 @@ impl LateWriters {
                 );
                 match connection.batch(&write).await {
                     Ok(()) => self.written = id,
-                    // As docs/mariadb.md demands of applications.
+                    // As docs/engines/mariadb.md demands of applications.
                     Err(error) if error.to_string().contains("1213") => connection.batch("ROLLBACK").await?,
                     Err(error) => return Err(error.into()),
                 }

@@ -26,7 +26,7 @@ use std::process::{Child, Command, Stdio};
 use tempfile::TempDir;
 
 /// How a reader makes the cluster that all other pages start with.
-const ADOPT: &str = "docs/guide/adopt.md";
+const ADOPT: &str = "docs/start/adopt.md";
 
 /// What only looks is repeated until it shows what the page shows, as a reader would.
 const LOOKS: [&str; 6] = [" top ", " status", " why", " list", " show ", " repair "];
@@ -51,17 +51,17 @@ macro_rules! pages {
 }
 
 pages! {
-    readme: "README.md" "docs/recipes.md",
-    operating: "docs/changes.md" "docs/operating.md" "docs/drift.md",
-    recovery: "docs/recovery.md",
-    troubleshooting: "docs/install.md" "docs/alerts.md" "docs/security.md" "docs/planner.md" "docs/troubleshooting.md",
-    adopt: "docs/guide/adopt.md",
-    applications: "docs/guide/applications.md",
-    nodes: "docs/guide/nodes.md",
-    pipelines: "docs/guide/pipelines.md",
-    releases: "docs/guide/releases.md" "docs/guide/recognition.md",
-    tenants: "docs/guide/tenants.md",
-    update: "docs/guide/update.md",
+    readme: "README.md" "docs/write/recipes.md",
+    operating: "docs/advanced/changes.md" "docs/operate/operating.md" "docs/operate/drift.md",
+    recovery: "docs/operate/recovery.md",
+    troubleshooting: "docs/start/install.md" "docs/operate/alerts.md" "docs/operate/security.md" "docs/advanced/planner.md" "docs/operate/troubleshooting.md",
+    adopt: "docs/start/adopt.md",
+    applications: "docs/advanced/applications.md",
+    nodes: "docs/operate/nodes.md",
+    pipelines: "docs/ship/pipelines.md",
+    releases: "docs/ship/releases.md" "docs/ship/recognition.md",
+    tenants: "docs/fleets/tenants.md",
+    update: "docs/operate/update.md",
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Real frameworks keep their connections while columns change on PostgreSQL. This is the table of docs/guide/prepared.md.
+//! Real frameworks keep their connections while columns change on PostgreSQL. This is the table of docs/ship/prepared.md.
 
 use crate::pgbouncer::Pooler;
 use anyhow::{Context as _, Result, ensure};

@@ -3,7 +3,7 @@
 //! A case begins with the schema and rows before the change. Each further part begins with a line such as `-- change`, or `-- file` for
 //! each file of an upgrade. Lines `-- NAME: VALUE` say what is expected. Every kind of case knows these:
 //!
-//! * `-- administrator: STATEMENT` prepares the database. Everything else runs as the roles of docs/grants.md.
+//! * `-- administrator: STATEMENT` prepares the database. Everything else runs as the roles of docs/operate/grants.md.
 //! * `-- rows: TABLE NUMBER` is the size that the planner assumes.
 //! * `-- since: VERSION` excludes older servers, and `-- only: mariadb` excludes MySQL.
 //!

@@ -1,4 +1,4 @@
-//! The body of `docs/rules/ENGINE.md` in the built book: each golden, and its steps in words.
+//! The body of `docs/reference/rules/ENGINE.md` in the built book: each golden, and its steps in words.
 
 use crate::snapshot::Snapshot;
 use crate::{Case, Kind};

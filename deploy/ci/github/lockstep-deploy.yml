@@ -1,4 +1,4 @@
-# After a merge: prepares the release, and deploys once the release may start. See docs/guide/pipelines.md.
+# After a merge: prepares the release, and deploys once the release may start. See docs/ship/pipelines.md.
 name: Deploy
 
 on:

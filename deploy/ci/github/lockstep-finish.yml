@@ -1,4 +1,4 @@
-# By hand, once you will not roll back: lets the old columns and tables go. See docs/guide/pipelines.md.
+# By hand, once you will not roll back: lets the old columns and tables go. See docs/ship/pipelines.md.
 name: Finish the release
 
 on:

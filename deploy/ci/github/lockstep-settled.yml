@@ -1,4 +1,4 @@
-# Optional: red until every migration on the default branch has settled. See docs/guide/pipelines.md.
+# Optional: red until every migration on the default branch has settled. See docs/ship/pipelines.md.
 name: Schema settled
 
 # A rename takes days, so no job waits for it: the check is repeated.

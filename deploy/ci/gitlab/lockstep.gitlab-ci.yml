@@ -1,4 +1,4 @@
-# Plans in merge requests, applies and deploys after a merge. See docs/guide/pipelines.md.
+# Plans in merge requests, applies and deploys after a merge. See docs/ship/pipelines.md.
 
 .lockstep:
   # A runner that reaches the agents, and has lockstep, curl and jq.

@@ -6,7 +6,7 @@ image:
   tag: 0.1.0
   pullPolicy: IfNotPresent
 
-# An existing Secret with the keys `authority.pem` and `token`. "": the chart makes one. Argo CD needs this: see docs/guide/kubernetes.md.
+# An existing Secret with the keys `authority.pem` and `token`. "": the chart makes one. Argo CD needs this: see docs/ship/kubernetes.md.
 adminSecret: ""
 
 # A new PostgreSQL server in each pod.
@@ -23,9 +23,9 @@ database:
   engine: postgres
   dsnSecret: ""
 
-# More settings of the agents, as environment variables, e.g. LOCKSTEP_LOCKS_LOCK_TIMEOUT: 200ms. See docs/settings.md.
+# More settings of the agents, as environment variables, e.g. LOCKSTEP_LOCKS_LOCK_TIMEOUT: 200ms. See docs/reference/settings.md.
 settings:
-  LOCKSTEP_REHEARSAL_REQUIRED: "true"   # for PostgreSQL 18 and MySQL, see docs/rehearsal.md
+  LOCKSTEP_REHEARSAL_REQUIRED: "true"   # for PostgreSQL 18 and MySQL, see docs/ship/rehearsal.md
 
 storage: 2Gi                      # for each agent's data directory
 storageClassName: ""              # "": the cluster's default

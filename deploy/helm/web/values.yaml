@@ -2,7 +2,7 @@ image:
   repository: registry.example.com/shop
   tag: "1.43"
 
-# See docs/guide/kubernetes.md.
+# See docs/ship/kubernetes.md.
 lockstep:
   app: shop
   version: "{{ .Values.image.tag }}"

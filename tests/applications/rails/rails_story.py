@@ -1,4 +1,4 @@
-"""Rails on PostgreSQL, with the settings of docs/guide/rails.md, which are the files in `recipe/`.
+"""Rails on PostgreSQL, with the settings of docs/ship/rails.md, which are the files in `recipe/`.
 
 One upgrade renames a column and a table, adds and drops a column, and widens a key. It is rolled back, and then applied again. Wherever it
 waits, each release that may run boots one more process. That process serves until its release is replaced.
@@ -16,8 +16,8 @@ from psycopg.conninfo import conninfo_to_dict
 from story import PASSWORD, SHARDS, Release, Story, lockstep, run, say
 
 MIGRATIONS = sorted(Path("migrations").iterdir())
-GUIDE = Path("../../../docs/guide/rails.md")
-WARNING = "docs/guide/rails.md"
+GUIDE = Path("../../../docs/ship/rails.md")
+WARNING = "docs/ship/rails.md"
 DECISIONS = (
     "approval,insert_of_both_names,old_name_is_view,prepared_result_type,prepared_select_all,sequence_keeps_type,"
     "subscribers_need_columns,two_forms,two_forms_move_column,upserts_race,widens_later,wider_after_swap"

@@ -1,4 +1,4 @@
-"""A throwaway PostgreSQL server, with the roles of docs/grants.md."""
+"""A throwaway PostgreSQL server, with the roles of docs/operate/grants.md."""
 
 import os
 import secrets

@@ -1,4 +1,4 @@
-"""Debian's Redmine with the settings of docs/guide/rails.md, through its REST API.
+"""Debian's Redmine with the settings of docs/ship/rails.md, through its REST API.
 
 Both releases run the same code. They differ in the migrations from redmine_site/, and so in their schema caches.
 """

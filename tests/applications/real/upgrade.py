@@ -1,4 +1,4 @@
-"""Takes an application to its new release, back, and forward again, as docs/guide/releases.md does."""
+"""Takes an application to its new release, back, and forward again, as docs/ship/releases.md does."""
 
 from difflib import unified_diff
 

@@ -59,7 +59,7 @@ pub async fn play_all(target: Target, seeds: Range<u64>) {
     .await;
 }
 
-/// The right that docs/grants.md recommends where tables have triggers.
+/// The right that docs/operate/grants.md recommends where tables have triggers.
 async fn allow_silencing(ground: &Ground) -> Result<()> {
     if ground.target.engine == Engine::Postgres && ground.target.version >= 15 {
         let grant = "GRANT SET ON PARAMETER session_replication_role TO lockstep";

@@ -190,7 +190,7 @@ async fn read(
     Ok((plan, (old, new, common), witness))
 }
 
-/// Makes the tables of a golden. The application may use every schema: docs/grants.md leaves that to whoever makes one.
+/// Makes the tables of a golden. The application may use every schema: docs/operate/grants.md leaves that to whoever makes one.
 pub(super) async fn prepare(stand: &Stand, golden: &Golden) -> Result<()> {
     if stand.engine == Engine::Postgres {
         let usage = "ALTER DEFAULT PRIVILEGES FOR ROLE shop_owner, lockstep GRANT USAGE ON SCHEMAS TO shop_app";

@@ -13,7 +13,7 @@ use std::process::{Child, ChildStdout, Command, Stdio};
 
 /// The pages that this module runs.
 pub(super) const PAGES: [&str; 3] =
-    ["docs/tutorial/sqlite.md", "docs/tutorial/postgresql.md", "docs/guide/init.md"];
+    ["docs/start/tutorial-sqlite.md", "docs/start/tutorial-postgresql.md", "docs/start/init.md"];
 
 /// Printed after each command, with its exit code.
 const END: &str = "end of command: ";

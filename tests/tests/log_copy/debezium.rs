@@ -1,4 +1,4 @@
-//! A real Debezium, with the filter of docs/cdc.md, reads a table through changes and their rollbacks.
+//! A real Debezium, with the filter of docs/fleets/cdc.md, reads a table through changes and their rollbacks.
 
 use super::scene::{PRIMARY, Scene};
 use serde_json::Value;
@@ -54,7 +54,7 @@ async fn debezium_follows_every_step() {
     scene.sql("SET GLOBAL log_bin_trust_function_creators = 1").await;
     scene.sql("CREATE TABLE t (id int PRIMARY KEY, email varchar(50), last int) CHARSET = utf8mb3").await;
     let dsn = scene.shards.dsn(PRIMARY);
-    let page = std::fs::read_to_string("../docs/cdc.md").unwrap();
+    let page = std::fs::read_to_string("../docs/fleets/cdc.md").unwrap();
     let mut debezium = Command::new(std::env::var("LOCKSTEP_DEBEZIUM_PYTHON").unwrap())
         .arg(std::path::absolute("debezium/consume.py").unwrap())
         // It writes its log there.

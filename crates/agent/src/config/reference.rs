@@ -1,4 +1,4 @@
-//! `docs/settings.md` is written from the table of settings, by `cargo xtask fix`.
+//! `docs/reference/settings.md` is written from the table of settings, by `cargo xtask fix`.
 
 use super::{Config, Form, Section, Setting, flag, variable};
 use std::fmt::Write as _;
@@ -13,7 +13,7 @@ flag `--database-dsn` of `lockstep agent`, and the environment variable `LOCKSTE
 environment over the file, and the file over defaults. `lockstep config print` shows the result, without secrets.
 
 Durations have a unit, e.g. `500ms`, `10s` or `24h`. Lists are arrays in the file, and separated by commas elsewhere. A secret can be kept
-in a file of its own, which the second key names. A key that ends in `_command` is a [command that prints the secret](connections.md#passwords-that-change).
+in a file of its own, which the second key names. A key that ends in `_command` is a [command that prints the secret](../operate/connections.md#passwords-that-change).
 File names are relative to the directory of the configuration file.
 ";
 
@@ -47,7 +47,7 @@ fn row(setting: &Setting) -> String {
 
 #[test]
 fn the_reference_page_is_up_to_date() {
-    crate::reference::check("settings.md", &page());
+    crate::reference::check("reference/settings.md", &page());
 }
 
 #[test]

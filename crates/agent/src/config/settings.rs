@@ -1,5 +1,5 @@
 //! The table of settings. An entry gives a setting its type, default, check and documentation; key, flag and environment variable
-//! follow from its name. `--help`, `lockstep config print` and `docs/settings.md` are made from this table.
+//! follow from its name. `--help`, `lockstep config print` and `docs/reference/settings.md` are made from this table.
 //!
 //! To add a setting, add an entry and run `cargo xtask fix`. An entry without a default must be set, unless its type is an `Option`.
 //! Functions after `where` are in `check.rs`, types in `value.rs` and `receiver.rs`.
@@ -76,31 +76,31 @@ settings! {
 }
 
 settings! {
-    /// The database that the agent looks after. For several, write one `[[database]]` each in the file; see [tenants.md](guide/tenants.md).
+    /// The database that the agent looks after. For several, write one `[[database]]` each in the file; see [tenants.md](../fleets/tenants.md).
     struct Database in "database." {
         /// Name of its node, unique in the cluster and never changed. Default for a single database: the agent's name.
         name: Option<String> where check::optional_name,
         /// Database engine, the same on all nodes of a cluster.
         engine: Engine,
-        /// Data source name of this node's database; see [connections.md](connections.md). It never leaves this agent.
+        /// Data source name of this node's database; see [connections.md](../operate/connections.md). It never leaves this agent.
         dsn: DataSource,
         /// Time limit of `dsn_command`, `pooler_dsn_command` and `shadow.dsn_command`.
         dsn_command_timeout: Duration = "10s" where check::at_least_1ms,
         /// `replica` for a database that receives its writes by replication.
         role: Role = "primary",
-        /// For a replica that is a logical subscriber of PostgreSQL, the name of its subscription; see [subscribers.md](guide/subscribers.md).
+        /// For a replica that is a logical subscriber of PostgreSQL, the name of its subscription; see [subscribers.md](../fleets/subscribers.md).
         subscription: Option<String>,
         /// The subscriber lacks some of its publisher's tables, columns or rows. Its schema is not compared, and it cannot take over.
         partial: bool = "false",
-        /// Data source name of the console of a PgBouncer in front of this database, to see its idle clients; see [pgbouncer.md](guide/pgbouncer.md).
+        /// Data source name of the console of a PgBouncer in front of this database, to see its idle clients; see [pgbouncer.md](../operate/pgbouncer.md).
         pooler_dsn: Option<DataSource>,
-        /// Also look after the databases on its server whose names fit this pattern, e.g. `tenant_*`, with the same login; see [tenants.md](guide/tenants.md).
+        /// Also look after the databases on its server whose names fit this pattern, e.g. `tenant_*`, with the same login; see [tenants.md](../fleets/tenants.md).
         tenants: Option<String> where check::pattern,
         /// A query in this database that returns the names of the tenants' databases. With `tenants`, a name must fit both.
         tenants_query: Option<String>,
         /// The database on its server that `lockstep node create` copies. It is a tenant itself, so it gets every change.
         tenant_template: Option<String> where check::optional_name,
-        /// On PostgreSQL: the tenants are schemas of this database, and this one is their template; see [schemas.md](guide/schemas.md).
+        /// On PostgreSQL: the tenants are schemas of this database, and this one is their template; see [schemas.md](../fleets/schemas.md).
         template_schema: Option<String> where check::template_schema,
         /// With `template_schema`: the schemas that all tenants share.
         shared_schemas: Vec<String> = "public",
@@ -142,7 +142,7 @@ settings! {
 }
 
 settings! {
-    /// How the agent watches who uses its databases; see [releases.md](guide/releases.md). Use the same values on all agents. Not used with SQLite.
+    /// How the agent watches who uses its databases; see [releases.md](../ship/releases.md). Use the same values on all agents. Not used with SQLite.
     struct Clients in "clients." {
         /// Watch connections and statement statistics. Without that, steps wait only for sessions, and for releases that a pipeline has marked.
         watch: bool = "true",
@@ -165,7 +165,7 @@ settings! {
 }
 
 settings! {
-    /// Letting changes go on without unreachable nodes; see [waves.md](guide/waves.md#park-a-node). Use the same values on all agents: the leader parks.
+    /// Letting changes go on without unreachable nodes; see [waves.md](../fleets/waves.md#park-a-node). Use the same values on all agents: the leader parks.
     struct Parking in "parking." {
         /// Park a node that has been unreachable for this long, e.g. `5m`, until it has caught up. Default: never.
         after: Option<Duration>,
@@ -175,7 +175,7 @@ settings! {
 }
 
 settings! {
-    /// Trying a change on an empty copy of the schema; see [rehearsal.md](rehearsal.md).
+    /// Trying a change on an empty copy of the schema; see [rehearsal.md](../ship/rehearsal.md).
     struct Rehearsal in "rehearsal." {
         /// Refuse every change that has not passed a rehearsal on this agent.
         required: bool = "false",
@@ -183,7 +183,7 @@ settings! {
 }
 
 settings! {
-    /// Where changes are rehearsed; see [rehearsal.md](rehearsal.md#where-it-runs). Not used with SQLite.
+    /// Where changes are rehearsed; see [rehearsal.md](../ship/rehearsal.md#where-it-runs). Not used with SQLite.
     struct Shadow in "shadow." {
         /// Data source name of a server that is for rehearsals only, as its superuser. Default: the agent starts one for each rehearsal, which
         /// takes the server's programs on the agent's machine.
@@ -214,7 +214,7 @@ settings! {
 }
 
 settings! {
-    /// How long a step may wait for locks and block others; see [locks.md](locks.md).
+    /// How long a step may wait for locks and block others; see [locks.md](../operate/locks.md).
     struct Locks in "locks." {
         /// Lock timeout of a statement.
         lock_timeout: Duration = "100ms" where check::at_least_1ms,
@@ -236,7 +236,7 @@ settings! {
 }
 
 settings! {
-    /// How plans for MariaDB and MySQL copy tables; see [copies.md](copies.md).
+    /// How plans for MariaDB and MySQL copy tables; see [copies.md](../engines/copies.md).
     struct TableCopy in "copy." {
         /// Follow the binary log where the server and the table allow it, instead of using triggers.
         by_log: bool = "false",
@@ -246,7 +246,7 @@ settings! {
 }
 
 settings! {
-    /// Work on a node pauses while a reading is beyond its limit; see [throttle.md](throttle.md). `off` disables a limit. Use the same
+    /// Work on a node pauses while a reading is beyond its limit; see [throttle.md](../operate/throttle.md). `off` disables a limit. Use the same
     /// values on all agents; a change can override them.
     struct Throttle in "throttle." {
         /// Maximum replication lag.
@@ -267,7 +267,7 @@ settings! {
 }
 
 settings! {
-    /// A step is reverted on every node when a reading stays beyond its threshold; see [throttle.md](throttle.md). `off` disables a
+    /// A step is reverted on every node when a reading stays beyond its threshold; see [throttle.md](../operate/throttle.md). `off` disables a
     /// threshold. Use the same values on all agents; a change can override them.
     struct Thresholds in "thresholds." {
         /// Maximum replication lag.
@@ -294,7 +294,7 @@ settings! {
 }
 
 settings! {
-    /// A query of your own that shows how applications fare; see [throttle.md](throttle.md).
+    /// A query of your own that shows how applications fare; see [throttle.md](../operate/throttle.md).
     struct Probe in "probe." {
         /// Query to run repeatedly while a step is in flight, e.g. `SELECT 1 FROM orders WHERE id = 1`.
         sql: Option<String>,
@@ -306,7 +306,7 @@ settings! {
 }
 
 settings! {
-    /// Notifications of changes; see [notifications.md](guide/notifications.md). Use the same values on all agents: the leader sends.
+    /// Notifications of changes; see [notifications.md](../operate/notifications.md). Use the same values on all agents: the leader sends.
     struct Webhook in "webhook." {
         /// URL to which each event is posted. It never leaves this agent. Default: no notifications.
         url: Option<Url>,
@@ -328,7 +328,7 @@ settings! {
 }
 
 settings! {
-    /// An OpenTelemetry trace of each change; see [notifications.md](guide/notifications.md#traces). Use the same values on all agents: the leader sends.
+    /// An OpenTelemetry trace of each change; see [notifications.md](../operate/notifications.md#traces). Use the same values on all agents: the leader sends.
     struct Traces in "traces." {
         /// URL of a collector's OTLP/HTTP endpoint for traces, e.g. `http://collector:4318/v1/traces`. Default: no traces.
         url: Option<Url>,

@@ -1,4 +1,4 @@
-//! A notice in words. Its fields are the JSON that receivers read: docs/guide/notifications.md describes them.
+//! A notice in words. Its fields are the JSON that receivers read: docs/operate/notifications.md describes them.
 
 use super::{rfc3339, stable_id};
 use crate::view::{self, Surroundings};

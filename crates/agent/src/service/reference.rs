@@ -12,7 +12,7 @@ const INTRODUCTION: &str = "\
 <!-- Generated from proto/lockstep/v1 and the table of rights by `cargo xtask fix`. Do not edit. -->
 
 Every agent serves the package `lockstep.v1` on its client port (7400), with gRPC health checks and reflection. The definitions are in
-`proto/lockstep/v1/`. Send a [token](../security.md#tokens) in the header `authorization: Bearer TOKEN`. [Errors](errors.md) lists the reasons
+`proto/lockstep/v1/`. Send a [token](../operate/security.md#tokens) in the header `authorization: Bearer TOKEN`. [Errors](errors.md) lists the reasons
 for which a call can fail.
 ";
 

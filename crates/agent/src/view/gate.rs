@@ -235,7 +235,7 @@ fn remedy_of(stops: &[Stop]) -> Option<String> {
     let first = stops.first()?;
     let remedies: Vec<String> = stops.iter().map(|stop| stop.remedy()).collect();
     Some(format!(
-        "{}; it goes on by itself then. Another limit: `{}` in [throttle] at its agent, or --throttle of a change (docs/throttle.md)",
+        "{}; it goes on by itself then. Another limit: `{}` in [throttle] at its agent, or --throttle of a change (docs/operate/throttle.md)",
         remedies.join("; "),
         first.reading
     ))

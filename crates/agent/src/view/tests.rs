@@ -361,7 +361,7 @@ fn a_reading_over_its_limit_is_named_with_value_limit_and_what_to_do_also_when_b
         blocker.remedy,
         "see what keeps standby a behind (a replay that is paused, replication that stands, a long query or load there); \
          see what runs in its database, and end what need not run; it goes on by itself then. Another limit: \
-         `replication_lag` in [throttle] at its agent, or --throttle of a change (docs/throttle.md)"
+         `replication_lag` in [throttle] at its agent, or --throttle of a change (docs/operate/throttle.md)"
     );
 }
 

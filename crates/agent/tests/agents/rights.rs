@@ -95,17 +95,17 @@ async fn every_method_is_closed_to_who_may_not_call_it() {
     check_docs(&table);
 }
 
-/// docs/security.md shows the table that this test produces.
+/// docs/operate/security.md shows the table that this test produces.
 fn check_docs(table: &str) {
-    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/security.md");
+    let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../docs/operate/security.md");
     let text = std::fs::read_to_string(&path).unwrap();
-    let (before, rest) = text.split_once(BEGIN).expect("docs/security.md has the table's beginning");
-    let (written, after) = rest.split_once(END).expect("docs/security.md has the table's end");
+    let (before, rest) = text.split_once(BEGIN).expect("docs/operate/security.md has the table's beginning");
+    let (written, after) = rest.split_once(END).expect("docs/operate/security.md has the table's end");
     if std::env::var_os(WRITE).is_some() {
         std::fs::write(&path, format!("{before}{BEGIN}{table}{END}{after}")).unwrap();
         return;
     }
-    assert!(written == table, "docs/security.md differs; {WRITE}=1 writes it. Found:\n{table}");
+    assert!(written == table, "docs/operate/security.md differs; {WRITE}=1 writes it. Found:\n{table}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -11,7 +11,7 @@ const INTRODUCTION: &str = "\
 
 <!-- Generated from the help texts in crates/cli by `cargo xtask fix`. Do not edit. -->
 
-`lockstep COMMAND --help` prints the same texts, and so do the [man pages](../install.md#man-pages-and-completions). See also the
+`lockstep COMMAND --help` prints the same texts, and so do the [man pages](../start/install.md#man-pages-and-completions). See also the
 [exit codes](errors.md#exit-codes).
 
 ";
@@ -57,7 +57,7 @@ fn section(command: &Command, level: usize) -> String {
     }
     let own = command.get_arguments().filter(|argument| !argument.is_global_set() && argument.get_id() != "help");
     let (settings, own): (Vec<&Arg>, Vec<&Arg>) = own.partition(|argument| is_setting(command, argument));
-    let settings = if settings.is_empty() { "" } else { "\nEvery [setting](../settings.md) is a flag too.\n" };
+    let settings = if settings.is_empty() { "" } else { "\nEvery [setting](settings.md) is a flag too.\n" };
     let usage = command.clone().render_usage();
     format!("{head}\n```text\n{usage}\n```\n{}{settings}", table(own.into_iter()))
 }

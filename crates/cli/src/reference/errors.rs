@@ -27,7 +27,7 @@ fn page() -> String {
 <!-- Generated from the error types by `cargo xtask fix`. Do not edit. -->
 
 Scripts should read exit codes, and programs reasons. Messages are for people, and may be reworded in any release. To find the cause of a
-symptom, see [Troubleshooting](../troubleshooting.md).
+symptom, see [Troubleshooting](../operate/troubleshooting.md).
 
 ## Exit codes
 

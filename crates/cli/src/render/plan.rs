@@ -66,7 +66,7 @@ pub(crate) fn plan(plan: &Plan, detail: Detail, look: Look) -> String {
 /// The statements are not wrapped, so that they can be pasted.
 fn for_subscribers(SubscriberSql { before, after, to_copy }: &SubscriberSql, look: Look) -> Vec<String> {
     let mut lines =
-        vec![format!("\n{}", look.paint(Tone::Strong, "For logical subscribers without an agent (docs/cdc.md):"))];
+        vec![format!("\n{}", look.paint(Tone::Strong, "For logical subscribers without an agent (docs/fleets/cdc.md):"))];
     for (when, statements) in [("before the first step", before), ("after the last step has arrived", after)] {
         lines.extend(statements.first().map(|_| look.paint(Tone::Faint, &format!("  -- {when}"))));
         lines.extend(statements.iter().map(|sql| format!("  {sql};")));
@@ -332,7 +332,7 @@ pub(super) fn rails(plan: &Plan) -> Option<String> {
     let tables = Some(&plan.cluster.as_ref()?.rails_selects_all).filter(|tables| !tables.is_empty())?;
     Some(format!(
         "a Rails application reads {} with `SELECT *`, so its requests can fail or write wrong values during this change: \
-         first deploy the settings in docs/guide/rails.md",
+         first deploy the settings in docs/ship/rails.md",
         listed(tables)
     ))
 }

@@ -59,7 +59,7 @@ pub enum JoinProblem {
     PrimaryUnknown,
     #[display(
         "its database is already served by node {node}; remove that node first, or if this is a copy, give it an id of its own \
-         (docs/guide/tenants.md)"
+         (docs/fleets/tenants.md)"
     )]
     DatabaseTaken { node: String },
     #[display(

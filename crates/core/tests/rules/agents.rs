@@ -26,7 +26,7 @@ fn a_further_node_is_checked_like_a_first_one() {
         as operator: add acme of shard-1     | no: operator may not add node acme as #5: that needs the role agent, and it has the role operator
         add acme of nobody                   | no: there is no agent named `nobody`; `lockstep node list` shows all
         add shard-2 of shard-1               | no: node `shard-2` may not join: agent shard-2 has a node of that name; choose another name, or to move that node here, first: lockstep node remove shard-2 --reason ...
-        add acme of shard-1 database shard-2 | no: node `acme` may not join: its database is already served by node shard-2; remove that node first, or if this is a copy, give it an id of its own (docs/guide/tenants.md)
+        add acme of shard-1 database shard-2 | no: node `acme` may not join: its database is already served by node shard-2; remove that node first, or if this is a copy, give it an id of its own (docs/fleets/tenants.md)
         add acme of shard-1 schema s9        | no: node `acme` may not join: at version 0 its schema differs from the cluster's in users; make its schema equal to that of the other nodes at that version, then start the agent again
         add acme of shard-1 engine postgres  | no: `acme` is for postgres, but this is a cluster of sqlite databases
         agents                               | shard-1 #1: shard-1; shard-2 #3: shard-2

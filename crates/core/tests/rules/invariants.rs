@@ -1,4 +1,4 @@
-//! What must hold after every command, whatever came before: the invariants of docs/guards.md, written down a second time and apart from
+//! What must hold after every command, whatever came before: the invariants of docs/internals/guards.md, written down a second time and apart from
 //! the code under test.
 
 use lockstep_core::blocker::{Gate, Subject};

@@ -88,7 +88,7 @@ fn a_reason_to_wait_names_reading_value_and_limit() {
 /// The page that operators read has a row for each kind, with its defaults.
 #[test]
 fn the_documentation_has_every_reading_with_its_limit() {
-    let page = include_str!("../../../../docs/throttle.md");
+    let page = include_str!("../../../../docs/operate/throttle.md");
     for kind in Kind::ALL {
         let row = page.lines().find(|line| line.starts_with(&format!("| `{kind}` |"))).expect("a row");
         let cell = |position: usize| row.split('|').nth(position).map(str::trim).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! What each of an operator's commands does in each state, as a snapshot of tables. docs/operating.md sums them up.
+//! What each of an operator's commands does in each state, as a snapshot of tables. docs/operate/operating.md sums them up.
 //!
 //! A state is made by a short history of its own. A command is then given twice, under two request ids: the first answer is the
 //! cell, and the second may not be an error where the first was none, nor leave another state.

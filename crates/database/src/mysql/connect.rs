@@ -387,7 +387,7 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &mysql_async::Error) 
             database,
             reason: format!("{reason}; statement: {what}"),
             remedy: format!(
-                "grant the agent's user the right {} (docs/grants.md)",
+                "grant the agent's user the right {} (docs/operate/grants.md)",
                 if code == 1227 { "ON *.*" } else { "on the whole database" }
             ),
         },

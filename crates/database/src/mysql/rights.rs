@@ -1,4 +1,4 @@
-//! What the agent's user may not do, and must be able to. See docs/grants.md.
+//! What the agent's user may not do, and must be able to. See docs/operate/grants.md.
 //!
 //! Read from what the server says was granted, to the user itself and to its roles: a refusal in the middle of a step says the same,
 //! but too late, and by then the statements before it have committed. Grants on single tables are not counted: a step may make others.

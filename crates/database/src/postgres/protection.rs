@@ -1,4 +1,4 @@
-//! Keeps other roles from executing Lockstep's routines and from writing its tables. See docs/security.md.
+//! Keeps other roles from executing Lockstep's routines and from writing its tables. See docs/operate/security.md.
 //!
 //! `protection.sql` runs when an agent starts, and in each transaction that creates such an object. So no plan needs to revoke anything.
 //!

@@ -1,4 +1,4 @@
-//! What the agent's role may not do, and must be able to. See docs/grants.md.
+//! What the agent's role may not do, and must be able to. See docs/operate/grants.md.
 //!
 //! Asked of the catalogues beforehand: a refusal in the middle of a step says the same, but too late, and some rights are missed
 //! silently. Without `pg_read_all_stats` the server shows no transactions of others, and nothing seems to be in the way.

@@ -1,4 +1,4 @@
-//! What of the file and its surroundings the agent's user may not write, and must be able to. See docs/grants.md.
+//! What of the file and its surroundings the agent's user may not write, and must be able to. See docs/operate/grants.md.
 
 use super::Sqlite;
 use super::claim::lock_file_of;

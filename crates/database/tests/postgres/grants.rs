@@ -1,4 +1,4 @@
-//! An agent's role with exactly the grants that docs/grants.md lists, and with each of them left out.
+//! An agent's role with exactly the grants that docs/operate/grants.md lists, and with each of them left out.
 
 use super::{alone, stand_without_roles};
 use crate::conformance::grants::as_user;

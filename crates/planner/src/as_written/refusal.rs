@@ -1,4 +1,4 @@
-//! What cannot run as written. `docs/as-written.md` has the same list.
+//! What cannot run as written. `docs/write/as-written.md` has the same list.
 
 use crate::catalog::Catalog;
 use crate::name::words_in;

@@ -1,4 +1,4 @@
-//! How large a file may be. `docs/limits.md` lists these limits for people.
+//! How large a file may be. `docs/reference/limits.md` lists these limits for people.
 
 use super::cut::Piece;
 use lockstep_core::Engine;

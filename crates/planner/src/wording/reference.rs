@@ -39,7 +39,7 @@ fn page() -> String {
              A plan fills in the parts in braces.\n\n\
              `--allow` takes the codes of hazards, `{APPROVAL}` for any other step that needs approval, `{REVERT_BY_HAND}` for a \
              `-- lockstep: revert` directive, `{ENDS_RETENTION}` to end the retention of a finished release that is in the way, and \
-             `{ALREADY_MIGRATED}` and `{DATA_COUNTS_AS_DONE}` after [an accidental `migrate`](../guide/migrated.md).\n"
+             `{ALREADY_MIGRATED}` and `{DATA_COUNTS_AS_DONE}` after [an accidental `migrate`](../operate/migrated.md).\n"
         ),
         table("Hazards", "code", ["kind", "message"], hazards),
         table("Refusals", "code", ["reason", "remedy"], refusals),

@@ -28,7 +28,7 @@ pub(crate) fn build() -> Result<()> {
     let _ = fs::remove_dir_all(&source);
     copy_with_appendix(&root, &source)?;
     let add_rules = ["run", "--quiet", "--package", "lockstep-cases", "--bin", "rule-book", "--"];
-    run(command("cargo", &add_rules, &[]).arg(source.join("rules")))?;
+    run(command("cargo", &add_rules, &[]).arg(source.join("reference/rules")))?;
     run(Command::new(mdbook(&root)?).arg("build").arg(&source).arg("--dest-dir").arg(&book))?;
     println!("{}", book.join("index.html").display());
     Ok(())

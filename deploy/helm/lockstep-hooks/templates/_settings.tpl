@@ -1,4 +1,4 @@
-{{/* The application's values under `lockstep`, checked and with their defaults, as JSON. docs/guide/kubernetes.md describes them. */}}
+{{/* The application's values under `lockstep`, checked and with their defaults, as JSON. docs/ship/kubernetes.md describes them. */}}
 {{- define "lockstep-hooks.settings" -}}
 {{- $settings := dict "app" "" "version" "" "image" "" "endpoints" "" "operatorSecret" "" "clientSecret" "" }}
 {{- $required := keys $settings | sortAlpha }}

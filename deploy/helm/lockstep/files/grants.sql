@@ -1,4 +1,4 @@
--- A new database for Lockstep, with the rights of docs/grants.md. Run once, by the image of PostgreSQL.
+-- A new database for Lockstep, with the rights of docs/operate/grants.md. Run once, by the image of PostgreSQL.
 CREATE ROLE shop_owner;                                          -- owns the application's tables
 GRANT USAGE, CREATE ON SCHEMA public TO shop_owner;
 

@@ -18,7 +18,7 @@ Every agent serves `/metrics` on its management port (7402), in the OpenMetrics 
 have chosen. For figures about the whole cluster, use the agent with `lockstep_is_leader` 1. An agent with several databases reports the worst
 value. `lockstep_replication_lag_seconds` exists only for replicas, and `lockstep_throttled` only while work is paused.
 
-[Alerts](../alerts.md) describes the rules in `deploy/prometheus/alerts.yml`. A Grafana dashboard is in `deploy/grafana/lockstep.json`.
+[Alerts](../operate/alerts.md) describes the rules in `deploy/prometheus/alerts.yml`. A Grafana dashboard is in `deploy/grafana/lockstep.json`.
 
 | metric | type | meaning | label |
 |---|---|---|---|

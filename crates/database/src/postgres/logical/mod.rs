@@ -1,7 +1,7 @@
 //! Logical replication. A subscriber runs each DDL statement at the same position of the stream as its publisher.
 //!
 //! In the statement's own transaction, the [`publisher`] inserts a message into its ledger and deletes it again. A trigger on the
-//! [`subscriber`]'s copy of the ledger runs the message. See `docs/adr/0013-ddl-travels-in-the-stream.md`.
+//! [`subscriber`]'s copy of the ledger runs the message. See `docs/internals/adr/0013-ddl-travels-in-the-stream.md`.
 //!
 //! Deliberately absent: a part for the subscriber's agent in running DDL. Replication must go on while that agent is down.
 

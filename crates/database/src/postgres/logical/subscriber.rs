@@ -108,7 +108,7 @@ impl<'a> Subscription<'a> {
         if !status.has_ledger {
             return Err(self.unusable(
                 "does not include lockstep.meta and lockstep.ledger",
-                "create both here, publish them and refresh the subscription: see docs/guide/subscribers.md",
+                "create both here, publish them and refresh the subscription: see docs/fleets/subscribers.md",
             ));
         }
         if status.copying.iter().any(|table| ["lockstep.meta", "lockstep.ledger"].contains(&table.as_str())) {

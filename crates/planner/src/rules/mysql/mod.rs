@@ -49,7 +49,7 @@ fn with_log_events(catalog: &Catalog, mut drafts: Drafts) -> Drafts {
     let fills = drafts.steps.iter_mut().filter(|draft| matches!(draft.step.forward, Action::Backfill(_)));
     for draft in fills.filter(|_| catalog.mysql.has_log_readers) {
         draft.why.push_str(
-            " Readers of the binary log see one event for each row, with any `lockstep_` columns (docs/cdc.md).",
+            " Readers of the binary log see one event for each row, with any `lockstep_` columns (docs/fleets/cdc.md).",
         );
     }
     drafts
