@@ -19,7 +19,7 @@ pub enum JoinProblem {
     BadName,
     #[display(
         "its program applies command format {found} and the cluster writes {expected}; install the release that the other \
-         agents run; to upgrade the cluster, see docs/guide/upgrade.md"
+         agents run; to upgrade the cluster, see docs/operate/update.md"
     )]
     OtherFormat { found: u32, expected: u32 },
     #[display(

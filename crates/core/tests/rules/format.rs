@@ -37,9 +37,9 @@ fn a_join_is_judged_by_the_rule_of_the_cluster_s_format() {
         "
         bootstrap shard-1 format 10 | ok
         token token                 | ok
-        join shard-2 format 11      | no: node `shard-2` may not join: its program applies command format 11 and the cluster writes 10; install the release that the other agents run; to upgrade the cluster, see docs/guide/upgrade.md
+        join shard-2 format 11      | no: node `shard-2` may not join: its program applies command format 11 and the cluster writes 10; install the release that the other agents run; to upgrade the cluster, see docs/operate/update.md
         raise 11 shard-1            | ok
-        join shard-2 format 10      | no: node `shard-2` may not join: its program applies command format 10 and the cluster writes 11; install the release that the other agents run; to upgrade the cluster, see docs/guide/upgrade.md
+        join shard-2 format 10      | no: node `shard-2` may not join: its program applies command format 10 and the cluster writes 11; install the release that the other agents run; to upgrade the cluster, see docs/operate/update.md
         join shard-2 format 11      | ok
         join shard-3 format 12      | ok
         format                      | 11
