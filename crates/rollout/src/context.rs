@@ -462,5 +462,11 @@ pub(crate) fn free_name(stem: &str, changes: &[ChangeSummary]) -> String {
     name
 }
 
+/// True when [`free_name`] can return this name for the stem.
+pub(crate) fn has_stem(name: &str, stem: &str) -> bool {
+    let number = name.strip_prefix(stem).and_then(|rest| rest.strip_prefix('-'));
+    name == stem || number.is_some_and(|number| number.parse::<u32>().is_ok())
+}
+
 #[cfg(test)]
 mod tests;

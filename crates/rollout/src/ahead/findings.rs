@@ -1,6 +1,7 @@
 //! What the schemas of the nodes that are ahead show of the files that their histories list.
 
 use super::{Alike, Holders, names};
+use crate::context::has_stem;
 use crate::explanation::Line;
 use crate::risks::{Assessed, Standing};
 use crate::{Cluster, Problem, Rejection};
@@ -170,10 +171,8 @@ impl Findings {
     }
 
     pub(super) fn is_adopted(&self) -> bool {
-        self.cluster
-            .changes
-            .iter()
-            .any(|change| change.name.starts_with(&self.adoption()) && change.status == Status::Settled)
+        let stem = self.adoption();
+        self.cluster.changes.iter().any(|change| has_stem(&change.name, &stem) && change.status == Status::Settled)
     }
 
     fn file_names(&self) -> String {

@@ -1,4 +1,4 @@
-use super::{Cluster, Grouping, PlanContext, Planned, free_name, stem};
+use super::{Cluster, Grouping, PlanContext, Planned, free_name, has_stem, stem};
 use crate::sample::{self, file};
 use crate::{Basis, Concern, Problem, concerns};
 use lockstep_core::change::Status;
@@ -165,6 +165,13 @@ fn an_upgrade_is_named_after_its_last_file() {
     let name = |file: &str| free_name(&stem("upgrade", file), &taken);
     assert_eq!([name("a"), name("b")], ["upgrade-a", "upgrade-b-3"]);
     assert!(name(&"a".repeat(200)).len() <= 200);
+}
+
+#[test]
+fn the_adoption_of_a_file_with_a_longer_name_does_not_count() {
+    let names = ["adopt-1_a", "adopt-1_a-2", "adopt-1_ab", "adopt-1_a2", "adopt-1_a-b", "adopt-1_ab-2"];
+    let own = Vec::from_iter(names.into_iter().filter(|name| has_stem(name, &stem("adopt", "1_a"))));
+    assert_eq!(own, ["adopt-1_a", "adopt-1_a-2"]);
 }
 
 #[test]
