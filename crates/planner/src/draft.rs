@@ -223,6 +223,8 @@ pub(crate) struct Draft {
     pub(crate) is_of_own: bool,
     /// The hazards because of which it needs approval. Empty if it also has a reason of its own.
     pub(crate) approves: Vec<Hazard>,
+    /// What it adds, for the name of its [reverse](Self::reversed). `None`: the step is named after that thing.
+    pub(crate) addition: Option<String>,
     /// The table that it makes.
     pub(crate) creates: Option<String>,
     /// The table that it drops, where the same change made it.
@@ -413,6 +415,7 @@ impl Draft {
             only_checks_nulls: false,
             is_of_own: false,
             approves: Vec::new(),
+            addition: None,
             creates: None,
             drops: None,
             effect: None,
@@ -569,15 +572,19 @@ impl Draft {
         Self { creates: Some(table.to_owned()), ..self }
     }
 
+    /// Says what its reverse removes.
+    pub(crate) fn adding(self, what: String) -> Self {
+        Self { addition: Some(what), ..self }
+    }
+
     /// The same the other way round, once clients have left the old form.
     pub(crate) fn reversed(mut self) -> Self {
         let step = &mut self.step;
         let forward = step.revert.take().unwrap_or(Action::Nothing);
         step.revert = Some(std::mem::replace(&mut step.forward, forward));
-        let added = step.name.trim_start_matches("add ").replacen("not null", "NOT NULL from", 1);
         step.name = match step.forward {
             Action::Nothing => format!("only in a rollback: {}", step.name),
-            _ => format!("remove {added}"),
+            _ => format!("remove {}", self.addition.as_ref().unwrap_or(&step.name)),
         };
         step.preconditions.clear();
         step.needs_approval = false;

@@ -99,9 +99,9 @@ fn attempt(
 
 /// The position of an upgrade's first job, or of the step that records the rows for it, if that does not wait for clients.
 fn start_of_jobs(drafted: &Drafted<'_>, steps: &[Draft]) -> Option<usize> {
-    let (_, job) = drafted.iter().find(|(statement, _)| statement.is_of_upgrade() && statement.job().is_some())?;
+    let job = drafted.iter().position(|(statement, _)| statement.is_of_upgrade() && statement.job().is_some())?;
     let mut early = steps.iter().take_while(|draft| !waits_for_clients(draft));
-    early.position(|draft| job.steps.iter().any(|own| own.step.name == draft.step.name))
+    early.position(|draft| draft.statements.iter().eq([&job]))
 }
 
 /// The statements with all rewrites that may close a gap, as far as these do not get in each other's way.

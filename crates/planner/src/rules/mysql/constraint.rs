@@ -69,7 +69,8 @@ pub(crate) fn trusted(rule: &RuleContext<'_>, table: &str, key: &ForeignKey, cla
     let (add, drop) = (unchecked(rule, table, clause), rule.alter(table, key.dropping(), Algorithm::NoCopy));
     let why =
         "The new column gets the old column's foreign key. Their values are equal, so no row is checked again.";
-    let step = step(format!("add {} of {table}", key.name), Phase::Validate, add, drop);
+    let what = format!("{} of {table}", key.name);
+    let step = step(format!("add {what}"), Phase::Validate, add, drop).adding(what);
     step.holds(table, ONLINE).holds(&key.target, EXCLUSIVE).why(why)
 }
 

@@ -314,6 +314,7 @@ fn hold_name(change: &Redefinition<'_>, Shadow { new, shown, triggers, .. }: &Sh
     let drop = [triggers.drop.clone(), vec![rule.drop_column(found, &new.name)]].concat();
     found
         .ddl(format!("add a placeholder for {shown}"), Phase::Contract, add, drop)
+        .adding(format!("a placeholder for {shown}"))
         .why("With a third column, readers of the binary log can follow the swap.")
         .restored_at_once()
         .unmerged()

@@ -332,7 +332,7 @@ pub(crate) fn build(
         .holds(found, ACCESS_EXCLUSIVE)
         .why("Adds the new column beside the old one; a trigger keeps them equal.")
         .scaffolding();
-    let mut not_null = not_null::step(found, &new.name);
+    let mut not_null = not_null::step(found, &new.name).adding(format!("NOT NULL from {shown}"));
     not_null.step.name = format!("not null {shown}");
     let not_null = (!there.nullable).then_some(not_null);
     let Carried { indexes, keys, pointing, .. } = carried;

@@ -121,7 +121,8 @@ pub(crate) fn added_online(catalog: &Catalog, found: &TableInfo, name: &str, con
                 .map(|part| format!("DROP INDEX CONCURRENTLY IF EXISTS {}", part.table.beside(&part.name).sql())),
         );
     }
-    let step = Draft::autocommit(format!("add {name} of {found}"), Phase::Validate, add, revert);
+    let what = format!("{name} of {found}");
+    let step = Draft::autocommit(format!("add {what}"), Phase::Validate, add, revert).adding(what);
     // Made or dropped, a foreign key comes and goes with triggers on the table that it points at.
     step.holds(found, ACCESS_EXCLUSIVE).holds_all(target_of(constraint), ACCESS_EXCLUSIVE)
 }
