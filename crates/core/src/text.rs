@@ -2,6 +2,9 @@
 //!
 //! Names, reasons and descriptions end up in the terminals and logs of operators. A line break in a name forges a line there, and an
 //! escape sequence does what it likes with the terminal. So callers are refused such texts, and texts of databases are escaped.
+//!
+//! A field's JSON name selects its rules. The fields are plain strings in the stored formats and in the client's API, so they cannot have
+//! types of their own.
 
 use crate::message::TextFlaw;
 use serde::Serialize;

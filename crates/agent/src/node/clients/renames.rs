@@ -67,6 +67,7 @@ impl Renames {
     }
 }
 
+/// Reads the SQL, because a stored change records only that a name disappears, not whether a step renames or drops it.
 fn renaming_step(change: &Change, object: &Object) -> Option<usize> {
     let renames =
         |sql: &String| Statement::new(Engine::Postgres, String::new(), None, 0, sql, false).renames(object);
