@@ -129,7 +129,6 @@ impl Agent {
         self.directory.join("agent.toml")
     }
 
-    /// Its data directory.
     #[must_use]
     pub fn data_directory(&self) -> PathBuf {
         self.mount_point().join("data")

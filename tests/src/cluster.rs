@@ -28,7 +28,6 @@ pub fn node(number: usize) -> String {
 /// A cluster in processes of its own. Killed when dropped.
 #[derive(Debug)]
 pub struct Cluster {
-    /// Its databases.
     pub shards: Shards,
     /// Between its agents.
     pub network: Network,

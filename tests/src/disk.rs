@@ -30,7 +30,6 @@ impl SmallDisk {
         Ok(Self { directory: directory.to_owned(), size_bytes })
     }
 
-    /// Where it is.
     #[must_use]
     pub fn directory(&self) -> &Path {
         &self.directory

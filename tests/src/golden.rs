@@ -313,7 +313,6 @@ pub struct Stand {
     pub(crate) database: Arc<dyn Database>,
     /// For scripts of the owner, and to check rows.
     pub(crate) connection: Connection,
-    /// The agent's.
     pub(crate) dsn: String,
     pub(crate) administrator_dsn: String,
     pub(crate) engine: Engine,

@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 /// The databases of a cluster.
 #[derive(Debug)]
 pub struct Shards {
-    /// Their engine.
     pub engine: Engine,
     /// Of a proxy in front of PostgreSQL; see [`Shards::remote_dsn`].
     pub proxy_port: Option<u16>,

@@ -28,7 +28,6 @@ pub enum Release {
 /// One process of the application. Killed when dropped.
 #[derive(Debug)]
 pub struct Traffic {
-    /// Its lease.
     pub session: SessionId,
     instance: String,
     process: Child,

@@ -22,20 +22,13 @@ pub enum Error {
         "cannot listen at {address} (`{key}`): the address is in use; stop the program that has it (another agent?), or set \
          `{key}` to a free one"
     )]
-    AddressInUse {
-        /// The setting.
-        key: &'static str,
-        /// The address.
-        address: SocketAddr,
-    },
+    AddressInUse { key: &'static str, address: SocketAddr },
     /// An address cannot be listened at for another reason.
     #[error(
         "cannot listen at {address} (`{key}`): {reason}; set `{key}` to an address of this machine that the agent may use"
     )]
     Listen {
-        /// The setting.
         key: &'static str,
-        /// The address.
         address: SocketAddr,
         /// What the system said.
         reason: String,
@@ -66,7 +59,6 @@ pub enum Error {
          `data_dir` to another one", directory.display()
     )]
     NoPermission {
-        /// The directory.
         directory: PathBuf,
         /// What the system said.
         reason: String,
@@ -74,57 +66,39 @@ pub enum Error {
     /// The first administrator's token cannot be written or read.
     #[error("cannot write or read the administrator's token {}: {reason}; correct the rights of that file", path.display())]
     AdminToken {
-        /// Its file.
         path: PathBuf,
         /// What the system said.
         reason: String,
     },
     /// The data directory cannot be served from.
     #[error("data directory {}: {source}", directory.display())]
-    Store {
-        /// The directory.
-        directory: PathBuf,
-        /// Why.
-        source: lockstep_storage::Error,
-    },
+    Store { directory: PathBuf, source: lockstep_storage::Error },
     /// The data directory has the first format, or its migration was interrupted.
     #[error(
         "data directory {} has the first format (commit 72faaf5), or is not fully migrated from it; stop all agents of the old \
          cluster, and run `lockstep cluster migrate` with this agent's settings",
         directory.display()
     )]
-    FirstFormat {
-        /// The directory.
-        directory: PathBuf,
-    },
+    FirstFormat { directory: PathBuf },
     /// The agent is set to make a new cluster, but was migrated to join its old one.
     #[error(
         "data directory {} was migrated without --first, so it cannot start the cluster; if no other agent does, run `lockstep \
          cluster migrate --first`, otherwise replace `cluster.bootstrap` with `cluster.join`, a join token and `cluster.replace = true`",
         directory.display()
     )]
-    MigratedToJoin {
-        /// The directory.
-        directory: PathBuf,
-    },
+    MigratedToJoin { directory: PathBuf },
     /// The data directory was restored from an older copy.
     #[error(
         "data directory {} is an older copy: {evidence}. A node that has forgotten what it acknowledged must not vote. Put the newest \
          directory back; if it is lost, move this one away and let the node join again with `cluster.join`, `cluster.join_token` \
          (from `lockstep cluster join-token`) and `cluster.replace = true`", directory.display()
     )]
-    OlderDirectory {
-        /// The directory.
-        directory: PathBuf,
-        /// What contradicts it.
-        evidence: Evidence,
-    },
+    OlderDirectory { directory: PathBuf, evidence: Evidence },
     /// A backup's file cannot be read or written.
     #[error("cannot {action} {}: {reason}", file.display())]
     BackupFile {
         /// What was being done.
         action: &'static str,
-        /// With which file.
         file: PathBuf,
         /// What the system said.
         reason: String,
@@ -134,10 +108,7 @@ pub enum Error {
         "data directory {} is not empty: move it away, or go on from what it holds with `lockstep cluster recover`",
         directory.display()
     )]
-    DirectoryNotEmpty {
-        /// The directory.
-        directory: PathBuf,
-    },
+    DirectoryNotEmpty { directory: PathBuf },
     /// A cluster with a majority is not to be recovered.
     #[error(
         "the cluster still has a leader, node {leader}: remove lost nodes with `lockstep node remove --force`, and \
@@ -162,7 +133,6 @@ pub enum Error {
          the data is lost for good, {remedy}", directory.display()
     )]
     EmptyDataDirectory {
-        /// The directory.
         directory: PathBuf,
         /// What the configuration expects.
         expectation: String,
@@ -174,23 +144,17 @@ pub enum Error {
         "data directory {} is empty: this agent is not yet a member of a cluster. For the first agent of a new cluster set \
          `cluster.bootstrap = true`; for any other set `cluster.join` and `cluster.join_token`", directory.display()
     )]
-    NotMember {
-        /// The directory.
-        directory: PathBuf,
-    },
+    NotMember { directory: PathBuf },
     /// The data directory is another node's.
     #[error(
         "data directory {} belongs to node {found}, not to {expected}: names and node ids do not change; correct `{key}`, or use \
          a data directory of its own", directory.display()
     )]
     OtherNode {
-        /// The directory.
         directory: PathBuf,
-        /// Whose it is.
         found: String,
         /// What the configuration says.
         expected: String,
-        /// The setting.
         key: &'static str,
     },
     /// Two sources name different clusters.
@@ -202,7 +166,6 @@ pub enum Error {
         found: String,
         /// The configured cluster.
         expected: String,
-        /// What to do.
         remedy: &'static str,
     },
     /// The join token cannot be read.
@@ -212,14 +175,7 @@ pub enum Error {
     #[error(
         "`database.engine` is {configured}, but cluster {cluster_id} is one of {expected} databases: correct it and `database.dsn`"
     )]
-    WrongEngine {
-        /// What is configured.
-        configured: Engine,
-        /// The cluster.
-        cluster_id: String,
-        /// What it has.
-        expected: Engine,
-    },
+    WrongEngine { configured: Engine, cluster_id: String, expected: Engine },
     /// The database cannot be used at first start, when the cluster has to be told what it holds.
     #[error("{0}")]
     Database(#[from] lockstep_database::Error),
@@ -233,12 +189,7 @@ pub enum Error {
     #[error(
         "the {part} ended unexpectedly: {reason}; this is a defect of lockstep; restart the agent and report it with its log"
     )]
-    Ended {
-        /// Which.
-        part: &'static str,
-        /// How.
-        reason: String,
-    },
+    Ended { part: &'static str, reason: String },
 }
 
 /// What contradicts a data directory.
@@ -299,7 +250,6 @@ pub enum Class {
     Denied,
     /// Something is in the way: an address, a lock, another agent, another cluster.
     Conflict,
-    /// Everything else.
     Failed,
 }
 

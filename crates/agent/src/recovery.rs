@@ -12,7 +12,6 @@ use std::path::{Path, PathBuf};
 /// A cluster that goes on from one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Recovered {
-    /// As before.
     pub cluster_id: String,
     /// The node that goes on: its name.
     pub node: String,

@@ -71,7 +71,6 @@ pub(crate) enum Verb {
     Other,
 }
 
-/// Transaction control.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Control {
     Begin,

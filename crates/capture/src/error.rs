@@ -24,13 +24,10 @@ pub enum Error {
     NotStarted {
         /// Its first word.
         program: String,
-        /// The system's reason.
         source: std::io::Error,
     },
-    /// The command failed.
     #[error("the command failed ({status}):\n{output}")]
     CommandFailed {
-        /// How it ended.
         status: ExitStatus,
         /// Its last lines.
         output: String,

@@ -33,7 +33,6 @@ pub struct File {
     pub undecided: Option<String>,
     /// The name of the job that runs the migration's code.
     pub job: Option<String>,
-    /// Its content.
     #[serde(skip)]
     pub text: String,
     /// Its text, or the definitions of its migration while it is undecided.

@@ -46,7 +46,6 @@ use tenant_schemas::Part;
 /// The schema on which the pending migrations run.
 #[derive(Clone, Debug)]
 pub struct Base {
-    /// Of the databases.
     pub engine: Engine,
     /// PostgreSQL's major version. `None`, or not installed: the newest one on this machine.
     pub version: Option<u32>,

@@ -16,7 +16,6 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Every engine.
 pub const ENGINES: [Engine; 4] = [Engine::Postgres, Engine::Mariadb, Engine::Mysql, Engine::Sqlite];
 
 /// The parts that are planned.
@@ -47,7 +46,6 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// Every kind.
     pub const ALL: [Self; 3] = [Self::Golden, Self::Clients, Self::Upgrade];
 
     /// The folder of an engine's cases, from the repository's root.
@@ -65,7 +63,6 @@ impl Kind {
 /// A schema with its rows, a change of it, and what is expected.
 #[derive(Clone, Debug)]
 pub struct Case {
-    /// What it checks.
     pub kind: Kind,
     /// The stem of its file.
     pub name: String,

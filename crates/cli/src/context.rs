@@ -27,7 +27,6 @@ pub(crate) struct Context {
     started: Instant,
     /// Read when a command first needs it.
     project: OnceLock<Result<Option<Project>, Failure>>,
-    /// Where output goes.
     pub(crate) output: Output,
 }
 

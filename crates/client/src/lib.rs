@@ -7,6 +7,8 @@
 //!
 //! Deliberately absent: anything of agents, Raft, storage or database drivers.
 
+#![warn(missing_docs)]
+
 mod call;
 mod client;
 mod encryption;

@@ -13,7 +13,7 @@ use tonic::{Response, Status, Streaming};
 
 /// Something that can be watched. Implemented for views; of no use to others.
 pub trait Watched: Sized {
-    /// What carries it.
+    /// The gRPC message that carries it.
     type Message: Send + 'static;
 
     /// Reads it.

@@ -49,7 +49,6 @@ pub(crate) struct Head {
     pub(crate) acknowledged: u64,
 }
 
-/// The sending end.
 struct Sender<'connection, Requests> {
     connection: &'connection Connection,
     /// Of the called agent.
@@ -208,7 +207,6 @@ fn encode(
     Ok(v1::AppendEntriesRequest { header, payload, entries, time_ms })
 }
 
-/// The receiving end.
 struct Receiver {
     service: Service,
     caller: Certificate,

@@ -94,7 +94,6 @@ impl Backup {
         }
     }
 
-    /// The state.
     #[must_use]
     pub fn state(&self) -> &State {
         &self.state

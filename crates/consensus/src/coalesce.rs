@@ -10,7 +10,6 @@ use tokio::time::{Instant, sleep_until};
 
 type Waiting = oneshot::Sender<Result<LogIndex, Error>>;
 
-/// Where callers ask.
 pub(crate) struct Coalescer {
     asking: mpsc::UnboundedSender<Waiting>,
 }

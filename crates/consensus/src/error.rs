@@ -10,10 +10,7 @@ use std::time::Duration;
 pub enum Error {
     /// The settings cannot work.
     #[error("wrong consensus settings: {problem}")]
-    Config {
-        /// What.
-        problem: String,
-    },
+    Config { problem: String },
     /// This agent has no node id yet. Retryable once it has joined.
     #[error(
         "this agent is not yet a member of a cluster: start its first agent with `bootstrap = true`, or this one with a join token"
@@ -48,7 +45,6 @@ pub enum Error {
     TooLarge {
         /// Its size as JSON.
         size_bytes: usize,
-        /// The bound.
         limit_bytes: usize,
     },
     /// Nothing came back in time, and nothing was changed. Retryable.
@@ -56,17 +52,13 @@ pub enum Error {
     Timeout {
         /// What was waited for.
         what: String,
-        /// How long.
         waited: Duration,
     },
     /// The command may or may not take effect. Safe to repeat only with the same request id.
     #[error(
         "the outcome is unknown: {reason}; ask again with the same request id, or look at the state before you repeat it"
     )]
-    Unknown {
-        /// What happened.
-        reason: String,
-    },
+    Unknown { reason: String },
     /// The leader does not believe who asks; nothing was proposed.
     #[error("{reason}; it may have been revoked a moment ago")]
     Denied {
@@ -77,18 +69,10 @@ pub enum Error {
     #[error(
         "node {node} has been removed from cluster {cluster_id}; stop this agent, and if that was a mistake, or the cluster was recovered without this node, let it join again with an empty data directory and `cluster.replace = true`"
     )]
-    Removed {
-        /// Its id.
-        node: u64,
-        /// The cluster.
-        cluster_id: String,
-    },
+    Removed { node: u64, cluster_id: String },
     /// A backup, or the store that one is made from, cannot be used.
     #[error("cannot use the backup: {problem}")]
-    Backup {
-        /// Why.
-        problem: String,
-    },
+    Backup { problem: String },
     /// The cluster's state refused to let this agent in, or a command is newer than the cluster's format.
     #[error(transparent)]
     Refused(#[from] Refusal),
@@ -107,19 +91,12 @@ pub enum Error {
     #[error(
         "the data directory holds no certificate of node {node}: restore its folder `secrets`, or let the agent join again with an empty data directory and `cluster.replace = true`"
     )]
-    NoCertificate {
-        /// The node's id.
-        node: u64,
-    },
-    /// The store failed.
+    NoCertificate { node: u64 },
     #[error(transparent)]
     Store(#[from] lockstep_storage::Error),
     /// Consensus has stopped, because it was shut down or because storage failed. Not retryable in this process.
     #[error("consensus has stopped: {reason}; fix the cause and restart the agent")]
-    Stopped {
-        /// Why.
-        reason: String,
-    },
+    Stopped { reason: String },
 }
 
 impl Error {

@@ -27,7 +27,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(250);
 #[derive(Serialize, Deserialize)]
 struct Pending {
     request: JoinRequest,
-    /// PEM.
+    /// In PEM format.
     key: String,
 }
 

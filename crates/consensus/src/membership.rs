@@ -12,7 +12,6 @@ pub(crate) struct View {
     pub(crate) nodes: BTreeMap<u64, Member>,
     /// Who is in the group.
     pub(crate) members: BTreeMap<u64, Member>,
-    /// Who votes.
     pub(crate) voters: BTreeSet<u64>,
     /// An earlier change was left half-way: two sets of voters are in force.
     pub(crate) joint: bool,
@@ -24,7 +23,6 @@ pub(crate) struct View {
     pub(crate) dead: BTreeSet<u64>,
 }
 
-/// One change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Change {
     /// Completes a change that was left half-way.

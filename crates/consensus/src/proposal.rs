@@ -14,7 +14,6 @@ pub struct Proposal {
     /// What the leader sees for itself that by, when another agent forwards the proposal.
     #[serde(default)]
     pub proof: Proof,
-    /// What is asked.
     pub command: Command,
 }
 
@@ -22,7 +21,6 @@ pub struct Proposal {
 #[derive(Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Proof {
-    /// Nothing.
     #[default]
     None,
     /// The secret of a token: no agent can act for a person who did not ask it to.

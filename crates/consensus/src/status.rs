@@ -10,13 +10,10 @@ use std::time::Duration;
 /// How the Raft group looks from this agent.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// This agent.
     pub me: AgentId,
-    /// Its cluster.
     pub cluster_id: String,
     /// Who leads, as far as this agent knows.
     pub leader: Option<AgentId>,
-    /// The Raft term.
     pub term: u64,
     /// The last entry of the log here.
     pub last_log: LogIndex,
@@ -26,7 +23,6 @@ pub struct Status {
     pub snapshot: LogIndex,
     /// The last entry that is gone from the log here.
     pub purged: LogIndex,
-    /// Who votes.
     pub voters: BTreeSet<AgentId>,
     /// Of those, who votes whatever fails: the others have agreed on that.
     pub settled_voters: BTreeSet<AgentId>,
@@ -45,7 +41,6 @@ pub struct Status {
 /// Another member as the leader sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PeerStatus {
-    /// Which.
     pub node: AgentId,
     /// Where it listens for other agents, `host:port`.
     pub peer_address: String,

@@ -7,7 +7,6 @@ use std::str::FromStr;
 /// What lets a new agent in, and lets it recognise the cluster.
 #[derive(Clone, PartialEq, Eq)]
 pub struct JoinToken {
-    /// The cluster.
     pub cluster_id: String,
     /// Lets the agent in. The cluster keeps only its hash.
     pub secret: String,

@@ -6,7 +6,6 @@ use std::fmt::Display;
 /// What a command does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "each is named after its command")]
 pub enum RemedyKind {
     ApproveChange,
     /// Approves a step before its retention time or its canary's soak has ended.
@@ -94,7 +93,6 @@ impl RemedyKind {
 /// One command that may end a wait.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RemedyCommand {
-    /// What it does.
     pub kind: RemedyKind,
     /// The change, node, session or release that it is about. Empty if there is none.
     pub target: String,

@@ -20,7 +20,6 @@ use std::collections::BTreeSet;
 /// What a step is for the nodes that are ahead.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Ahead {
-    /// Their names.
     pub nodes: BTreeSet<String>,
     /// What they do instead of the step. It is never reverted.
     pub action: Action,

@@ -21,7 +21,6 @@ pub struct Resumption {
 pub struct Trial {
     /// After the file and all files before it.
     pub schema: Schema,
-    /// Of that schema.
     pub facts: Facts,
     /// For each step that runs a part of the file, the tables and other objects whose definitions it changes.
     pub changed: Vec<BTreeSet<String>>,
@@ -42,7 +41,6 @@ pub struct Trial {
 /// Something that a file takes from the old release.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, derive_more::Display)]
 pub enum Loss {
-    /// A table.
     #[display("drops or renames table {_0}")]
     Table(String),
     /// A column, after the name of its table.

@@ -12,11 +12,8 @@ pub const RECORDS_MAX: usize = 10_000;
 pub struct Record {
     /// Log index of the command.
     pub index: LogIndex,
-    /// When.
     pub at: Timestamp,
-    /// Who.
     pub actor: String,
-    /// What.
     pub action: Action,
     /// Why, if the command gave a reason.
     pub reason: Reason,

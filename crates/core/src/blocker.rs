@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 /// Who or what a gate waits for.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Blocker {
-    /// Who.
     pub subject: Subject,
     /// Its name, as an operator types it.
     pub name: String,
@@ -17,7 +16,6 @@ pub struct Blocker {
     pub remedy: String,
     /// True for a node that has reported no problem, and has just not finished yet.
     pub is_at_work: bool,
-    /// Since when.
     pub since: Timestamp,
     /// `reason`, for programs. `None` from an agent that reports no cause, or one that this release does not know.
     #[serde(default)]
@@ -110,9 +108,7 @@ pub enum CauseKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", content = "id", rename_all = "snake_case")]
 pub enum Subject {
-    /// A database node.
     Node(NodeId),
-    /// A client.
     Session(SessionId),
     /// A release of an application.
     Release,
@@ -133,11 +129,9 @@ pub enum Subject {
 pub struct Gate {
     /// The change whose step waits.
     pub change: ChangeId,
-    /// Its name.
     pub change_name: String,
     /// Position of the step.
     pub step: usize,
-    /// Its name.
     pub step_name: String,
     /// The version that it makes; `None` before it has one.
     pub version: Option<Version>,

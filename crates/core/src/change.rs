@@ -79,7 +79,6 @@ fn block_deadline_default_ms() -> u64 {
     Spec::BLOCK_DEADLINE_DEFAULT_MS
 }
 
-/// A submitted change.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
     /// Log index of its submission.
@@ -117,9 +116,7 @@ pub struct Change {
     /// Its heavy steps wait while this many others are being executed. 0 counts as 1.
     #[serde(default)]
     pub heavy_steps_max: u32,
-    /// Who submitted it.
     pub submitted_by: String,
-    /// When.
     pub submitted_at: Timestamp,
     /// As submitted, then the steps that rollbacks and retries appended.
     pub steps: Vec<StepRecord>,
@@ -131,11 +128,8 @@ pub struct Change {
 /// An operator's order not to move a change forward.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hold {
-    /// Why.
     pub reason: Reason,
-    /// Who placed it.
     pub by: String,
-    /// When.
     pub at: Timestamp,
 }
 
@@ -147,7 +141,6 @@ impl Hold {
 /// A step and what became of it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StepRecord {
-    /// The step.
     pub step: Step,
     /// `Some(i)`: this step undoes the settled step at position `i` of the same change.
     #[serde(default)]
@@ -171,9 +164,7 @@ pub struct StepRecord {
 /// An operator's consent to a step.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Approval {
-    /// Who.
     pub by: String,
-    /// When.
     pub at: Timestamp,
     /// True: also to run before the old form has been kept for as long as the change says.
     #[serde(default, skip_serializing_if = "is_false")]
@@ -187,10 +178,7 @@ pub enum StepStatus {
     /// Its turn has not come.
     Queued,
     /// Its turn has come; it waits for an operator.
-    AwaitingApproval {
-        /// Since when.
-        since: Timestamp,
-    },
+    AwaitingApproval { since: Timestamp },
     /// It is the step in flight.
     InFlight {
         /// The version that it makes.
@@ -200,27 +188,21 @@ pub enum StepStatus {
     Settled {
         /// The version that it made.
         version: Version,
-        /// When.
         at: Timestamp,
     },
     /// Undone on every node while it was in flight.
     Reverted {
         /// The version that it would have made.
         version: Version,
-        /// When.
         at: Timestamp,
-        /// Why.
         reason: RevertReason,
     },
     /// Neither executed nor reverted on every node: an operator accepted the schema that each database had.
     Accepted {
         /// The version that it would have made.
         version: Version,
-        /// When.
         at: Timestamp,
-        /// Who.
         by: String,
-        /// Why.
         reason: String,
     },
     /// Never started, because the change was cancelled, failed or rolled back.

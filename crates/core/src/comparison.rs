@@ -29,7 +29,6 @@ pub enum Release {
     Old,
     /// The one that brings the files.
     New,
-    /// Both.
     Both,
 }
 
@@ -56,9 +55,7 @@ pub enum Effect {
 /// One way in which the copy differs from a twin.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Difference {
-    /// Whom it concerns.
     pub release: Release,
-    /// What differs.
     pub effect: Effect,
     /// The table, view or other object, as that release's schema names it.
     pub object: String,

@@ -70,9 +70,8 @@ impl Release {
 /// The connections with one login that nodes have seen lately.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Connections {
-    /// Who.
     pub login: Login,
-    /// Where; never empty.
+    /// Never empty.
     pub nodes: BTreeMap<NodeId, Presence>,
     /// When the first node saw them.
     pub since: Timestamp,

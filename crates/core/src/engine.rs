@@ -8,7 +8,6 @@ use std::str::FromStr;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Engine {
-    /// SQLite 3.
     Sqlite,
     /// PostgreSQL 13 and later.
     Postgres,

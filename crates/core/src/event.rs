@@ -3,37 +3,21 @@
 use crate::ids::{ChangeId, NodeId, SessionId, Version};
 use serde::{Deserialize, Serialize};
 
-/// Something that happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Event {
     /// The cluster exists.
     Bootstrapped,
     /// A node is a member; it catches up before it counts.
-    NodeJoined {
-        /// Which.
-        node: NodeId,
-    },
+    NodeJoined { node: NodeId },
     /// A node counts from now on.
-    NodeActivated {
-        /// Which.
-        node: NodeId,
-    },
+    NodeActivated { node: NodeId },
     /// A node has objects that differ from the expected schema, or other ones than before.
-    NodeDrifted {
-        /// Which.
-        node: NodeId,
-    },
+    NodeDrifted { node: NodeId },
     /// A node has the expected schema again.
-    NodeRepaired {
-        /// Which.
-        node: NodeId,
-    },
+    NodeRepaired { node: NodeId },
     /// A node's ledger lacks versions, or contradicts the log.
-    NodeQuarantined {
-        /// Which.
-        node: NodeId,
-    },
+    NodeQuarantined { node: NodeId },
     /// No step waits for a node any more.
     NodeParked {
         /// Id of the node.
@@ -45,25 +29,15 @@ pub enum Event {
         node: NodeId,
     },
     /// A node is no member any more.
-    NodeRemoved {
-        /// Which.
-        node: NodeId,
-    },
+    NodeRemoved { node: NodeId },
     /// A change was accepted.
-    ChangeSubmitted {
-        /// Which.
-        change: ChangeId,
-    },
+    ChangeSubmitted { change: ChangeId },
     /// Something about a change moved that is not a stage of a step: approval, hold, cancellation, rollback.
-    ChangeUpdated {
-        /// Which.
-        change: ChangeId,
-    },
+    ChangeUpdated { change: ChangeId },
     /// A step entered a stage or a final status.
     StepMoved {
-        /// Its change.
         change: ChangeId,
-        /// Its position.
+        /// Position of the step.
         step: usize,
         /// The version that it makes.
         version: Version,
@@ -71,42 +45,20 @@ pub enum Event {
         to: String,
     },
     /// A node reported on the step in flight.
-    NodeReported {
-        /// Which.
-        node: NodeId,
-        /// On which version.
-        version: Version,
-    },
+    NodeReported { node: NodeId, version: Version },
     /// Clients are told to use a version, or to step back from one.
     Announced {
         /// The newest version that they may use now.
         version: Version,
     },
     /// A client has a lease.
-    SessionOpened {
-        /// Which.
-        session: SessionId,
-    },
+    SessionOpened { session: SessionId },
     /// A client acknowledged what was announced.
-    SessionAcknowledged {
-        /// Which.
-        session: SessionId,
-        /// The version.
-        version: Version,
-    },
+    SessionAcknowledged { session: SessionId, version: Version },
     /// A session that had carried on after its lease ran out has a lease again.
-    SessionResumed {
-        /// Which.
-        session: SessionId,
-    },
+    SessionResumed { session: SessionId },
     /// An operator evicts a session; it is gone when its lease has expired.
-    SessionEvicting {
-        /// Which.
-        session: SessionId,
-    },
+    SessionEvicting { session: SessionId },
     /// A lease is over.
-    SessionGone {
-        /// Which.
-        session: SessionId,
-    },
+    SessionGone { session: SessionId },
 }

@@ -25,14 +25,12 @@ pub struct WrittenDefault {
     pub table: String,
     /// As the schema names it.
     pub column: String,
-    /// The expression.
     pub sql: String,
 }
 
 /// An object, and all that it uses directly. Built-in types and functions are left out.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Dependent {
-    /// The object.
     pub object: ObjectRef,
     /// Relations, columns, functions and types. A column also stands for its relation.
     pub uses: BTreeSet<ObjectRef>,
@@ -41,7 +39,6 @@ pub struct Dependent {
 /// Identifies an object of a schema. Names are those of the schema: `public.users`, `email`, `public.total(integer)`.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct ObjectRef {
-    /// What it is.
     pub kind: ObjectKind,
     /// The table or view that it is a part of.
     pub relation: Option<String>,
@@ -61,9 +58,7 @@ pub enum ObjectKind {
     Default,
     /// A constraint of a table.
     Constraint,
-    /// An index.
     Index,
-    /// A trigger.
     Trigger,
     /// A policy of row security.
     Policy,

@@ -78,7 +78,6 @@ impl fmt::Display for Object {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Seen {
-    /// There was none.
     Absent,
     /// Its definition had this hash. For an object that is written, it also covers the names of what depends on it.
     Hash(String),
@@ -87,7 +86,6 @@ pub enum Seen {
 /// An object that a change writes or reads.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Claim {
-    /// Which one.
     pub object: Object,
     /// True: the change makes, alters or drops it. False: the change needs it to stay what it is.
     pub writes: bool,

@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BTreeSet};
 /// A step in flight. A change has one at most.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct InFlight {
-    /// Its change.
     pub change: ChangeId,
     /// Its position in the change.
     pub step: usize,
@@ -34,7 +33,6 @@ pub struct InFlight {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Stage {
-    /// Nodes preflight.
     Preparing {
         /// The newest report of each node.
         reports: BTreeMap<NodeId, Preparation>,
@@ -59,7 +57,6 @@ pub enum Stage {
     Reverting {
         /// Log index of this decision: the fence under which nodes revert.
         fence: LogIndex,
-        /// Why.
         reason: RevertReason,
         /// Live sessions that were told of the version and have not acknowledged the one before.
         owing: BTreeSet<SessionId>,
@@ -155,7 +152,6 @@ pub enum ObstacleKind {
 pub struct Execution {
     /// The objects that the step changed, as they are now.
     pub changed: Delta,
-    /// What it cost.
     pub measurement: Measurement,
 }
 
@@ -187,7 +183,6 @@ pub struct Measurement {
 pub struct Failure {
     /// What failed, with names, and what to do.
     pub message: Reason,
-    /// When.
     pub at: Timestamp,
 }
 
@@ -196,31 +191,19 @@ pub struct Failure {
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum RevertReason {
     /// An operator cancelled it.
-    Cancelled {
-        /// Who.
-        by: String,
-        /// Why.
-        reason: String,
-    },
+    Cancelled { by: String, reason: String },
     /// It could be neither executed nor reverted, and an operator accepts every database as it is.
-    Accepted {
-        /// Who.
-        by: String,
-        /// Why.
-        reason: String,
-    },
+    Accepted { by: String, reason: String },
     /// It failed on a node.
     Failed {
         /// The node's name.
         node: String,
-        /// What it reported.
         message: String,
     },
     /// Its plan was made for a schema that another change has altered since.
     Outdated {
         /// The node that noticed.
         node: String,
-        /// What it reported.
         message: String,
     },
     /// A node's schema after the step is not what the other nodes have.
@@ -234,7 +217,6 @@ pub enum RevertReason {
     Breached {
         /// The node's name.
         node: String,
-        /// What it read.
         breach: Breach,
     },
 }

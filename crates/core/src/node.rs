@@ -87,7 +87,6 @@ pub struct Agent {
     pub id: AgentId,
     /// Stable, and unique among agents.
     pub name: String,
-    /// Where it listens.
     pub addresses: Addresses,
 }
 
@@ -104,7 +103,6 @@ pub struct Node {
     pub agent_id: AgentId,
     /// Written into the database when an agent first saw it; no two nodes may have the same.
     pub database_id: String,
-    /// Whether it counts.
     pub status: Status,
     /// The versions whose effect its database holds, as last reported.
     #[serde(flatten)]
@@ -114,7 +112,6 @@ pub struct Node {
     /// Its objects that differ from the expected schema. They block the changes that use them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drift: Option<Drift>,
-    /// When it joined.
     pub joined_at: Timestamp,
     /// `Some` while it is parked. Its status is then [`Status::CatchingUp`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -139,7 +136,6 @@ pub struct Node {
 pub enum Status {
     /// Executes what it missed, one step after the other; does not count yet.
     CatchingUp {
-        /// Since when.
         since: Timestamp,
         /// True: it took the place of a node whose database clients use, so no gate opens until it is active again.
         #[serde(default)]
@@ -151,7 +147,6 @@ pub enum Status {
     Quarantined {
         /// What differs, for an operator.
         reason: String,
-        /// Since when.
         since: Timestamp,
     },
 }

@@ -51,7 +51,6 @@ pub enum Occasion {
 }
 
 impl Occasion {
-    /// All of them.
     pub const ALL: [Self; 10] = [
         Self::NeedsApproval,
         Self::Blocked,
@@ -109,11 +108,8 @@ impl Occasion {
 pub struct Notice {
     /// Its place in its outbox, from 1.
     pub number: u64,
-    /// When it happened.
     pub at: Timestamp,
-    /// What happened.
     pub occasion: Occasion,
-    /// To what.
     #[serde(flatten)]
     pub topic: Topic,
 }
@@ -124,7 +120,6 @@ pub struct Notice {
 pub enum Topic {
     /// The details are read from the change when the notice is sent.
     Change {
-        /// Which.
         change: ChangeId,
         /// Positions of the step that waits, or of the run of steps that has ended. Housekeeping, a rollback and a retry are runs of
         /// their own.
@@ -132,9 +127,8 @@ pub enum Topic {
     },
     /// The details are kept here: the node may have caught up, or be gone, when the notice is sent.
     Node {
-        /// Its name.
+        /// Name of the node.
         node: String,
-        /// What it reported.
         reason: String,
     },
 }

@@ -14,9 +14,7 @@ use std::collections::BTreeSet;
 pub struct Parking {
     /// The operator, or the agent that applied the policy.
     pub by: String,
-    /// Why.
     pub reason: String,
-    /// Since when.
     pub since: Timestamp,
     /// True: parked by the policy, until it has caught up. False: until an operator unparks it.
     pub is_automatic: bool,

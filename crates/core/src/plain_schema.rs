@@ -64,7 +64,7 @@ pub enum NoWayIn {
     /// The release runs too early.
     #[error("it already has the migrations of {change}, and waits until the other nodes have prepared them")]
     NotPrepared {
-        /// Its name.
+        /// Name of the change.
         change: String,
     },
     /// The tenant is beyond a step, and cannot go back before it.
@@ -72,9 +72,9 @@ pub enum NoWayIn {
         "it already has the effect of step `{step}` of {change}, which cannot be reverted; it joins once that step has settled, unless a later change has begun by then"
     )]
     Irreversible {
-        /// Its name.
+        /// Name of the change.
         change: String,
-        /// Its name.
+        /// Name of the step.
         step: String,
     },
 }

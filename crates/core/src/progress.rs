@@ -11,7 +11,6 @@ use std::fmt;
 pub struct Progress {
     /// The version that it works on; `None` when there is none.
     pub version: Option<Version>,
-    /// What it does.
     pub activity: Activity,
     /// Attempts since the agent started, the present one included.
     pub attempts: u32,
@@ -28,7 +27,6 @@ pub struct Progress {
     pub rows_done: u64,
     /// The engine's estimate of all rows.
     pub rows_total: Option<u64>,
-    /// Finished batches.
     pub batches: u64,
     /// How often it has given up waiting for a lock.
     pub lock_timeouts: u32,
@@ -127,7 +125,6 @@ pub struct LockHolder {
     pub holds: String,
     /// False: the engine does not tell what it holds, and it may be nothing of what the job needs.
     pub is_certain: bool,
-    /// What ends it.
     pub remedy: String,
 }
 

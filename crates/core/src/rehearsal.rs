@@ -10,7 +10,6 @@ use std::fmt;
 /// A change to rehearse.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// Its name.
     pub name: String,
     /// What would be submitted.
     pub steps: Vec<Step>,
@@ -86,7 +85,6 @@ pub struct Predicted {
 pub struct Finding {
     /// The change's name.
     pub change: String,
-    /// What is wrong.
     pub problem: Problem,
 }
 
@@ -94,9 +92,8 @@ pub struct Finding {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Problem {
-    /// A step fails.
     StepFails {
-        /// Its name.
+        /// Name of the step.
         step: String,
         /// What the server says.
         reason: String,

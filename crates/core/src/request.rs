@@ -20,6 +20,5 @@ pub struct Record {
     pub index: LogIndex,
     /// When it was applied.
     pub at: Timestamp,
-    /// What was answered.
     pub result: Result<Reply, Refusal>,
 }

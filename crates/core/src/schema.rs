@@ -18,7 +18,6 @@ use std::fmt::Write as _;
 pub struct Definition(BTreeMap<String, String>);
 
 impl Definition {
-    /// Its hash.
     #[must_use]
     pub fn fingerprint(&self) -> Fingerprint {
         Fingerprint::of(self.0.iter().flat_map(|(part, text)| [part, text]))
@@ -42,7 +41,6 @@ impl Definition {
 /// Characters of an object's name that go into the log. Only the arguments of a function make it longer.
 const NAME_CHARS_MAX: usize = 300;
 
-/// A schema.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Schema {
     /// By name; with its namespace before it where the engine has namespaces (`public.users`).
@@ -67,10 +65,8 @@ pub struct Table {
     pub options: BTreeMap<String, String>,
 }
 
-/// A column.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Column {
-    /// Its name.
     pub name: String,
     /// As the engine prints it.
     pub data_type: String,
@@ -112,10 +108,8 @@ impl ConstraintKind {
     }
 }
 
-/// A constraint.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Constraint {
-    /// What it is.
     pub kind: ConstraintKind,
     /// Its columns, in order; empty where the engine does not tell.
     pub columns: Vec<String>,
@@ -123,7 +117,6 @@ pub struct Constraint {
     pub definition: String,
 }
 
-/// An index.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Index {
     /// True: no two entries are equal.

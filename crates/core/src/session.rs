@@ -40,13 +40,13 @@ pub enum Incompatibility {
     /// A change that it needs is not in effect, or is about to be rolled back.
     #[error("it needs change {change} to be in effect")]
     Needs {
-        /// Its name.
+        /// Name of the change.
         change: String,
     },
     /// A change that it does not name removes something, or switches clients to something else.
     #[error("it does not understand change {change}")]
     DoesNotUnderstand {
-        /// Its name.
+        /// Name of the change.
         change: String,
     },
 }
@@ -89,9 +89,7 @@ pub struct Session {
 pub struct Eviction {
     /// Why; the client is told.
     pub reason: String,
-    /// Who.
     pub by: String,
-    /// When.
     pub at: Timestamp,
 }
 

@@ -267,7 +267,6 @@ impl State {
     }
 }
 
-/// Reading.
 impl State {
     /// Log index of the newest command that was applied.
     #[must_use]
@@ -338,7 +337,6 @@ impl State {
         self.nodes.of_database(database_id)
     }
 
-    /// All nodes.
     #[must_use]
     pub fn nodes(&self) -> &BTreeMap<NodeId, Node> {
         &self.nodes

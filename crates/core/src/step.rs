@@ -201,10 +201,7 @@ pub enum Action {
     /// An update of many rows, in keyset batches.
     Backfill(Backfill),
     /// Reads only: fails unless all assertions hold.
-    Assert {
-        /// What must hold.
-        assertions: Vec<Assertion>,
-    },
+    Assert { assertions: Vec<Assertion> },
 }
 
 /// An UPDATE or DELETE of many rows in keyset batches; the cursor is saved in each batch's own transaction.
@@ -230,7 +227,6 @@ pub enum RowWrite {
     Set(String),
     /// As `Set`, of a column that only says in another form what the row says already. Triggers of the application need not fire.
     Copy(String),
-    /// DELETE.
     Delete,
     /// INSERT into another table, of what the row holds: what stands before FROM, and what behind the condition.
     Insert {

@@ -15,9 +15,7 @@ pub struct Token {
     pub role: Role,
     /// Not accepted later; `None`: until it is revoked.
     pub expires_at: Option<Timestamp>,
-    /// Who created it.
     pub created_by: String,
-    /// When.
     pub created_at: Timestamp,
     /// When it was last shown, to the hour; `None`: never.
     pub used_at: Option<Timestamp>,

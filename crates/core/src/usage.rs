@@ -32,11 +32,7 @@ pub enum Finding {
     /// It is not so.
     Absent,
     /// The database cannot tell.
-    Unknown {
-        /// Why not.
-        reason: String,
-    },
-    /// It is so.
+    Unknown { reason: String },
     Present {
         /// E.g. the publication, or a statement without its values.
         evidence: String,

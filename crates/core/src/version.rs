@@ -37,7 +37,6 @@ pub enum Outcome {
     InFlight,
     /// Every node holds it and every client acknowledged it.
     Settled {
-        /// When.
         at: Timestamp,
         /// Log index of the confirmation under which nodes executed: the fence with which a late node catches up.
         confirm: LogIndex,
@@ -45,13 +44,9 @@ pub enum Outcome {
         fingerprint: Fingerprint,
     },
     /// Undone on every node: no database holds it.
-    Reverted {
-        /// When.
-        at: Timestamp,
-    },
+    Reverted { at: Timestamp },
     /// Neither executed nor undone everywhere: an operator accepted every database as it was. No database holds the version.
     Accepted {
-        /// When.
         at: Timestamp,
         /// True while databases may hold something of it: clients must be able to live with it.
         in_part: bool,

@@ -69,7 +69,6 @@ pub trait Views {
     /// `None` before the agent is a member.
     fn cluster(&self) -> Option<ClusterStatus>;
 
-    /// All nodes.
     fn members(&self) -> Vec<Member>;
 
     /// The state of a change as a whole.

@@ -42,7 +42,6 @@ pub struct Access {
     pub members: Vec<(String, String)>,
     /// True when the agent's role may keep triggers from firing.
     pub silences_triggers: bool,
-    /// Of the database.
     pub owner: String,
     /// Of the schema `public`, if there is one.
     pub owner_of_public: Option<String>,

@@ -40,7 +40,6 @@ pub struct CatalogMark(pub(crate) i64);
 /// the next [`Database::execute`] goes on.
 #[async_trait::async_trait]
 pub trait Database: Debug + Send + Sync {
-    /// What it is.
     fn engine(&self) -> Engine;
 
     /// Where it is, as messages name it: a file, or host, port and database name. Never holds a secret.

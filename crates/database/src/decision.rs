@@ -14,7 +14,6 @@ pub struct Found {
     pub row: Option<Row>,
 }
 
-/// What to do.
 #[derive(Debug, PartialEq, Eq)]
 pub enum Decision {
     /// Nothing: the ledger has the version as wanted.

@@ -17,7 +17,6 @@ pub enum Error {
     /// The data source name is unusable.
     #[error("the {engine} data source name is not usable: {reason}")]
     InvalidDsn {
-        /// For which engine.
         engine: Engine,
         /// Why, without repeating any of it.
         reason: String,
@@ -39,7 +38,6 @@ pub enum Error {
         database: String,
         /// What is wrong with TLS or the server's certificate.
         reason: String,
-        /// What to check.
         remedy: &'static str,
     },
     /// Something between the agent and the server shares sessions.
@@ -47,35 +45,20 @@ pub enum Error {
     Pooled {
         /// Where it should be.
         database: String,
-        /// How it shows.
         reason: String,
-        /// What to do.
         remedy: &'static str,
     },
     /// The database refused the agent's credentials.
     #[error(
         "database {database} refused the agent: {reason}; check user and password of the agent's data source name"
     )]
-    Refused {
-        /// Where it is.
-        database: String,
-        /// What it said.
-        reason: String,
-    },
+    Refused { database: String, reason: String },
     /// A right is missing.
     #[error("no permission at {database}: {reason}; {remedy}")]
-    NoPermission {
-        /// Where.
-        database: String,
-        /// What was refused.
-        reason: String,
-        /// What to grant.
-        remedy: String,
-    },
+    NoPermission { database: String, reason: String, remedy: String },
     /// There is no room for what was to be written.
     #[error("the disk of {database} is full: {reason}; statement: {statement}; make room there")]
     DiskFull {
-        /// Where.
         database: String,
         /// The beginning of the statement.
         statement: String,
@@ -84,35 +67,21 @@ pub enum Error {
     },
     /// The database takes no writes.
     #[error("database {database} is read-only: {reason}; {remedy}")]
-    ReadOnly {
-        /// Where.
-        database: String,
-        /// What it said.
-        reason: String,
-        /// What to do.
-        remedy: String,
-    },
+    ReadOnly { database: String, reason: String, remedy: String },
     /// The database of a replica takes writes.
     #[error(
         "database {database} is no replica: {reason}; point the agent at a replica that is read-only, or, if it is a primary now, \
          remove this node and let the agent join with `database.role = \"primary\"`"
     )]
-    NotReplica {
-        /// Where.
-        database: String,
-        /// How it shows.
-        reason: String,
-    },
+    NotReplica { database: String, reason: String },
     /// A logical subscriber cannot be a node.
     #[error("subscription {name} of database {database} {problem}; {remedy}")]
     Subscription {
-        /// Where.
         database: String,
         /// Name of the subscription.
         name: String,
         /// What is wrong with the subscription.
         problem: &'static str,
-        /// What to do.
         remedy: &'static str,
     },
     /// Another agent holds the database. Retryable: it may leave.
@@ -121,7 +90,6 @@ pub enum Error {
         session.map(|id| format!("; if it is not running, end session {id} of the server, which holds the lock")).unwrap_or_default()
     )]
     Claimed {
-        /// Where.
         database: String,
         /// The name of the other's node.
         holder: String,
@@ -130,17 +98,13 @@ pub enum Error {
     },
     /// This value has not claimed the database, or lost its claim.
     #[error("database {database} is not claimed by this agent; claim it before executing")]
-    NotClaimed {
-        /// Where.
-        database: String,
-    },
+    NotClaimed { database: String },
     /// The ledger is another cluster's.
     #[error(
         "database {database} belongs to cluster {stored}, not to {offered}; point the agent at the right database, or, if it \
          has left that cluster for good, remove its ledger there: {remedy}"
     )]
     ForeignLedger {
-        /// Where.
         database: String,
         /// The cluster in the ledger.
         stored: String,
@@ -153,20 +117,13 @@ pub enum Error {
     #[error(
         "database {database} is that of node {node}, or a copy of it; correct the data source name, or restore this node's own backup"
     )]
-    OtherNode {
-        /// Where.
-        database: String,
-        /// Whose it is.
-        node: String,
-    },
+    OtherNode { database: String, node: String },
     /// The ledger was written by a newer release.
     #[error(
         "the ledger in {database} has format {stored}, this program reads up to {supported}; run a newer lockstep"
     )]
     NewerLedger {
-        /// Where.
         database: String,
-        /// Its format.
         stored: u32,
         /// The newest that this program knows.
         supported: u32,
@@ -175,92 +132,59 @@ pub enum Error {
     #[error(
         "the ledger in {database} has the first format (commit 72faaf5); stop its agent, and convert it with `lockstep cluster migrate`"
     )]
-    FirstFormatLedger {
-        /// Where.
-        database: String,
-    },
+    FirstFormatLedger { database: String },
     /// No agent ever claimed this database.
     #[error(
         "database {database} has no ledger; the agent of a primary makes it when it claims the database, and a replica gets it from there"
     )]
-    NoLedger {
-        /// Where.
-        database: String,
-    },
+    NoLedger { database: String },
     /// The ledger holds what this program never writes.
     #[error("the ledger in {database} is damaged: {reason}; restore the database or remove the node")]
-    DamagedLedger {
-        /// Where.
-        database: String,
-        /// What is wrong.
-        reason: String,
-    },
+    DamagedLedger { database: String, reason: String },
     /// A newer decision has already written here.
     #[error(
         "fence {offered} is stale at {database}: fence {stored} has already written here; ask the cluster what to do now"
     )]
     Fenced {
-        /// Where.
         database: String,
         /// The fence in the ledger.
         stored: Fence,
-        /// The job's.
         offered: Fence,
     },
     /// The database lacks the version on which this one builds.
     #[error("version {version} builds on version {base}, which {database} does not hold; let it catch up first")]
-    BaseMismatch {
-        /// Where.
-        database: String,
-        /// The job's.
-        version: Version,
-        /// What it lacks.
-        base: Version,
-    },
+    BaseMismatch { database: String, version: Version, base: Version },
     /// The ledger has another step under this version.
     #[error(
         "version {version} in {database} was written with hash {stored}, not {offered}: it is another cluster's or a damaged log's; remove the node and let it join anew"
     )]
     HashMismatch {
-        /// Where.
         database: String,
-        /// Which.
         version: Version,
         /// In the ledger.
         stored: String,
-        /// The job's.
         offered: String,
     },
     /// The version was reverted here: it is never executed again.
     #[error(
         "version {version} was reverted in {database}; a reverted version is never executed again: submit the change anew"
     )]
-    AlreadyReverted {
-        /// Where.
-        database: String,
-        /// Which.
-        version: Version,
-    },
+    AlreadyReverted { database: String, version: Version },
     /// A lock was not to be had until the deadline. Retryable.
     #[error(
         "could not lock what {what} needs at {database} in {attempts} attempts over {waited_ms} ms; end the transactions that hold it, or try at a quieter time"
     )]
     Busy {
-        /// Where.
         database: String,
-        /// The step.
         what: String,
-        /// Attempts.
         attempts: u32,
         /// From the first to the last.
         waited_ms: u64,
     },
-    /// A statement failed.
     #[error("{database}: {message}; statement: {statement}")]
     Statement {
-        /// Where.
         database: String,
-        /// Its beginning.
+        /// The beginning of the statement.
         statement: String,
         /// What the engine said.
         message: String,
@@ -268,9 +192,8 @@ pub enum Error {
     /// PostgreSQL cannot parse a statement, whatever the database holds.
     #[error("{database}: {message}; statement: {statement}")]
     Syntax {
-        /// Where.
         database: String,
-        /// Its beginning.
+        /// The beginning of the statement.
         statement: String,
         /// What the engine said.
         message: String,
@@ -278,9 +201,8 @@ pub enum Error {
     /// A statement violates a foreign key. With other rows it might succeed.
     #[error("{database}: {message}; statement: {statement}")]
     ForeignKey {
-        /// Where.
         database: String,
-        /// Its beginning.
+        /// The beginning of the statement.
         statement: String,
         /// What the engine said.
         message: String,
@@ -288,27 +210,22 @@ pub enum Error {
     /// An assertion does not hold.
     #[error("{database}: {problem}; {remedy}")]
     Violations {
-        /// Where.
         database: String,
         /// The assertion, and what the catalog says against it.
         problem: String,
-        /// What to do.
         remedy: String,
     },
     /// A guard of the step found something that the step would lose. The step can go on once somebody has fixed that.
     #[error("{database}: {problem}; {remedy}")]
     Blocked {
-        /// Where.
         database: String,
         /// The row or object that is in the way.
         problem: String,
-        /// What to do.
         remedy: String,
     },
     /// A file that runs as written cannot go on without an operator's decision.
     #[error("{database}: {problem}")]
     FileStopped {
-        /// Where.
         database: String,
         /// Which statements have run, and what is to be decided.
         problem: String,
@@ -316,25 +233,18 @@ pub enum Error {
     /// The action itself is unusable.
     #[error("step `{step}` cannot be executed: {reason}")]
     InvalidAction {
-        /// The step.
         step: String,
         /// Why, and what to write instead.
         reason: String,
     },
     /// Cancelled on request. What was committed before stands in the ledger.
     #[error("{what} was cancelled at {database}")]
-    Cancelled {
-        /// Where.
-        database: String,
-        /// The step.
-        what: String,
-    },
+    Cancelled { database: String, what: String },
     /// The connection broke before the commit was asked for: nothing of the transaction stayed. Retryable.
     #[error(
         "lost the connection to {database} during {what}: {reason}; nothing of it stayed, it can be tried again"
     )]
     ConnectionLost {
-        /// Where.
         database: String,
         /// What was going on.
         what: String,
@@ -346,7 +256,6 @@ pub enum Error {
         "lost the connection to {database} while committing {what}: {reason}; whether it took effect stands in the ledger"
     )]
     Unknown {
-        /// Where.
         database: String,
         /// What was being committed.
         what: String,
@@ -356,7 +265,6 @@ pub enum Error {
     /// The database does not do what its manual promises, or its files are damaged.
     #[error("{database}: {reason}")]
     Engine {
-        /// Where.
         database: String,
         /// What the engine said.
         reason: String,

@@ -43,7 +43,6 @@ pub enum Writes {
     Unknown,
     /// It is a standby, or read-only.
     Refused,
-    /// It does.
     Accepted {
         /// The same for all who connect to this server, by whatever address.
         server: String,

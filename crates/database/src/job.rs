@@ -12,7 +12,6 @@ use std::time::Duration;
 /// One version to execute or to revert.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Job {
-    /// Which.
     pub version: Version,
     /// The version on which it builds: executing demands that the database holds it.
     pub base: Version,
@@ -20,7 +19,6 @@ pub struct Job {
     pub hash: String,
     /// Its step's name.
     pub step_name: String,
-    /// What to do.
     pub action: Action,
     /// Of a merged step, with `action` as their forward action.
     pub substeps: Vec<Substep>,
@@ -28,7 +26,6 @@ pub struct Job {
     pub as_written: Option<AsWritten>,
     /// The decision under which it is done.
     pub fence: Fence,
-    /// To or fro.
     pub kind: Kind,
     /// The tables that it is about ([`lockstep_core::Step::targets`]): who holds them is waited out before each attempt.
     pub targets: Vec<String>,
@@ -64,7 +61,6 @@ impl Job {
 /// The nodes that are logical subscribers of a database.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Subscribers {
-    /// There are none.
     #[default]
     None,
     /// Each has checked the step beforehand.
@@ -73,7 +69,6 @@ pub enum Subscribers {
     SomeInactive,
 }
 
-/// To or fro.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
     /// Execute: afterwards the database holds the version.

@@ -53,7 +53,6 @@ pub struct Ledger {
 /// What a database records of one version.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Row {
-    /// Which.
     pub version: Version,
     /// [`lockstep_core::version::Entry::hash`] of it.
     pub hash: String,
@@ -71,7 +70,6 @@ pub struct Row {
     pub rows_done: u64,
     /// Rows that they changed.
     pub rows_written: u64,
-    /// Finished batches.
     pub batches: u64,
     /// When it was last written: milliseconds since the Unix epoch by the database server's clock.
     pub updated_at_ms: u64,

@@ -39,7 +39,6 @@ pub(crate) trait OpenLedger: Send {
 /// What such a transaction does. No application can wait for it.
 #[async_trait::async_trait]
 pub(crate) trait LedgerUpdate: Sync {
-    /// What it returns.
     type Output: Send;
 
     async fn apply(&self, ledger: &mut dyn OpenLedger) -> Result<Self::Output, Error>;

@@ -52,11 +52,9 @@ struct Word {
 /// Whether a statement names an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Naming {
-    /// It does not.
     No,
     /// It names the table, and the rest of its text is missing.
     Unknown,
-    /// It does.
     Yes,
 }
 

@@ -13,7 +13,6 @@ use std::sync::{Arc, LazyLock};
 /// How far a server must prove who it is. Each demands what those before it demand.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Mode {
-    /// No TLS.
     Off,
     /// TLS if the server offers it.
     Preferred,

@@ -33,7 +33,6 @@ pub enum Lane {
 pub enum Pace {
     /// It has no drift.
     Routine,
-    /// It has drift.
     Drifted,
     /// A change waits because of its drift.
     Blocking,
@@ -76,15 +75,9 @@ pub enum Duty {
         kind: Kind,
     },
     /// The database holds the version in flight, and the log does not know.
-    ReportExecuted {
-        /// Which.
-        version: Version,
-    },
+    ReportExecuted { version: Version },
     /// The database does not hold the version in flight (any more), and the log does not know.
-    ReportReverted {
-        /// Which.
-        version: Version,
-    },
+    ReportReverted { version: Version },
     /// The node could count again.
     ReportCaughtUp {
         /// The versions that its ledger holds.
@@ -93,15 +86,9 @@ pub enum Duty {
     /// Compare the schema with the expected one from time to time.
     CompareSchema(Pace),
     /// The database lost what the node had reported, e.g. it was restored from a backup.
-    ReportLedgerMismatch {
-        /// What was lost.
-        reason: String,
-    },
+    ReportLedgerMismatch { reason: String },
     /// The ledger holds versions of a history that the cluster has not gone on from: they are taken out of it.
-    ForgetVersions {
-        /// What contradicts what.
-        reason: String,
-    },
+    ForgetVersions { reason: String },
     /// The ledger contradicts the log. Nothing may be executed.
     Stop {
         /// What contradicts what, and what to do.

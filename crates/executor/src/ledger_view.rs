@@ -23,7 +23,6 @@ pub struct Record {
     pub state: ledger::State,
     /// What was last asked of it.
     pub kind: Kind,
-    /// Under which decision.
     pub fence: Fence,
 }
 

@@ -65,9 +65,7 @@ pub struct Settings {
 /// The probe and its rhythm.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Probing {
-    /// What is run.
     pub probe: Probe,
-    /// How often.
     pub interval: Duration,
 }
 

@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 /// Why a migration is refused, or fails. It can be run again after each of these.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
-#[allow(missing_docs, reason = "the text of each variant is its documentation; fields are the names in it")]
 pub enum Error {
     #[error("agents are still running: {}; stop all agents of the old cluster first", agents.join(", "))]
     Running { agents: Vec<String> },

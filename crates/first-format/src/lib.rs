@@ -43,7 +43,7 @@ pub struct Options {
 /// An agent that was migrated, or could be.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Migrated {
-    /// Its name.
+    /// Name of the node.
     pub node: String,
     /// What its old data directory holds; `None` when that is lost, or was migrated before.
     pub history: Option<History>,
@@ -58,7 +58,6 @@ pub struct History {
     pub cluster_id: String,
     /// Of the newest command. No agent should have a higher one than the first.
     pub log_index: LogIndex,
-    /// Number of changes.
     pub changes: usize,
     /// Number of entries in the version log.
     pub versions: usize,

@@ -207,7 +207,6 @@ impl Impact {
 /// A step that a rule wants.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Draft {
-    /// What runs.
     pub(crate) step: Step,
     /// What it costs others.
     pub(crate) impact: Impact,
@@ -312,7 +311,6 @@ pub(crate) enum Begins {
 pub(crate) struct Object {
     /// As SQL calls it.
     pub(crate) kind: &'static str,
-    /// Its name.
     pub(crate) name: String,
     /// The table that it belongs to.
     pub(crate) table: Option<String>,
@@ -430,7 +428,6 @@ impl Draft {
         }
     }
 
-    /// Says why.
     pub(crate) fn why(self, why: impl Display) -> Self {
         Self { why: why.to_string(), ..self }
     }
@@ -529,7 +526,6 @@ impl Draft {
         self
     }
 
-    /// Adds preconditions.
     pub(crate) fn require(&mut self, assertions: impl IntoIterator<Item = Assertion>) {
         self.step.preconditions.extend(assertions);
     }

@@ -10,7 +10,6 @@ use std::fmt;
 
 /// The state of a step, as people see it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[allow(missing_docs, reason = "the others are named after their `StepStatus`")]
 pub enum StepState {
     Queued,
     AwaitingApproval,

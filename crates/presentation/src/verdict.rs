@@ -123,7 +123,6 @@ pub fn is_queued(gate: &Gate) -> bool {
 pub struct Nodes<'a>(BTreeMap<NodeId, &'a Member>);
 
 impl<'a> Nodes<'a> {
-    /// Indexes them.
     #[must_use]
     pub fn of(members: &'a [Member]) -> Self {
         Self(members.iter().map(|member| (member.node.id, member)).collect())

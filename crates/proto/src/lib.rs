@@ -11,23 +11,19 @@
 pub mod convert;
 pub mod limits;
 pub mod metadata;
+#[warn(missing_docs, reason = "the client re-exports it")]
 pub mod problem;
 pub mod reason;
 pub mod status;
 pub mod token;
+#[warn(missing_docs, reason = "the client re-exports it")]
 pub mod view;
 
 pub use problem::Problem;
 pub use prost::Message;
 
 /// Messages, clients and servers of package `lockstep.v1`, generated from `proto/lockstep/v1`.
-#[allow(
-    missing_docs,
-    unreachable_pub,
-    clippy::all,
-    rustdoc::all,
-    reason = "generated; documented in the proto files"
-)]
+#[allow(unreachable_pub, clippy::all, rustdoc::all, reason = "generated; documented in the proto files")]
 pub mod v1 {
     tonic::include_proto!("lockstep.v1");
 }

@@ -43,7 +43,6 @@ pub enum Impossible {
     /// A step failed, and the copy lacks something that it may need.
     #[error("{failure}, on a copy that lacks what cannot be made there: {}", left_out.join(", "))]
     Incomplete {
-        /// What failed.
         failure: String,
         /// What the copy lacks.
         left_out: Vec<String>,
@@ -51,7 +50,7 @@ pub enum Impossible {
     /// A step needs a right that nobody has on a copy.
     #[error("on the copy, nobody may do what `{step}` does: {reason}")]
     Forbidden {
-        /// Its name.
+        /// Name of the step.
         step: String,
         /// What the server says.
         reason: String,
@@ -59,7 +58,7 @@ pub enum Impossible {
     /// A step writes rows that refer to others.
     #[error("step `{step}` refers to rows that the copy does not have")]
     NeedsRows {
-        /// Its name.
+        /// Name of the step.
         step: String,
     },
     /// It took too long.

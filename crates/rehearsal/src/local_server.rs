@@ -27,17 +27,14 @@ pub enum Error {
     /// Its programs are not on this machine.
     #[error("no {server} server programs found ({looked_at}); {remedy}")]
     NotFound {
-        /// Whose.
         server: &'static str,
         /// Where they were looked for.
         looked_at: &'static str,
-        /// What to do.
         remedy: &'static str,
     },
     /// We are root and there is no user to run it as.
     #[error("{server} does not run as root, and there is no user `{user}` here; make one, or run as another user")]
     NoUser {
-        /// Whose.
         server: &'static str,
         /// The missing user.
         user: &'static str,
@@ -45,25 +42,17 @@ pub enum Error {
     /// A program of the server failed.
     #[error("{program} failed in {}: {output}", directory.display())]
     Program {
-        /// Which.
         program: String,
         /// The server's directory.
         directory: PathBuf,
-        /// What it said.
         output: String,
     },
     /// The system refused something.
     #[error("cannot {what}: {source}")]
-    System {
-        /// What was tried.
-        what: String,
-        /// Why not.
-        source: std::io::Error,
-    },
+    System { what: String, source: std::io::Error },
     /// It started and never answered.
     #[error("the {server} server in {} does not answer after {} s; its log says: {log}", directory.display(), START_MAX.as_secs())]
     Silent {
-        /// Whose.
         server: &'static str,
         /// The server's directory.
         directory: PathBuf,

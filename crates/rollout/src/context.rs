@@ -24,9 +24,7 @@ const FLEET_NODES_MIN: usize = 10;
 /// What a cluster has, as far as plans depend on it.
 #[derive(Clone, Debug)]
 pub struct Cluster {
-    /// Its id.
     pub id: String,
-    /// Its format.
     pub format: u32,
     /// The engine of its databases.
     pub engine: Engine,
@@ -42,7 +40,6 @@ pub struct Cluster {
     pub node_count: usize,
     /// True when some node is a logical subscriber.
     pub has_subscribers: bool,
-    /// Its releases.
     pub releases: Vec<view::Release>,
     /// The connections that its nodes have seen lately.
     pub connections: Vec<view::Connections>,

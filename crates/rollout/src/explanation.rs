@@ -3,8 +3,6 @@
 //! Deliberately absent: the planner's enums of hazards and notices. A reader gets their codes and sentences, so it can show one that it
 //! does not know.
 
-#![allow(missing_docs, reason = "types and fields are described at their namesakes in `lockstep_planner`")]
-
 use lockstep_core::change::Spec;
 use lockstep_core::usage::HazardKind;
 use lockstep_planner::{Hazard, draft, plan, script};

@@ -9,7 +9,6 @@ use lockstep_proto::view;
 /// A change that the cluster has.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Known {
-    /// Its name.
     pub name: String,
     /// The name of its upgrade, if it is part of one; otherwise `name`.
     pub change: String,

@@ -79,7 +79,6 @@ pub enum Origin {
     Unknown,
     /// In this process.
     Here(Box<lockstep_planner::Plan>),
-    /// By an agent.
     Agent {
         /// As it was sent. It is submitted in this form: a newer agent's plan may have fields that this program would drop.
         json: String,
@@ -101,7 +100,6 @@ pub enum Basis {
     },
     /// A database of the cluster.
     Database {
-        /// Whose.
         node: String,
         /// The schema version that it held.
         version: Version,
@@ -120,16 +118,12 @@ pub enum Rehearsal {
         problems: Vec<Problem>,
     },
     /// It did not, which says nothing about the plan.
-    Impossible {
-        /// Why.
-        reason: String,
-    },
+    Impossible { reason: String },
 }
 
 /// How a plan fits a cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterCheck {
-    /// The cluster.
     pub cluster_id: String,
     /// The engine of its databases.
     pub engine: Engine,

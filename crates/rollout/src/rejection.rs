@@ -37,7 +37,6 @@ pub enum Problem {
 /// A [`Problem`] in words.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rejection {
-    /// What is wrong.
     pub problem: Problem,
     /// What failed, with names.
     pub message: String,
@@ -58,9 +57,7 @@ pub struct Refusal {
     pub line: usize,
     /// Stays the same in later releases.
     pub code: String,
-    /// Why.
     pub reason: String,
-    /// What to do.
     pub remedy: String,
 }
 

@@ -16,7 +16,6 @@ pub struct Answer {
     /// What they looked for.
     #[serde(flatten)]
     pub question: Question,
-    /// What they found.
     pub finding: Finding,
 }
 
@@ -40,7 +39,6 @@ pub enum Standing {
 /// A hazard of a statement, and what follows from it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Assessed {
-    /// Of the statement.
     #[serde(flatten)]
     pub line: Line,
     /// As `--allow` takes it.

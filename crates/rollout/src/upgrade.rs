@@ -21,7 +21,6 @@ pub struct Upgrade {
     pub can_both_run: bool,
     /// How many steps the new release waits for.
     pub steps_before_deployment: usize,
-    /// How many follow.
     pub steps_after_deployment: usize,
     /// Risks of the steps before the deployment: a person must accept them, or `--allow`.
     pub decisions: Vec<Risk>,

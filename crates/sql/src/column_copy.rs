@@ -8,7 +8,6 @@ use lockstep_core::Engine;
 
 const HEAD: &str = "/* lockstep copies ";
 
-/// See the module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ColumnCopy {
     /// The table with its schema, as SQL.

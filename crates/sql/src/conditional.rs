@@ -5,7 +5,6 @@
 use crate::token::{Reader, Token, tokens, verbatim};
 use lockstep_core::Engine;
 
-/// See the module.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Conditional {
     /// Nothing runs if this holds.

@@ -22,17 +22,14 @@ use lockstep_core::Engine;
 /// What a piece of SQL is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// White space.
     Blank,
     /// A comment. What MariaDB and MySQL run of one (`/*! ... */`) is one, too.
     Comment,
     /// A bare word. To MariaDB and MySQL it may begin with a digit or `@`.
     Word,
-    /// A number.
     Number,
     /// A quoted name.
     Name,
-    /// A string.
     Text,
     /// Any other character.
     Symbol,
@@ -41,7 +38,6 @@ pub enum Kind {
 /// A piece of SQL.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Piece<'a> {
-    /// What it is.
     pub kind: Kind,
     /// As written, with its quotes.
     pub text: &'a str,

@@ -43,7 +43,6 @@ pub enum Task {
 pub struct LogCopy {
     /// The one in use.
     pub table: String,
-    /// The follower.
     pub copy: String,
     /// The table that keeps the position; see [`LogCopy::create_checkpoints`].
     pub checkpoints: String,
@@ -61,12 +60,9 @@ pub struct LogCopy {
     pub hint: String,
 }
 
-/// One statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
-    /// What it does.
     pub task: Task,
-    /// To which tables.
     pub copy: LogCopy,
 }
 

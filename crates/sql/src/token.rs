@@ -7,7 +7,6 @@ use lockstep_core::Engine;
 /// A piece of SQL other than white space and comments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Token {
-    /// What it is.
     pub kind: Kind,
     /// As written.
     pub text: String,

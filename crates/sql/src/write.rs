@@ -3,12 +3,10 @@
 /// One way of writing rows. An upsert has two.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Write {
-    /// It adds rows.
     Insert {
         /// False: its values go to the columns by position.
         lists_columns: bool,
     },
-    /// It changes rows.
     Update {
         /// The columns that it assigns.
         columns: Vec<String>,

@@ -13,14 +13,10 @@ pub const DAMAGED_REMEDY: &str =
 pub enum Error {
     /// Another process, or another handle in this process, has the data directory open. Retryable once it has ended.
     #[error("data directory {} is in use by another agent: stop that agent, or give this one a directory of its own", .directory.display())]
-    InUse {
-        /// The data directory.
-        directory: PathBuf,
-    },
+    InUse { directory: PathBuf },
     /// Something stored is not what was acknowledged. Never retryable.
     #[error("damaged store: {what}, at {location}: {remedy}")]
     Damaged {
-        /// What is wrong.
         what: String,
         /// Which record or file.
         location: String,
@@ -34,7 +30,6 @@ pub enum Error {
     NewerFormat {
         /// The record or file.
         what: String,
-        /// Format found.
         found: u32,
         /// Newest format that this release reads.
         supported: u32,
@@ -77,18 +72,10 @@ pub enum Error {
     },
     /// A value is over its bound.
     #[error("{what} has {size_bytes} bytes, the limit is {limit_bytes}: make it smaller or split it")]
-    TooLarge {
-        /// What it is.
-        what: String,
-        /// Its size.
-        size_bytes: usize,
-        /// The bound.
-        limit_bytes: usize,
-    },
+    TooLarge { what: String, size_bytes: usize, limit_bytes: usize },
     /// A meta value has a name that cannot be stored.
     #[error("{name:?} cannot name a meta value: use 1 to {limit_bytes} bytes without a NUL")]
     MetaName {
-        /// The name.
         name: String,
         /// Its longest length.
         limit_bytes: usize,
@@ -99,9 +86,7 @@ pub enum Error {
     Io {
         /// What was being done.
         action: &'static str,
-        /// With which file.
         path: PathBuf,
-        /// The system's error.
         source: Arc<std::io::Error>,
     },
     /// The engine below refused an operation for a reason other than damage.

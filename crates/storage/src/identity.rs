@@ -11,7 +11,6 @@ const FORMAT: u32 = 1;
 /// The cluster and the node that a data directory belongs to. Set once, never changed.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Identity {
-    /// The cluster.
     pub cluster_id: String,
     /// The node's id, never reused in its cluster.
     pub node_id: u64,

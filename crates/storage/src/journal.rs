@@ -27,7 +27,6 @@ const CHECKPOINT_BYTES: usize = FILE_BYTES / 2;
 pub(crate) const RECORD_BYTES_MAX: usize = FILE_BYTES / 4;
 const SECTOR_BYTES: usize = 512;
 
-/// The open journal.
 pub(crate) struct Journal {
     file: File,
     path: PathBuf,

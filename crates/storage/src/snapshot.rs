@@ -82,7 +82,6 @@ impl Store {
         })
     }
 
-    /// The current snapshot.
     #[must_use]
     pub fn current_snapshot(&self) -> Option<SnapshotReader> {
         let pin = self.shared().state().snapshot.clone()?;
@@ -185,7 +184,6 @@ impl SnapshotReader {
         self.pin.head.bytes
     }
 
-    /// Number of chunks.
     #[must_use]
     pub fn chunk_count(&self) -> u32 {
         self.pin.head.chunks

@@ -77,7 +77,6 @@ impl Store {
         Ok(Self { inner: Arc::new(Inner { shared, writer: Mutex::new(Some(writer)) }) })
     }
 
-    /// The data directory.
     #[must_use]
     pub fn directory(&self) -> &Path {
         self.inner.shared.directory.path()

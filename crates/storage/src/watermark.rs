@@ -43,7 +43,6 @@ impl Watermark {
     }
 }
 
-/// The open file.
 pub(crate) struct WatermarkFile {
     file: File,
     path: PathBuf,

@@ -60,7 +60,6 @@ pub enum Port {
 pub enum Plaintext {
     /// Callers on the same machine.
     Loopback,
-    /// Everybody.
     Everywhere,
 }
 
@@ -72,7 +71,6 @@ pub enum Plaintext {
 /// again, for themselves, and keep them.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
-    /// Open connections.
     pub connections_max: usize,
     /// Connections that are being made.
     pub handshakes_max: usize,

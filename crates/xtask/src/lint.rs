@@ -19,7 +19,7 @@ const CLIENT_SOURCES: [&str; 2] = ["clients/python/src", "clients/typescript/src
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Language {
     Python,
-    /// And TypeScript.
+    /// Also covers TypeScript.
     JavaScript,
     Shell,
 }

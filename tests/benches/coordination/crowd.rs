@@ -20,7 +20,6 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// Attempts of a call before the benchmark gives up.
 const ATTEMPTS: usize = 500;
 
-/// Open sessions.
 pub(crate) struct Crowd {
     addresses: Vec<String>,
     services: Vec<Service>,

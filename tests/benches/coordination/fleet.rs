@@ -24,7 +24,6 @@ pub(crate) struct Fleet {
     directory: TempDir,
 }
 
-/// Who leads.
 pub(crate) struct Leader {
     pub(crate) process: u32,
     pub(crate) address: String,
@@ -91,7 +90,6 @@ impl Fleet {
         self.agents.iter().map(|(_, process)| *process)
     }
 
-    /// Who leads now.
     pub(crate) async fn leader(&self) -> Result<Leader> {
         let status = wait::until("there is a leader", async || match self.client.status().await {
             Ok(status) if status.leader.is_some() => Ok(status),

@@ -17,7 +17,6 @@ const OLD: usize = 0;
 const NEW: usize = 1;
 const COMMON: usize = 2;
 
-/// Which releases work.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct AtWork {
     pub(super) old: bool,

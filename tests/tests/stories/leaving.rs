@@ -18,7 +18,8 @@ pub(super) fn removal(engine: Engine) -> String {
         Engine::Mariadb | Engine::Mysql => "### MariaDB and MySQL",
         Engine::Sqlite => "### SQLite",
     };
-    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operate/leaving.md")).unwrap();
+    let page =
+        std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/operate/leaving.md")).unwrap();
     let section = page.split_once(heading).unwrap().1;
     section.split("```").find_map(|block| block.strip_prefix("sql\n")).unwrap().to_owned()
 }

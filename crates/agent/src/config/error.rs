@@ -9,19 +9,17 @@ use std::path::PathBuf;
 pub enum Origin {
     /// A line of the configuration file.
     File {
-        /// The file.
         path: PathBuf,
         /// The line, from 1.
         line: usize,
     },
     /// An environment variable.
     Environment {
-        /// Its name.
+        /// Name of the variable.
         variable: String,
     },
     /// The command line.
     Flag,
-    /// Nobody set it.
     Default,
 }
 
@@ -51,7 +49,6 @@ pub enum Error {
     Unreadable {
         /// Which file, e.g. `the configuration`.
         what: String,
-        /// The file.
         path: PathBuf,
         /// What the system said.
         reason: String,
@@ -59,7 +56,6 @@ pub enum Error {
     /// The file is not valid TOML.
     #[error("{origin}: {reason}; the configuration is TOML")]
     Syntax {
-        /// Where.
         origin: Origin,
         /// What the parser said.
         reason: String,
@@ -67,9 +63,7 @@ pub enum Error {
     /// A key that does not exist.
     #[error("{origin}: there is no setting `{key}`; the nearest is `{nearest}`")]
     UnknownKey {
-        /// Where.
         origin: Origin,
-        /// The key.
         key: String,
         /// What may have been meant.
         nearest: String,
@@ -77,9 +71,7 @@ pub enum Error {
     /// A value that its setting cannot have.
     #[error("{origin}: `{key}` {problem}")]
     InvalidValue {
-        /// Where.
         origin: Origin,
-        /// The key.
         key: String,
         /// What is wrong, and what to write.
         problem: String,
@@ -90,10 +82,7 @@ pub enum Error {
         flag(key),
         variable(key)
     )]
-    Missing {
-        /// The key.
-        key: String,
-    },
+    Missing { key: String },
     /// Settings that contradict each other.
     #[error("{problem}")]
     Contradiction {

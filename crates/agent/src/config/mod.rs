@@ -39,7 +39,6 @@ use std::path::Path;
 /// A configuration and what is suspicious about it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Loaded {
-    /// The configuration.
     pub config: Config,
     /// Probable mistakes, for people.
     pub warnings: Vec<String>,

@@ -22,7 +22,6 @@ pub struct Setting {
     pub file_key: Option<&'static str>,
     /// For the data source name of a database: the third key, a command that prints it.
     pub command_key: Option<&'static str>,
-    /// What it does.
     pub help: &'static str,
     /// What its value looks like.
     pub form: Form,

@@ -260,7 +260,6 @@ impl Value for DataSource {
 /// The limit of a reading. The setting has the name of the reading, which decides the unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limit {
-    /// Which reading.
     pub reading: Kind,
     /// The limit in the reading's unit; `None` for `off`.
     pub value: Option<u64>,

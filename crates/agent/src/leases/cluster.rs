@@ -13,7 +13,6 @@ use tokio::sync::{broadcast, watch};
 /// A session as the lease keeper sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Facts {
-    /// Who opened it.
     pub(crate) owner: String,
     pub(crate) app: String,
     pub(crate) ttl_ms: u64,
@@ -68,7 +67,6 @@ pub(crate) fn facts_of(state: &State, session: SessionId) -> Option<Facts> {
     })
 }
 
-/// The real one.
 pub(crate) struct Agreed {
     pub(crate) consensus: Consensus,
     /// In whose name sessions expire.

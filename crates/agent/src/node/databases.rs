@@ -29,7 +29,6 @@ const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 const REMOVED: &str = "an administrator removed it; it joins again when its agent is restarted";
 
-/// See the module.
 pub(super) struct Databases {
     /// As at the agent's start.
     pub(super) config: Config,

@@ -81,7 +81,6 @@ struct Configured {
     places: BTreeSet<(String, String)>,
 }
 
-/// See the module.
 pub(crate) struct Fleet {
     agent: AgentId,
     around: Arc<Surroundings>,

@@ -21,7 +21,6 @@ const FIRST_INTERVAL: Duration = Duration::from_secs(5);
 /// No start waits longer for a database that does not answer.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// See the module.
 pub(super) struct Incarnation {
     store: Store,
     database: Arc<dyn Database>,

@@ -102,7 +102,6 @@ impl Agent {
         Ok(parts.serve(Listeners { client, client_address, management, management_address }, limits))
     }
 
-    /// Who it is.
     #[must_use]
     pub fn identity(&self) -> &Identity {
         &self.identity
@@ -262,7 +261,6 @@ struct Parts {
     addresses: Addresses,
     consensus: Consensus,
     store: Store,
-    /// The first one.
     database: Arc<dyn Database>,
     own: Own,
 }

@@ -40,7 +40,6 @@ impl Error {
     }
 }
 
-/// Where requests go.
 #[derive(Clone, Copy)]
 pub(super) struct Target<'a> {
     url: &'a Url,

@@ -95,7 +95,6 @@ impl<'a> Receiver<'a> {
         }
     }
 
-    /// One attempt.
     async fn send(self, leader: &Leader<'_>, notice: &Notice) -> Result<(), http::Error> {
         match self {
             Self::Webhook(webhook, target) => {

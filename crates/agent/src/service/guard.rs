@@ -40,7 +40,6 @@ pub(super) struct Guarding {
     pub(super) call_timeout: Duration,
 }
 
-/// See the module.
 #[derive(Clone)]
 pub(super) struct Guard<Inner> {
     context: Arc<Context>,

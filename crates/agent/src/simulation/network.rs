@@ -21,7 +21,6 @@ const NO_LEADER: Error = Error::NotLeader { leader: None };
 /// Work for the lease keeper of another process.
 type Call = Box<dyn FnOnce(Leases) -> LocalBoxFuture<'static, ()> + Send>;
 
-/// What is committed.
 #[derive(Default)]
 pub(super) struct Log {
     pub(super) state: State,

@@ -40,7 +40,6 @@ impl Surroundings {
         self.heard.get(&node.agent_id)?.told.nodes.get(&node.name)
     }
 
-    /// Gathers it now.
     pub(crate) fn gather(consensus: &Consensus, leases: &Leases) -> Self {
         Self {
             now: consensus.now(),

@@ -29,9 +29,7 @@ use serde::Serialize;
 /// A command that took effect.
 #[derive(Serialize)]
 struct Effect<'a> {
-    /// What was done.
     done: &'a str,
-    /// To whom.
     subject: String,
     /// Log index at which it took effect.
     revision: LogIndex,

@@ -15,9 +15,7 @@ use serde::Serialize;
 struct Unchanged<'a> {
     /// Always `unchanged`.
     done: &'static str,
-    /// Which change.
     subject: &'a str,
-    /// How it is.
     state: &'a str,
     /// Since when, if that is known.
     since: Option<Timestamp>,

@@ -14,7 +14,6 @@ fn free_address() -> Result<SocketAddr> {
     Ok((Ipv4Addr::LOCALHOST, free_port()?).into())
 }
 
-/// An agent.
 pub(super) struct Agent {
     /// Its node's name.
     pub(super) name: String,

@@ -19,7 +19,6 @@ impl Summary {
         self.report.failed == 0 && self.report.served > 0 && self.spread_max <= 1
     }
 
-    /// As text.
     pub(super) fn render(&self) -> String {
         let mut table = Table::new();
         table.load_preset(presets::NOTHING);

@@ -38,7 +38,6 @@ type Views = Pin<Box<dyn Stream<Item = Result<Change, Error>> + Send>>;
 /// What a follower shows on the way. The end is said in any case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shows {
-    /// Nothing.
     Nothing,
     /// Progress, on stderr.
     Progress,
@@ -48,9 +47,7 @@ pub(crate) enum Shows {
 
 /// A change that is followed.
 pub(crate) struct Follow<'a> {
-    /// Its name.
     pub(crate) name: &'a str,
-    /// What ends it.
     pub(crate) target: Target,
     /// True when it was submitted just now: an agent that lags may not know it yet. The caller is also the one to run its jobs, so
     /// one that it cannot run ends the wait.

@@ -17,7 +17,6 @@ const TICK: Duration = Duration::from_millis(120);
 /// A blocker whose reason has changed is said again after so long.
 const REPEAT_AFTER_MS: u64 = 30_000;
 
-/// Shows snapshots.
 pub(crate) enum Screen {
     /// Nothing is shown.
     Silent,

@@ -53,7 +53,6 @@ pub(crate) struct BlockerLine {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct NodeLine {
     pub(crate) name: String,
-    /// In words.
     pub(crate) text: String,
     /// Done and all, if that is known; in rows, or 1 of 1.
     pub(crate) share: Option<(u64, u64)>,

@@ -44,11 +44,9 @@ pub(crate) enum Target {
 /// Whether the target is reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
-    /// It is.
     Reached,
     /// It is not, and will not be.
     Missed,
-    /// Not yet.
     Open,
 }
 

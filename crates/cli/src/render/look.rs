@@ -14,7 +14,6 @@ pub(crate) struct Look {
 /// How something is meant, whatever colour that gets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Tone {
-    /// Nothing special.
     Plain,
     /// A heading.
     Strong,

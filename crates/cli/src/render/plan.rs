@@ -65,8 +65,10 @@ pub(crate) fn plan(plan: &Plan, detail: Detail, look: Look) -> String {
 
 /// The statements are not wrapped, so that they can be pasted.
 fn for_subscribers(SubscriberSql { before, after, to_copy }: &SubscriberSql, look: Look) -> Vec<String> {
-    let mut lines =
-        vec![format!("\n{}", look.paint(Tone::Strong, "For logical subscribers without an agent (docs/fleets/cdc.md):"))];
+    let mut lines = vec![format!(
+        "\n{}",
+        look.paint(Tone::Strong, "For logical subscribers without an agent (docs/fleets/cdc.md):")
+    )];
     for (when, statements) in [("before the first step", before), ("after the last step has arrived", after)] {
         lines.extend(statements.first().map(|_| look.paint(Tone::Faint, &format!("  -- {when}"))));
         lines.extend(statements.iter().map(|sql| format!("  {sql};")));

@@ -57,7 +57,6 @@ pub(crate) struct Status {
 /// An agent that was asked.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Agent {
-    /// Where.
     pub(crate) endpoint: String,
     /// Its node's name; `None` when it did not answer or is no member.
     pub(crate) node: Option<String>,
@@ -65,7 +64,6 @@ pub(crate) struct Agent {
     pub(crate) error: Option<String>,
     /// Log index up to which it has applied.
     pub(crate) revision: Option<LogIndex>,
-    /// Raft term.
     pub(crate) term: Option<u64>,
     /// Digest of what came of every command that it has applied.
     pub(crate) history_digest: Option<String>,

@@ -35,7 +35,6 @@ pub(crate) struct Why {
 pub(crate) struct Silent {
     /// Where it was asked.
     pub(crate) endpoint: String,
-    /// What happened instead.
     pub(crate) error: String,
 }
 

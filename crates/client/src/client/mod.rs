@@ -56,7 +56,7 @@ pub struct PageRequest {
 /// A change that was accepted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Submitted {
-    /// Its id.
+    /// Id of the submitted change.
     pub change: ChangeId,
     /// Log index of the submission.
     pub revision: LogIndex,

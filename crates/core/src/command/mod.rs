@@ -65,12 +65,10 @@ use std::collections::BTreeSet;
 pub struct Stamped {
     /// The leader's time. Apply takes the larger of this and the newest one before.
     pub at: Timestamp,
-    /// Who asks.
     pub actor: Actor,
     /// Makes the command take effect at most once. `None` for commands that are idempotent by themselves (reports, renewals).
     #[serde(default)]
     pub request: Option<RequestId>,
-    /// What is asked.
     pub command: Command,
 }
 
@@ -118,15 +116,9 @@ pub enum Command {
         expires_at: Option<Timestamp>,
     },
     /// Makes a token worthless.
-    RevokeToken {
-        /// Its name.
-        name: String,
-    },
+    RevokeToken { name: String },
     /// A token was shown; recorded once an hour at most.
-    RecordTokenUse {
-        /// Its name.
-        name: String,
-    },
+    RecordTokenUse { name: String },
     /// Sets whether whoever submitted a change may approve it.
     RequireSecondPerson {
         /// True: somebody else must approve it, and every change waits for an approval.
@@ -149,12 +141,7 @@ pub enum Command {
         replace: bool,
     },
     /// An agent looks after one more database. The node's id is the log index.
-    AddNode {
-        /// Which agent.
-        agent: AgentId,
-        /// The database.
-        candidate: Candidate,
-    },
+    AddNode { agent: AgentId, candidate: Candidate },
     /// More of the first schema than fitted into [`Command::Bootstrap`].
     ExtendBaseline {
         /// One of its [parts](crate::Objects::parts).
@@ -162,55 +149,49 @@ pub enum Command {
     },
     /// As [`Command::AddNode`], for a tenant's schema.
     AddSchema {
-        /// Which agent.
         agent: AgentId,
         /// The schema, with the shared objects as they are expected.
         candidate: Candidate,
-        /// Where it belongs.
         schema: TenantSchema,
     },
     /// An agent leaves the cluster for good, with all its nodes.
     RemoveAgent {
-        /// Its name.
+        /// Name of the agent.
         agent: String,
-        /// Why.
         reason: String,
         /// True: even when a gate waits for one of its nodes.
         force: bool,
     },
     /// An agent came back at other addresses.
     MoveAgent {
-        /// Which.
         agent: AgentId,
         /// Where it listens now.
         addresses: Addresses,
     },
     /// A node leaves the cluster for good.
     RemoveNode {
-        /// Its name.
+        /// Name of the node.
         node: String,
-        /// Why.
         reason: String,
         /// True: even when a gate waits for it.
         force: bool,
     },
     /// Takes a node and its replicas out of the gates; see [`crate::parking`].
     ParkNode {
-        /// Its name.
+        /// Name of the node.
         node: String,
-        /// Why.
         reason: String,
         /// Set by the policy: refused if a larger share of all nodes would be parked.
         percent_max: Option<u32>,
     },
     /// An operator lets a parked node count again, once it has caught up.
     UnparkNode {
-        /// Its name.
+        /// Name of the node.
         node: String,
     },
     /// An operator changes the labels of a node.
     LabelNode {
-        /// Its name.
+        /// Name of the node.
         node: String,
         /// Labels that it gets.
         add: BTreeSet<String>,
@@ -236,7 +217,6 @@ pub enum Command {
     ReportOwnIndexes {
         /// Id of the node.
         node: NodeId,
-        /// Their names.
         indexes: BTreeSet<String>,
     },
     /// The cluster goes on from one agent, because the majority was lost or from a backup. Never proposed: it is applied to a state that
@@ -244,7 +224,6 @@ pub enum Command {
     RecoverCluster {
         /// Name of the agent.
         agent: String,
-        /// Why.
         reason: String,
         /// Hash of the administrator's token on that node's machine; see [`crate::token::hash`].
         admin_token_hash: String,
@@ -253,18 +232,13 @@ pub enum Command {
     AcceptNode {
         /// Name of one of the nodes.
         node: String,
-        /// Why.
         reason: String,
     },
     /// Sets back the time of a cluster that wrong clocks moved ahead, and the stamps that were made since. The stamp of this command
     /// is the correct time.
-    RepairClock {
-        /// Why.
-        reason: String,
-    },
+    RepairClock { reason: String },
     /// A node that was catching up, or quarantined, holds what active nodes hold.
     ReportCaughtUp {
-        /// Which.
         node: NodeId,
         /// The executed versions in its ledger.
         position: Position,
@@ -273,39 +247,28 @@ pub enum Command {
     },
     /// Which objects of a node differ from the expected schema; replaces the report before.
     ReportDrift {
-        /// Which.
         node: NodeId,
         /// Without objects when none differs any more.
         drift: Drift,
     },
     /// A node's ledger lacks versions that it had reported, or contradicts the log.
-    ReportLedgerMismatch {
-        /// Which.
-        node: NodeId,
-        /// What differs.
-        reason: String,
-    },
+    ReportLedgerMismatch { node: NodeId, reason: String },
     /// What a node observed while a step soaked on its canary.
     ReportObservation {
-        /// Which.
         node: NodeId,
         /// Of the step in flight.
         version: Version,
-        /// Its readings.
         observation: Observation,
     },
     /// A node's answer to preflight.
     ReportPreparation {
-        /// Which.
         node: NodeId,
         /// Of the step in flight.
         version: Version,
-        /// The answer.
         preparation: Preparation,
     },
     /// A node executed the step in flight.
     ReportExecuted {
-        /// Which.
         node: NodeId,
         /// Of the step in flight.
         version: Version,
@@ -314,7 +277,6 @@ pub enum Command {
     },
     /// A node could not execute the step in flight, and has left no trace of it.
     ReportExecuteFailed {
-        /// Which.
         node: NodeId,
         /// Of the step in flight.
         version: Version,
@@ -323,7 +285,6 @@ pub enum Command {
     },
     /// A node's database does not hold the version (any more).
     ReportReverted {
-        /// Which.
         node: NodeId,
         /// Of the step in flight.
         version: Version,
@@ -332,7 +293,6 @@ pub enum Command {
     },
     /// A node could not revert; it keeps trying.
     ReportRevertFailed {
-        /// Which.
         node: NodeId,
         /// Of the step in flight.
         version: Version,
@@ -341,16 +301,13 @@ pub enum Command {
     },
     /// A reading of a node was beyond its threshold for long enough: the step in flight is to be undone.
     ReportBreach {
-        /// Which.
         node: NodeId,
         /// Of the step in flight.
         version: Version,
-        /// What was read.
         breach: Breach,
     },
     /// A person hands in a change.
     SubmitChange {
-        /// What.
         spec: Spec,
         /// For what the spec does not set.
         #[serde(default)]
@@ -389,7 +346,6 @@ pub enum Command {
         change: String,
         /// Name of the hold, e.g. `operator`.
         hold: String,
-        /// Why.
         reason: String,
     },
     /// An operator resumes a change.
@@ -404,21 +360,18 @@ pub enum Command {
     CancelChange {
         /// Name of the change.
         change: String,
-        /// Why.
         reason: String,
     },
     /// An operator ends a step that can be neither executed nor reverted; every database stays as it is.
     AcceptChange {
         /// Name of the change.
         change: String,
-        /// Why.
         reason: String,
     },
     /// An operator has the settled steps of a change undone, by reverting steps that are versions of their own.
     RollbackChange {
         /// Name of the change.
         change: String,
-        /// Why.
         reason: String,
         /// Also if other changes are built on top of it, or some of its steps have no revert: those stay. Takes an administrator.
         #[serde(default, skip_serializing_if = "crate::change::is_false")]
@@ -455,28 +408,21 @@ pub enum Command {
     Wake {},
     /// The leader says what a receiver of notices wants to know of.
     Subscribe {
-        /// Which receiver.
         channel: Channel,
         /// Empty: there is no such receiver any more, and its outbox is dropped.
         occasions: BTreeSet<Occasion>,
     },
     /// The leader found a change blocked. Void unless the change is past its deadline, and once it is recorded for its present stage.
-    RecordBlocked {
-        /// Which.
-        change: ChangeId,
-    },
+    RecordBlocked { change: ChangeId },
     /// The leader is done with a notice, and all before it.
     RecordDelivery {
-        /// Of which receiver.
         channel: Channel,
         /// See [`crate::notice::Notice::number`].
         number: u64,
     },
     /// A client asks for a lease; the session's id is the log index.
     OpenSession {
-        /// The application.
         app: String,
-        /// The process.
         instance: String,
         /// The version of the application's release. Its first session declares it; one that names no changes takes those of the release.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -491,31 +437,22 @@ pub enum Command {
     },
     /// A client follows an announcement, and all before it.
     Acknowledge {
-        /// Which.
         session: SessionId,
         /// The number of the announcement; see [`State::announced_at`].
         revision: LogIndex,
     },
     /// A client is done.
-    CloseSession {
-        /// Which.
-        session: SessionId,
-    },
+    CloseSession { session: SessionId },
     /// The leader heard again of a session that carried on after its lease had run out.
-    ResumeSession {
-        /// Which.
-        session: SessionId,
-    },
+    ResumeSession { session: SessionId },
     /// The leader's lease keeper saw a lease run out.
     ExpireSession {
-        /// Which.
         session: SessionId,
         /// The counter that the lease keeper saw; the command is void when it has moved.
         renew_counter: u64,
     },
     /// An operator lets a session go: it is not renewed, and gone once its lease has run out.
     EvictSession {
-        /// Which.
         session: SessionId,
         /// Why; the client is told.
         reason: String,
@@ -523,15 +460,9 @@ pub enum Command {
         force: bool,
     },
     /// A pipeline says what a release knows, and how to recognise it.
-    AddRelease {
-        /// Which.
-        release: ReleaseName,
-        /// What.
-        declaration: Declaration,
-    },
+    AddRelease { release: ReleaseName, declaration: Declaration },
     /// A pipeline or an operator records that a release runs, or is gone.
     MarkRelease {
-        /// Which.
         release: ReleaseName,
         /// What it is from now on.
         mark: Mark,
@@ -540,23 +471,19 @@ pub enum Command {
     },
     /// A release is about to start: no step may break it until it gets a mark. Refused unless it could start now.
     ReserveRelease {
-        /// Which.
         release: ReleaseName,
         /// For how long at most, in milliseconds.
         for_ms: u64,
     },
     /// What has changed about who is connected to a node.
     ReportConnections {
-        /// Which.
         node: NodeId,
         /// Only the logins of which the state says something else.
         news: Vec<(Login, Presence)>,
     },
     /// An operator says whose connections match a pattern.
     AssignConnections {
-        /// Which.
         pattern: Login,
-        /// Whose.
         to: Assignment,
         /// Why; needed to ignore them.
         reason: String,
@@ -567,7 +494,6 @@ pub enum Command {
         change: String,
         /// True: also the statements that still name what it removes.
         statements: bool,
-        /// Why.
         reason: String,
     },
 }
@@ -590,21 +516,15 @@ pub enum Reply {
         /// The refused ones, with their positions in the batch.
         refusals: Vec<(usize, Refusal)>,
     },
-    /// A node joined.
     Joined {
-        /// Its id.
         node: NodeId,
         /// The cluster that it joined.
         cluster_id: String,
     },
     /// A change was accepted.
-    Submitted {
-        /// Its id.
-        change: ChangeId,
-    },
+    Submitted { change: ChangeId },
     /// A session was opened.
     Opened {
-        /// Its id.
         session: SessionId,
         /// The version that the client uses from now on.
         version: Version,

@@ -7,14 +7,11 @@ use std::fmt;
 /// A reading that was beyond its threshold for long enough.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Breach {
-    /// What was read.
     pub reading: Kind,
     /// Of what, when that is not the node's database as such: a standby, a volume. Empty otherwise.
     #[serde(default)]
     pub of: String,
-    /// What it was.
     pub value: u64,
-    /// The threshold.
     pub limit: u64,
 }
 

@@ -30,13 +30,11 @@ pub enum Kind {
 /// How a value is counted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
-    /// Microseconds.
+    /// A duration in microseconds.
     Duration,
-    /// Pieces.
     Count,
-    /// Hundredths.
+    /// In hundredths.
     Percent,
-    /// Bytes.
     Bytes,
 }
 
@@ -50,7 +48,6 @@ pub enum Side {
 }
 
 impl Kind {
-    /// All of them.
     pub const ALL: [Self; 9] = [
         Self::ReplicationLag,
         Self::SessionsRunning,

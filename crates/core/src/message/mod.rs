@@ -3,8 +3,6 @@
 //! The replicated state stores variants, never their sentences: a release may reword any of them and still agree with older ones.
 //! Texts that come in with a command (an operator's reason, a database's error) are data, and are stored as they are.
 
-#![allow(missing_docs, reason = "the text of each variant is its documentation; fields are the names in it")]
-
 mod action;
 mod cause;
 mod flaw;

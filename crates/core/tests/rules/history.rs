@@ -87,7 +87,6 @@ struct Numbers<'a> {
 
 const CHANGES: [&str; 7] = ["c0", "c1", "c2", "c3", "c4", "c5", "c6"];
 
-/// Of upgrades.
 const FILES: [&str; 5] = ["f0", "f1", "f2", "f3", "f4"];
 
 /// What a change has to do with; nothing: nobody knows.

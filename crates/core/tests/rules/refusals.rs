@@ -4,7 +4,6 @@ use lockstep_core::command::Role;
 use lockstep_core::message::{Action, Class, Flaw, JoinProblem, Named, Situation, Staleness};
 use lockstep_core::{Engine, LogIndex, Refusal, RequestId, SessionId, Version};
 
-/// One of each.
 fn all() -> Vec<(Class, Refusal)> {
     let text = |text: &str| text.to_owned();
     let (session, version) = (SessionId(7), Version(2));

@@ -40,7 +40,6 @@ impl From<Error> for Failure {
     }
 }
 
-/// See the module.
 pub(crate) struct Logins<T> {
     source: DataSource,
     state: Mutex<State<T>>,

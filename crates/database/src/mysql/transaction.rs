@@ -115,7 +115,6 @@ pub(super) async fn refuse_several(place: &str, connection: &mut Conn, sql: &str
 /// Work that one transaction does. It may be done several times, and counts once.
 #[async_trait::async_trait]
 pub(super) trait Work: Sync {
-    /// What it gives.
     type Output: Send;
 
     /// True when no application can wait for it.

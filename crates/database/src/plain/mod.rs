@@ -14,13 +14,10 @@ use lockstep_core::Engine;
 /// A value that goes into or comes out of a statement.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
-    /// NULL.
     Null,
     /// A whole number; a truth value reads as 0 or 1.
     Integer(i64),
-    /// A number.
     Real(f64),
-    /// Text.
     Text(String),
 }
 

@@ -15,7 +15,6 @@ use tokio_postgres::types::Type;
 /// `lockstep` in ASCII: the same key for every cluster, since a database has one agent.
 const KEY: i64 = 0x6c6f_636b_7374_6570;
 
-/// Who holds it.
 const SESSION: &str = "SELECT pid::bigint FROM pg_locks JOIN pg_database ON pg_database.oid = database
     WHERE locktype = 'advisory' AND granted AND pid IS NOT NULL AND datname = current_database()
         AND (classid::bigint << 32) | objid::bigint = $1 LIMIT 1";

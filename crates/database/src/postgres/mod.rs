@@ -87,7 +87,6 @@ use std::time::Duration;
 use tokio::sync::{Mutex, watch};
 use tokio_postgres::{Client, SimpleQueryMessage};
 
-/// The PostgreSQL adapter.
 pub(crate) struct Postgres {
     server: Server,
     claim: Mutex<Option<claim::Claim>>,

@@ -79,7 +79,6 @@ fn size(row: &Row) -> (String, Size) {
     (row.get(0), Size { rows: number(1), bytes: Some(number(2)) })
 }
 
-/// A primary's.
 pub(super) async fn volume(place: &str, client: &Client) -> Result<Volume, Error> {
     const SQL: &str = "SELECT (pg_current_wal_insert_lsn() - '0/0')::bigint, pg_database_size(current_database())";
     let row = client.query_one(SQL, &[]).await.map_err(|error| meaning(place, SQL, &error))?;

@@ -65,7 +65,6 @@ impl<'a> Again<'a> {
 /// Work that one transaction does. It may be done several times, and counts once.
 #[async_trait::async_trait]
 pub(super) trait Work: Sync {
-    /// What it gives.
     type Output: Send;
 
     /// True when its first round trip calls [`Here::begin`], as `decide` does.

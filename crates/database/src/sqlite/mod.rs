@@ -48,7 +48,6 @@ use std::sync::Mutex;
 use std::time::Duration;
 use tokio::sync::watch;
 
-/// The SQLite adapter.
 #[derive(Debug)]
 pub(crate) struct Sqlite {
     file: PathBuf,

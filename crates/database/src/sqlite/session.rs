@@ -11,7 +11,6 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use tokio_util::sync::CancellationToken;
 
-/// A connection.
 pub(super) struct Session {
     place: String,
     interrupt: Arc<InterruptHandle>,

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// One reading.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Reading {
     pub(super) kind: Kind,
@@ -135,7 +134,6 @@ pub(super) fn of_replicas(replicas: &[Replica], age_max: Duration) -> Vec<Readin
     replicas.iter().map(reading).collect()
 }
 
-/// What clients tell.
 pub(super) fn of_clients(failures: BTreeMap<String, u64>) -> Vec<Reading> {
     let reading = |(app, count)| Reading {
         of: format!("application {app}"),

@@ -12,7 +12,6 @@ const INTERRUPTIONS_MAX: u32 = 10;
 
 /// Attempts at one piece of work. Starts anew with other work.
 pub(super) struct Attempts {
-    /// At what.
     pub(super) job: Job,
     /// How many, the present one included.
     pub(super) count: u32,

@@ -88,7 +88,6 @@ pub(super) enum Next {
     AtOnce,
     /// Unless the state asks for something else, ask again after this time.
     After(Duration),
-    /// The loop ends.
     End,
 }
 

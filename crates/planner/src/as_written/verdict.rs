@@ -11,7 +11,6 @@ const ROWS_PER_MILLISECOND: u64 = 200;
 /// A shorter time on a copy says more about the machine's load than about the file.
 const MEASURABLE_MS: u64 = 1_000;
 
-/// See the module.
 pub(super) struct Verdict {
     /// Why the old release must be gone first. Follows "it".
     pub(super) pause: Option<String>,

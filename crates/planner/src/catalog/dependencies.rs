@@ -22,7 +22,6 @@ pub(super) struct Binding<T> {
     pub(super) facts: T,
 }
 
-/// Questions.
 impl Catalog {
     /// What the object uses directly.
     pub(crate) fn uses(&self, object: &ObjectRef) -> Cow<'_, Uses> {
@@ -51,7 +50,6 @@ impl Catalog {
     }
 }
 
-/// Moving on.
 impl Catalog {
     /// Takes over what the server has recorded.
     pub(super) fn bind_recorded(&mut self, Dependent { object, mut uses }: Dependent) {

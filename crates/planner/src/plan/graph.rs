@@ -16,7 +16,6 @@ use std::iter::repeat_n;
 /// More statements are not rewritten, and keep their order on each table.
 pub(super) const STATEMENTS_MAX: usize = 2_000;
 
-/// See the module.
 pub(super) struct Graph<'a> {
     pub(super) drafted: Drafted<'a>,
     /// The catalog after all statements.

@@ -57,7 +57,6 @@ use std::sync::Arc;
 /// What a plan is made for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Target {
-    /// The engine.
     pub engine: Engine,
     /// Its version, the lowest of all nodes: the major one, for MariaDB and MySQL a hundred times that and the minor one (1011 for
     /// 10.11). Rules that need a newer one are not used.
@@ -155,7 +154,6 @@ pub struct Gap {
     pub file: Option<String>,
     /// Stays the same in later releases.
     pub code: String,
-    /// Why.
     pub reason: String,
     /// The edit, or the split into two releases, that closes the gap.
     pub remedy: String,
@@ -261,7 +259,6 @@ impl Explained {
 /// A hazard or a notice, for programs.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Message {
-    /// What it is.
     pub kind: MessageKind,
     /// Stays the same in later releases.
     pub code: String,
@@ -335,9 +332,7 @@ impl Error {
 pub struct Refusal {
     /// Stays the same in later releases.
     pub code: String,
-    /// Why.
     pub reason: String,
-    /// What to do.
     pub remedy: String,
     /// Set when an object is not as the statement needs it, and nothing else is wrong.
     pub finding: Option<Finding>,
@@ -393,7 +388,6 @@ pub(crate) fn plan_script(
     Plan { change, notes, statements, gaps, left_out, remarks: Vec::new(), skips, subscriber_sql }.checked(file)
 }
 
-/// Reads a file.
 pub(crate) fn read(target: Target, file: &str, text: &str) -> Result<Script, Error> {
     script::parse(target.engine, text).map_err(|error| Error::invalid(file, error))
 }

@@ -30,7 +30,6 @@ impl Piece<'_> {
 /// Stands for a job wherever the statements of a file are run as they are.
 const JOB_SQL: &str = "SELECT 1";
 
-/// Cuts a text.
 pub(super) fn cut(engine: Engine, text: &str) -> Result<Vec<Piece<'_>>, Error> {
     let mut cutter = Cutter { engine, text, at: 0, line: 1, delimiter: ";" };
     let mut pieces = Vec::new();

@@ -71,10 +71,7 @@ pub enum Directive {
         back: String,
     },
     /// `revert STATEMENT`: what undoes the statement.
-    Revert {
-        /// One statement.
-        statement: String,
-    },
+    Revert { statement: String },
     /// `irreversible`: nothing undoes the statement, and that is accepted.
     Irreversible,
     /// `compatible`: both releases work with and without the statement.

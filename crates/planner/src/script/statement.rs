@@ -28,7 +28,6 @@ pub struct Statement {
     pub directives: Vec<Directive>,
     /// The codes that `-- lockstep: allow` accepts right above it.
     pub allowed: Vec<String>,
-    /// What it is.
     pub kind: Kind,
     /// The `DO` block or call that has executed it on a copy of the schema.
     pub(crate) code: Option<Arc<str>>,

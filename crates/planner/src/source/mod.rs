@@ -83,7 +83,6 @@ pub struct Change {
 pub enum Selection {
     /// All others, and the row in the tool's history table.
     Except(BTreeSet<String>),
-    /// Nothing else.
     Only(BTreeSet<String>),
 }
 
@@ -174,7 +173,6 @@ pub enum Error {
     /// Drizzle's journal or sqlx's settings are damaged, or do not fit the folder.
     #[error("{file}: {problem}")]
     Journal {
-        /// The file.
         file: String,
         /// What is wrong, and where.
         problem: String,
@@ -184,9 +182,7 @@ pub enum Error {
     Twice {
         /// What is the same.
         what: &'static str,
-        /// A file.
         one: String,
-        /// Another one.
         other: String,
     },
     /// This file undoes a change that does not exist.
@@ -198,11 +194,9 @@ pub enum Error {
     /// Sections in an order that cannot be meant.
     #[error("{file}: line {line}: {problem}")]
     Sections {
-        /// The file.
         file: String,
         /// Counted from 1.
         line: usize,
-        /// What is wrong.
         problem: &'static str,
     },
     /// This file has more than [`FILE_BYTES_MAX`].

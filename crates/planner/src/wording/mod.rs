@@ -11,7 +11,6 @@ macro_rules! messages {
     ($(#[$doc:meta])* $visibility:vis enum $name:ident[$count:literal]; $($variant:ident $({ $($field:ident),+ })?: $($text:literal),+;)+) => {
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Eq)]
-        #[allow(missing_docs, reason = "the sentence says what a variant and its fields mean")]
         $visibility enum $name {
             $($variant $({ $($field: Box<str>),+ })?,)+
         }

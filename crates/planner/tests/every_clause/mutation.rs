@@ -9,7 +9,6 @@ use std::ops::Range;
 /// A word that no grammar has.
 const NONSENSE: &str = "FROBNICATE";
 
-/// One variant.
 pub(super) struct Mutation {
     pub(super) sql: String,
     /// The tokens before the change, in upper case and with a space between any two. So are the next three fields.

@@ -2,8 +2,6 @@
 //!
 //! One without fields is a constant. Any other is an entry of `sentences!`, and is used as `sentence!(WatchChange { name })`.
 
-#![allow(missing_docs, reason = "the sentence says what an entry and its fields mean")]
-
 /// Declares a struct for each entry `Name { fields }: "sentence with {fields}";`.
 macro_rules! sentences {
     ($($name:ident { $($field:ident),+ }: $text:literal;)+) => {$(

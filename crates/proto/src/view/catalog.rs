@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 pub struct Catalog {
     /// The node whose database it is.
     pub node_name: String,
-    /// The engine.
+    /// Engine of the database.
     pub engine: Engine,
     /// The engine's major version there; another node may have an older one.
     pub engine_version: u32,

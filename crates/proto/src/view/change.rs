@@ -109,7 +109,7 @@ pub struct Unchanged {
 pub struct ChangeSummary {
     /// Log index of its submission.
     pub id: ChangeId,
-    /// Its name.
+    /// Name of the change.
     pub name: String,
     /// One line for people.
     pub description: String,
@@ -126,7 +126,7 @@ pub struct ChangeSummary {
     pub steps_settled: usize,
     /// Who submitted it.
     pub submitted_by: String,
-    /// When.
+    /// Time of the submission.
     pub submitted_at: Timestamp,
     /// What it writes and reads, until it has ended and left nothing half-made. `None`: not known, or ended.
     pub footprint: Option<Footprint>,

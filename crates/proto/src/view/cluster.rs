@@ -16,7 +16,7 @@ pub struct ClusterStatus {
     pub engine: Engine,
     /// The leader; `None` when the answering agent knows none.
     pub leader: Option<AgentId>,
-    /// Raft term.
+    /// The current Raft term.
     pub term: u64,
     /// The answering agent.
     pub this_agent: AgentId,
@@ -32,7 +32,7 @@ pub struct ClusterStatus {
     pub history_digest: String,
     /// Log index up to which the answering agent has applied.
     pub revision: LogIndex,
-    /// Live sessions.
+    /// Number of live sessions.
     pub sessions: u64,
     /// See [`lockstep_core::State::spread`]. At most 1.
     pub version_spread: u64,
@@ -63,7 +63,7 @@ pub struct Warning {
     pub kind: String,
     /// What, with names and numbers.
     pub message: String,
-    /// What to do.
+    /// The action that resolves the warning.
     pub remedy: String,
     /// The commands in `remedy`, for programs.
     #[serde(default)]
@@ -177,9 +177,9 @@ impl ClusterStatus {
 pub struct AuditRecord {
     /// Log index of the command.
     pub index: LogIndex,
-    /// When.
+    /// Time of the command.
     pub at: Timestamp,
-    /// Who.
+    /// The caller who gave the command.
     pub actor: String,
     /// What, e.g. `evict session 17 (shop/a)`.
     pub action: String,

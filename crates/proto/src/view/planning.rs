@@ -72,7 +72,7 @@ pub enum Grouping {
 /// When plans are run on an empty copy of the schema.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum RehearsalMode {
-    /// Never.
+    /// Do not rehearse.
     #[default]
     Never,
     /// Whenever the files can be planned.

@@ -9,13 +9,13 @@ use std::fmt;
 /// A [`Progress`] with its sender and its age.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeProgress {
-    /// The node.
+    /// Id of the node.
     pub node: NodeId,
-    /// Its name.
+    /// Name of the node.
     pub node_name: String,
     /// Age of this report at the answering agent, in milliseconds.
     pub age_ms: u64,
-    /// What it reported.
+    /// The progress that the node reported.
     #[serde(flatten)]
     pub work: Progress,
 }

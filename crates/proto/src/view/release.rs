@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 /// One build of an application.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Release {
-    /// Which.
+    /// Application and version of the release.
     #[serde(flatten)]
     pub name: ReleaseName,
     /// What it knows, and how it is recognised.
@@ -35,7 +35,7 @@ pub struct Release {
 /// Whether a release may start.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Start {
-    /// Which.
+    /// Application and version of the release.
     pub release: ReleaseName,
     /// None: it may.
     pub blockers: Vec<Blocker>,
@@ -46,7 +46,7 @@ pub struct Start {
 /// The connections with one login that nodes have seen lately.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Connections {
-    /// Who.
+    /// The login that these connections use.
     #[serde(flatten)]
     pub login: Login,
     /// Names of the nodes.
@@ -72,7 +72,7 @@ impl Connections {
 /// A pattern, and whose connections match it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConnectionRule {
-    /// The pattern.
+    /// The logins that the rule matches.
     pub pattern: Login,
     /// `None`: they are ignored.
     pub release: Option<ReleaseName>,
@@ -81,7 +81,7 @@ pub struct ConnectionRule {
 /// Who is connected, and the patterns that operators have set.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ConnectionList {
-    /// By login.
+    /// One entry for each login.
     pub connections: Vec<Connections>,
     /// Those of releases first.
     pub rules: Vec<ConnectionRule>,

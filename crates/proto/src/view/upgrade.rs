@@ -106,7 +106,7 @@ pub struct UpgradePlan {
 pub struct PlanProblem {
     /// Stays the same in later releases.
     pub code: String,
-    /// For people.
+    /// A description for people; its wording may change.
     pub message: String,
     /// What to do, one thing each.
     pub hints: Vec<String>,
@@ -125,7 +125,7 @@ pub struct Gap {
     pub file: String,
     /// Its line, from 1.
     pub line: usize,
-    /// Why.
+    /// The reason, as a sentence.
     pub reason: String,
     /// The edit, or the split into two releases, that closes the gap.
     pub remedy: String,
@@ -151,7 +151,7 @@ pub struct Risk {
 pub struct Occurrence {
     /// For people: a line of a file, or a step.
     pub place: String,
-    /// For people.
+    /// A description for people; its wording may change.
     pub text: String,
     /// The table, column, key or step that it concerns. May be empty.
     #[serde(default)]

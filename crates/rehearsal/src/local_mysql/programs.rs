@@ -9,14 +9,11 @@ use std::process::Command;
 /// The programs of a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Programs {
-    /// Of MariaDB.
     Mariadb {
-        /// The server.
         mariadbd: PathBuf,
         /// What makes its data directory.
         install: PathBuf,
     },
-    /// Of MySQL.
     Mysql {
         /// The server, which makes its data directory itself.
         mysqld: PathBuf,

@@ -63,7 +63,6 @@ enum Server {
 /// Rows that a copy is to have.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Sample<'a> {
-    /// Whose.
     pub(crate) original: &'a dyn Database,
     /// Of which tables, named as in the schema. What their rows point at comes along.
     pub(crate) tables: &'a [String],
@@ -71,7 +70,6 @@ pub(crate) struct Sample<'a> {
     pub(crate) rows_max: u64,
 }
 
-/// A copy.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Copy {
     /// The data source name for its agent.
@@ -167,7 +165,6 @@ impl Stage {
         Ok(())
     }
 
-    /// The engine.
     pub(crate) fn engine(&self) -> Engine {
         self.engine
     }

@@ -18,7 +18,6 @@ use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{Catalog, ChangeSummary};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// See the module.
 pub(super) struct Findings {
     pub(super) target: Target,
     pub(super) files: Vec<Change>,

@@ -31,7 +31,6 @@ use std::ops::Range;
 /// Nodes of one agent that have given the same answer to [`Host::survey`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Alike {
-    /// Their names.
     pub nodes: BTreeSet<String>,
     /// True if they are active, and have not answered.
     pub are_silent: bool,

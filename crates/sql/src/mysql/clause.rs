@@ -9,48 +9,80 @@ use crate::name::joined;
 use crate::token::Reader;
 use lockstep_core::Engine;
 
-/// One clause.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Clause {
-    /// `ADD COLUMN`
-    AddColumn { new: NewColumn, if_not_exists: bool },
+    AddColumn {
+        new: NewColumn,
+        if_not_exists: bool,
+    },
     /// `ADD INDEX`, `ADD UNIQUE`, `ADD PRIMARY KEY`, ...
     AddKey(Key),
-    /// `ADD FOREIGN KEY`
     AddForeignKey(ForeignKey),
     /// `ADD CHECK`; the name may be empty.
-    AddCheck { name: String, expression: String, is_enforced: bool },
-    /// `DROP COLUMN`
-    DropColumn { name: String, if_exists: bool },
+    AddCheck {
+        name: String,
+        expression: String,
+        is_enforced: bool,
+    },
+    DropColumn {
+        name: String,
+        if_exists: bool,
+    },
     /// `DROP INDEX`, `DROP KEY`
-    DropIndex { name: String, if_exists: bool },
-    /// `DROP PRIMARY KEY`
+    DropIndex {
+        name: String,
+        if_exists: bool,
+    },
     DropPrimaryKey,
-    /// `DROP FOREIGN KEY`
-    DropForeignKey { name: String, if_exists: bool },
+    DropForeignKey {
+        name: String,
+        if_exists: bool,
+    },
     /// `DROP CONSTRAINT`, `DROP CHECK`: a constraint of any kind.
-    DropConstraint { name: String, if_exists: bool },
+    DropConstraint {
+        name: String,
+        if_exists: bool,
+    },
     /// `MODIFY`, or `CHANGE` with another name.
-    Change { from: String, new: NewColumn, if_exists: bool },
-    /// `RENAME COLUMN`
-    RenameColumn { from: String, to: String },
+    Change {
+        from: String,
+        new: NewColumn,
+        if_exists: bool,
+    },
+    RenameColumn {
+        from: String,
+        to: String,
+    },
     /// `RENAME INDEX`, `RENAME KEY`
-    RenameIndex { from: String, to: String },
+    RenameIndex {
+        from: String,
+        to: String,
+    },
     /// `RENAME TO`
-    RenameTable { to: String },
+    RenameTable {
+        to: String,
+    },
     /// `SET DEFAULT` with the value as written, or `DROP DEFAULT`.
-    Default { column: String, value: Option<String> },
+    Default {
+        column: String,
+        value: Option<String>,
+    },
     /// MySQL's `SET VISIBLE` or `SET INVISIBLE`.
-    Visibility { column: String, is_visible: bool },
+    Visibility {
+        column: String,
+        is_visible: bool,
+    },
     /// `CONVERT TO CHARACTER SET`, with the collation that is meant.
     Convert(String),
     /// `ENGINE`, `COMMENT`, ...
     Option(TableOption),
     /// `PARTITION BY` with what follows it, or `REMOVE PARTITIONING`.
-    Repartition { by: Option<String>, clause: PartitionClause },
+    Repartition {
+        by: Option<String>,
+        clause: PartitionClause,
+    },
     /// Another clause about partitions.
     Partition(PartitionClause),
-    /// `FORCE`
     Force,
     /// `ORDER BY`, `DISCARD TABLESPACE`, ...
     Unsupported(Unsupported),

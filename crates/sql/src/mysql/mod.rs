@@ -6,8 +6,6 @@
 //!
 //! Deliberately absent: the catalog, and any decision on what is safe.
 
-#![allow(missing_docs, reason = "fields and variants without a comment are named after their SQL keywords")]
-
 pub mod clause;
 pub mod column;
 pub mod data_type;
@@ -28,7 +26,6 @@ use self::table::{AlterTable, CreateTable, DropTables, RenameTables};
 use crate::token::{Reader, Token};
 use lockstep_core::Engine;
 
-/// One statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Statement {
     CreateTable(CreateTable),
@@ -65,9 +62,13 @@ pub enum UnsupportedStatement {
     /// `ALTER` of a routine, event or sequence.
     AlterObject(ObjectKind),
     /// `CREATE`, `ALTER` or `DROP` of anything else, and the word that says of what.
-    OtherObject { verb: &'static str, kind: String },
-    /// Any other statement.
-    Other { first_words: Vec<Token> },
+    OtherObject {
+        verb: &'static str,
+        kind: String,
+    },
+    Other {
+        first_words: Vec<Token>,
+    },
 }
 
 /// Why a text is no [`Statement`].

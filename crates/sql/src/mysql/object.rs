@@ -55,7 +55,6 @@ pub struct CreateObject {
     pub definition: String,
 }
 
-/// `CREATE TRIGGER`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreateTrigger {
     pub object: CreateObject,

@@ -8,7 +8,6 @@ use super::{Error, expect, read_name, read_names, skip_drop_behavior, skip_lock_
 use crate::token::Reader;
 use lockstep_core::Engine;
 
-/// `CREATE TABLE`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreateTable {
     pub name: String,
@@ -93,7 +92,6 @@ impl TableBody {
     }
 }
 
-/// `ALTER TABLE`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AlterTable {
     pub name: String,
@@ -157,7 +155,6 @@ impl AlterTable {
     }
 }
 
-/// `DROP TABLE`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DropTables {
     pub names: Vec<String>,
@@ -175,7 +172,6 @@ impl DropTables {
     }
 }
 
-/// `RENAME TABLE`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RenameTables {
     pub renames: Vec<Rename>,

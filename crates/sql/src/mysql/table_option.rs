@@ -8,7 +8,6 @@ const OTHERS: &str = "avg_row_length checksum compression connection delay_key_w
     encryption_key_id insert_method max_rows min_rows pack_keys page_checksum page_compressed page_compression_level \
     stats_auto_recalc stats_persistent stats_sample_pages table_checksum tablespace transactional union";
 
-/// One option.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TableOption {
     pub kind: OptionKind,

@@ -10,14 +10,11 @@ use super::node::{Node, one_line};
 use super::table::PartitionBound;
 use squawk_syntax::SyntaxKind;
 
-/// ALTER TABLE.
 #[derive(Clone, Debug, PartialEq)]
 pub struct AlterTable {
     /// The table. The server also accepts a view, a sequence or an index.
     pub table: QualifiedName,
-    /// `IF EXISTS`.
     pub if_exists: bool,
-    /// `ONLY`.
     pub is_only: bool,
     /// In the order of the statement.
     pub actions: Vec<TableAction>,
@@ -28,43 +25,32 @@ pub struct AlterTable {
 /// One action of ALTER TABLE.
 #[derive(Clone, Debug, PartialEq)]
 pub enum TableAction {
-    /// `ADD COLUMN`.
     AddColumn {
-        /// The new column.
         column: Box<ColumnDefinition>,
-        /// `IF NOT EXISTS`.
         if_not_exists: bool,
         /// From its name on, as written, with a schema before each table.
         sql: String,
     },
-    /// `ALTER COLUMN`.
     AlterColumn {
-        /// Its name.
+        /// Name of the column.
         column: String,
-        /// What changes.
         change: ColumnChange,
     },
-    /// `DROP COLUMN`.
     DropColumn {
-        /// Its name.
+        /// Name of the column.
         column: String,
-        /// `IF EXISTS`.
         if_exists: bool,
-        /// `CASCADE`.
         cascade: bool,
     },
-    /// `RENAME COLUMN`.
     RenameColumn {
         /// The old name.
         from: String,
         /// The new name.
         to: String,
     },
-    /// `ADD CONSTRAINT`.
     AddConstraint(Constraint),
     /// `ALTER CONSTRAINT`. What it does not mention stays as it is.
     AlterConstraint {
-        /// Its name.
         name: String,
         /// When it is checked from now on.
         deferral: Option<Deferral>,
@@ -73,16 +59,11 @@ pub enum TableAction {
     },
     /// `VALIDATE CONSTRAINT name`.
     ValidateConstraint(String),
-    /// `DROP CONSTRAINT`.
     DropConstraint {
-        /// Its name.
         name: String,
-        /// `IF EXISTS`.
         if_exists: bool,
-        /// `CASCADE`.
         cascade: bool,
     },
-    /// `RENAME CONSTRAINT`.
     RenameConstraint {
         /// The old name.
         from: String,
@@ -95,11 +76,9 @@ pub enum TableAction {
     SetSchema(String),
     /// `OWNER TO role`.
     SetOwner(Role),
-    /// `ATTACH PARTITION`.
     AttachPartition {
         /// The table that becomes a partition.
         partition: QualifiedName,
-        /// Its rows.
         bound: Box<PartitionBound>,
     },
     /// `DETACH PARTITION name`, concurrently or not.
@@ -115,7 +94,6 @@ pub enum TableAction {
     },
     /// `... ROW LEVEL SECURITY`.
     RowSecurity(RowSecurity),
-    /// `REPLICA IDENTITY`.
     ReplicaIdentity(ReplicaIdentity),
     /// `CLUSTER ON` and `SET WITHOUT CLUSTER`, as written.
     Cluster(String),
@@ -128,13 +106,9 @@ pub enum TableAction {
 /// What ALTER COLUMN changes.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ColumnChange {
-    /// `SET DEFAULT`.
     SetDefault(Expression),
-    /// `DROP DEFAULT`.
     DropDefault,
-    /// `SET NOT NULL`.
     SetNotNull,
-    /// `DROP NOT NULL`.
     DropNotNull,
     /// `TYPE`, without COLLATE.
     SetType {
@@ -161,16 +135,12 @@ pub enum ColumnChange {
         /// False: BY DEFAULT.
         is_always: bool,
     },
-    /// `DROP IDENTITY`.
     DropIdentity {
-        /// `IF EXISTS`.
         if_exists: bool,
     },
     /// `SET EXPRESSION AS`.
     SetExpression(Expression),
-    /// `DROP EXPRESSION`.
     DropExpression {
-        /// `IF EXISTS`.
         if_exists: bool,
     },
     /// `SET STATISTICS`, as written.
@@ -186,24 +156,18 @@ pub enum ColumnChange {
 pub enum TriggerState {
     /// For ordinary ones.
     Enabled,
-    /// For none.
     Disabled,
     /// For those that apply replicated rows.
     Replica,
-    /// For all.
     Always,
 }
 
 /// The words before ROW LEVEL SECURITY.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RowSecurity {
-    /// `ENABLE`.
     Enable,
-    /// `DISABLE`.
     Disable,
-    /// `FORCE`.
     Force,
-    /// `NO FORCE`.
     NoForce,
 }
 
@@ -214,7 +178,6 @@ pub enum ReplicaIdentity {
     Default,
     /// By all columns.
     Full,
-    /// By nothing.
     Nothing,
     /// By the index of this name.
     Index(String),

@@ -11,7 +11,6 @@ use squawk_syntax::SyntaxKind;
 /// A column of CREATE TABLE or ADD COLUMN.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ColumnDefinition {
-    /// Its name.
     pub name: String,
     /// `None` in a partition, whose parent has the type.
     pub data_type: Option<DataType>,
@@ -23,7 +22,6 @@ pub struct ColumnDefinition {
     pub not_null: bool,
     /// The name of its NOT NULL constraint, which PostgreSQL keeps from 18 on.
     pub not_null_name: Option<String>,
-    /// Its default.
     pub default: Option<Expression>,
     /// What it is computed from.
     pub generated: Option<Generated>,

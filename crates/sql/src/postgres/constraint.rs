@@ -13,7 +13,6 @@ use squawk_syntax::ast::{AstNode, ConstraintOption};
 pub struct Constraint {
     /// `None`: the server chooses one.
     pub name: Option<String>,
-    /// What it demands.
     pub rule: ConstraintRule,
     /// When it is checked.
     pub deferral: Deferral,
@@ -26,11 +25,9 @@ pub struct Constraint {
 /// What a constraint demands.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ConstraintRule {
-    /// `CHECK`.
     Check {
         /// What stands in the brackets.
         condition: Expression,
-        /// `NO INHERIT`.
         no_inherit: bool,
     },
     /// `PRIMARY KEY` or `UNIQUE`.
@@ -63,7 +60,6 @@ pub enum ConstraintRule {
 pub struct Key {
     /// False: UNIQUE.
     pub is_primary: bool,
-    /// Its columns.
     pub columns: Vec<String>,
     /// True: the last column is a period, `WITHOUT OVERLAPS`.
     pub is_temporal: bool,
@@ -75,7 +71,6 @@ pub struct Key {
     pub storage: IndexStorage,
 }
 
-/// A foreign key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ForeignKey {
     /// Its own columns.

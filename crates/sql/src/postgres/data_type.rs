@@ -6,7 +6,6 @@ use super::node::Node;
 use squawk_syntax::SyntaxKind;
 use squawk_syntax::ast::{self, AstNode};
 
-/// A type.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DataType {
     /// The type itself, or that of an array's elements.
@@ -24,7 +23,6 @@ pub enum BaseType {
     Serial(&'static str),
     /// Any other. Only the catalog can tell which schema has it.
     Named {
-        /// Its name.
         name: QualifiedName,
         /// What follows the name, with its brackets.
         modifiers: String,

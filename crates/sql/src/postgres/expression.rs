@@ -25,7 +25,6 @@ pub struct Expression {
 /// The outermost operation of an expression.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ExpressionKind {
-    /// A constant.
     Literal(Literal),
     /// The keyword `DEFAULT`, in an INSERT or UPDATE.
     Default,
@@ -44,11 +43,9 @@ pub enum ExpressionKind {
     },
     /// `a + b`, `a AND b`.
     Binary {
-        /// The left operand.
         left: Box<Expression>,
         /// In lower case.
         operator: String,
-        /// The right operand.
         right: Box<Expression>,
     },
     /// `a::type`, `CAST(a AS type)`, `type 'text'`.
@@ -60,9 +57,7 @@ pub enum ExpressionKind {
     },
     /// `moment AT TIME ZONE zone`.
     AtTimeZone {
-        /// The left operand.
         moment: Box<Expression>,
-        /// The right operand.
         zone: Box<Expression>,
     },
     /// `EXTRACT(field FROM source)`.
@@ -83,7 +78,6 @@ pub enum ExpressionKind {
     },
     /// A call of a function.
     Call {
-        /// Its name.
         function: QualifiedName,
         /// The values of its arguments, named or not.
         arguments: Vec<Expression>,
@@ -92,10 +86,8 @@ pub enum ExpressionKind {
     Other,
 }
 
-/// A constant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Literal {
-    /// `NULL`.
     Null,
     /// `TRUE` or `FALSE`.
     Boolean(bool),

@@ -7,20 +7,16 @@ use super::node::{Node, one_line};
 use crate::unquoted;
 use squawk_syntax::SyntaxKind;
 
-/// CREATE INDEX.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CreateIndex {
     /// `None`: the server chooses one.
     pub name: Option<String>,
-    /// Its table.
     pub table: QualifiedName,
     /// `ON ONLY`.
     pub is_only: bool,
-    /// `UNIQUE`.
     pub is_unique: bool,
     /// `CONCURRENTLY`.
     pub is_concurrent: bool,
-    /// `IF NOT EXISTS`.
     pub if_not_exists: bool,
     /// The name behind USING.
     pub method: Option<String>,
@@ -65,7 +61,6 @@ pub struct IndexStorage {
 /// `name = value`, as in `WITH (fillfactor = 70)`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StorageParameter {
-    /// Its name.
     pub name: String,
     /// Without quotes; `true` when none is given.
     pub value: String,

@@ -201,7 +201,6 @@ impl<'a> Node<'a> {
     }
 }
 
-/// Reading tokens.
 impl Node<'_> {
     /// Reads those of its own tokens that are in a list of keywords. They add nothing to what the kind of the node says.
     pub(super) fn keywords(&self, list: &str) -> &Self {

@@ -12,7 +12,6 @@ use squawk_syntax::SyntaxKind;
 
 /// A kind of object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[allow(missing_docs, reason = "each is named after its keywords")]
 pub enum ObjectKind {
     Aggregate,
     Collation,
@@ -68,9 +67,7 @@ impl ObjectKind {
 /// An object that a statement names.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ObjectName {
-    /// What it is.
     pub kind: ObjectKind,
-    /// Its name.
     pub name: QualifiedName,
     /// Of a routine or an aggregate, if the statement lists its arguments.
     pub signature: Option<Signature>,
@@ -128,13 +125,10 @@ impl Signature {
 /// DROP of one or several objects of a kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DropObjects {
-    /// What they are.
     pub kind: ObjectKind,
     /// At least one.
     pub objects: Vec<ObjectName>,
-    /// `IF EXISTS`.
     pub if_exists: bool,
-    /// `CASCADE`.
     pub cascade: bool,
 }
 
@@ -154,11 +148,8 @@ impl DropObjects {
 /// CREATE of an object that is no table and no index.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CreateObject {
-    /// The new object.
     pub object: ObjectName,
-    /// `OR REPLACE`.
     pub or_replace: bool,
-    /// `IF NOT EXISTS`.
     pub if_not_exists: bool,
     /// `TEMPORARY` or `UNLOGGED`.
     pub persistence: Persistence,
@@ -178,16 +169,13 @@ pub enum Definition {
         /// True: it runs with its owner's rights.
         is_security_definer: bool,
     },
-    /// A view.
     View {
         /// As written, on one line.
         query: String,
-        /// `RECURSIVE`.
         is_recursive: bool,
         /// True: it reads with its user's rights.
         is_security_invoker: bool,
     },
-    /// A materialized view.
     MaterializedView {
         /// As written, on one line.
         query: String,
@@ -200,16 +188,12 @@ pub enum Definition {
     Enum(Vec<Expression>),
     /// A composite type, with its fields as written.
     Composite(String),
-    /// A domain.
     Domain(Box<Domain>),
-    /// A sequence.
     Sequence(Vec<SequenceOption>),
-    /// An extension.
     Extension {
         /// The schema that gets its objects.
         schema: Option<String>,
     },
-    /// A schema.
     Schema {
         /// True when neither an owner nor objects follow its name.
         is_plain: bool,
@@ -219,7 +203,6 @@ pub enum Definition {
         /// The table that they describe.
         table: QualifiedName,
     },
-    /// Any other.
     Other,
 }
 
@@ -228,9 +211,7 @@ pub enum Definition {
 pub struct Domain {
     /// The type below it.
     pub base: DataType,
-    /// `NOT NULL`.
     pub not_null: bool,
-    /// Its default.
     pub default: Option<Expression>,
     /// The conditions of its checks.
     pub checks: Vec<Expression>,

@@ -12,11 +12,8 @@ use squawk_syntax::SyntaxKind;
 /// ALTER of an object that is no table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AlterObject {
-    /// The object.
     pub object: ObjectName,
-    /// `IF EXISTS`.
     pub if_exists: bool,
-    /// What changes.
     pub change: ObjectChange,
     /// The change, as written.
     pub change_sql: String,
@@ -31,7 +28,6 @@ pub enum ObjectChange {
     Rename(String),
     /// `SET SCHEMA name`.
     SetSchema(String),
-    /// `SET TABLESPACE`.
     SetTablespace,
     /// `SET (...)` or `RESET (...)`.
     Parameters {
@@ -57,7 +53,6 @@ pub enum ObjectChange {
     AddValue {
         /// The label, as written.
         value: String,
-        /// `IF NOT EXISTS`.
         if_not_exists: bool,
     },
     /// `RENAME VALUE`, of an enum.
@@ -71,14 +66,12 @@ pub enum ObjectChange {
     AddAttribute(String),
     /// `DROP ATTRIBUTE name`.
     DropAttribute(String),
-    /// `RENAME ATTRIBUTE`.
     RenameAttribute {
         /// The old name.
         from: String,
         /// The new name.
         to: String,
     },
-    /// `ALTER ATTRIBUTE`.
     AlterAttribute,
     /// Any other, and several at once.
     Other,
@@ -89,27 +82,20 @@ pub enum ObjectChange {
 pub enum DomainChange {
     /// `ADD CONSTRAINT name CHECK (...)`.
     AddCheck {
-        /// Its name.
         name: String,
         /// What stands in the brackets, as written.
         condition: String,
-        /// `NOT VALID`.
         not_valid: bool,
     },
-    /// `RENAME CONSTRAINT`.
     RenameConstraint {
         /// The old name.
         from: String,
         /// The new name.
         to: String,
     },
-    /// `VALIDATE CONSTRAINT`.
     ValidateConstraint,
-    /// `DROP CONSTRAINT`.
     DropConstraint,
-    /// `SET NOT NULL`.
     SetNotNull,
-    /// `DROP NOT NULL`.
     DropNotNull,
     /// `SET DEFAULT` or `DROP DEFAULT`.
     Default,

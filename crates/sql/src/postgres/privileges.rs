@@ -23,7 +23,6 @@ pub struct Privileges {
 /// The objects of GRANT or REVOKE.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PrivilegeObjects {
-    /// Which they are.
     pub scope: PrivilegeScope,
     /// As written.
     pub sql: String,

@@ -7,7 +7,6 @@ use super::node::Node;
 use crate::Write;
 use squawk_syntax::SyntaxKind;
 
-/// INSERT.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Insert {
     /// The table that gets the rows.
@@ -27,7 +26,6 @@ pub struct Insert {
 /// The table of an UPDATE or DELETE.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TargetTable {
-    /// Its name.
     pub name: QualifiedName,
     /// `ONLY`: without its partitions and heirs.
     pub is_only: bool,
@@ -35,7 +33,6 @@ pub struct TargetTable {
     pub alias: Option<String>,
 }
 
-/// UPDATE.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Update {
     /// The table whose rows change.
@@ -61,7 +58,6 @@ pub struct Assignment {
     pub sql: String,
 }
 
-/// DELETE.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Delete {
     /// The table that loses rows.
@@ -103,7 +99,6 @@ pub struct WritingQuery {
 /// A write of a table's rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TableWrite {
-    /// The table.
     pub table: QualifiedName,
     /// What happens to its rows.
     pub write: Write,

@@ -53,7 +53,6 @@ pub struct Unqualified {
     pub start: usize,
     /// As the server takes it.
     pub name: String,
-    /// Of its object.
     pub namespace: Namespace,
     /// What the statement does with it.
     pub lookup: Lookup,

@@ -18,11 +18,9 @@ pub enum SequenceOption {
     Minimum(Option<String>),
     /// `MAXVALUE`; `None` for `NO MAXVALUE`.
     Maximum(Option<String>),
-    /// `CACHE`.
     Cache(String),
     /// `CYCLE` or `NO CYCLE`.
     Cycle(bool),
-    /// `RESTART`.
     Restart,
     /// `OWNED BY`, `SET LOGGED` and the like, which do not bear on how it counts.
     Other,

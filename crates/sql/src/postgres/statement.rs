@@ -17,15 +17,11 @@ use squawk_syntax::SyntaxKind;
 /// A statement of PostgreSQL.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Statement {
-    /// CREATE TABLE.
     CreateTable(Box<CreateTable>),
-    /// CREATE TABLE AS.
     CreateTableAs(CreateTableAs),
-    /// ALTER TABLE.
     AlterTable(AlterTable),
     /// `ALTER TABLE | INDEX | MATERIALIZED VIEW ALL IN TABLESPACE`, for which no plan is safe.
     MoveTablespace,
-    /// CREATE INDEX.
     CreateIndex(Box<CreateIndex>),
     /// INSERT, without WITH.
     Insert(Insert),
@@ -37,7 +33,6 @@ pub enum Statement {
     Truncate {
         /// The tables that it names.
         tables: Vec<QualifiedName>,
-        /// `CASCADE`.
         cascade: bool,
     },
     /// SELECT and WITH.
@@ -58,45 +53,31 @@ pub enum Statement {
         /// `(source AS target)`, as written.
         types: String,
     },
-    /// CREATE TRIGGER.
     CreateTrigger(CreateTrigger),
     /// `ALTER TRIGGER ... RENAME TO`.
     RenameTrigger {
-        /// The trigger.
         trigger: TableObject,
         /// Its new name.
         to: String,
     },
-    /// DROP TRIGGER.
     DropTrigger {
-        /// The trigger.
         trigger: TableObject,
-        /// `IF EXISTS`.
         if_exists: bool,
     },
-    /// CREATE POLICY.
     CreatePolicy(CreatePolicy),
-    /// ALTER POLICY.
     AlterPolicy(AlterPolicy),
-    /// DROP POLICY.
     DropPolicy {
-        /// The policy.
         policy: TableObject,
-        /// `IF EXISTS`.
         if_exists: bool,
     },
     /// CREATE RULE, which runs as written.
     CreateRule(TableObject),
-    /// DROP RULE.
     DropRule {
-        /// The rule.
         rule: TableObject,
-        /// `IF EXISTS`.
         if_exists: bool,
     },
     /// CREATE PUBLICATION, which runs as written.
     CreatePublication {
-        /// Its name.
         name: String,
         /// The tables that it names.
         tables: Vec<QualifiedName>,
@@ -105,9 +86,7 @@ pub enum Statement {
     AlterPublication(AlterPublication),
     /// DROP PUBLICATION, of one.
     DropPublication {
-        /// Its name.
         name: String,
-        /// `IF EXISTS`.
         if_exists: bool,
     },
     /// GRANT or REVOKE of privileges on objects.
@@ -136,7 +115,6 @@ pub enum Statement {
 /// `ALTER PUBLICATION ... ADD TABLE` or `DROP TABLE`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AlterPublication {
-    /// Its name.
     pub name: String,
     /// False: DROP.
     pub is_add: bool,
@@ -155,14 +133,12 @@ pub enum CommentTarget {
     Table(QualifiedName),
     /// A database, a role or a tablespace.
     Server,
-    /// Any other object.
     Other,
 }
 
 /// A table behind ANALYZE.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AnalyzedTable {
-    /// Its name.
     pub name: QualifiedName,
     /// With its columns, as written.
     pub sql: String,
@@ -171,7 +147,6 @@ pub struct AnalyzedTable {
 /// What REINDEX rebuilds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ReindexTarget {
-    /// One index.
     Index(QualifiedName),
     /// The indexes of one table.
     Table(QualifiedName),

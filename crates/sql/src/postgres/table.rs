@@ -11,9 +11,7 @@ use squawk_syntax::SyntaxKind;
 /// CREATE TABLE, without AS.
 #[derive(Clone, Debug, PartialEq)]
 pub struct CreateTable {
-    /// Its name.
     pub name: QualifiedName,
-    /// `IF NOT EXISTS`.
     pub if_not_exists: bool,
     /// `TEMPORARY` or `UNLOGGED`.
     pub persistence: Persistence,
@@ -36,9 +34,7 @@ pub struct CreateTable {
 /// CREATE TABLE AS, which runs as written.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreateTableAs {
-    /// Its name.
     pub name: QualifiedName,
-    /// `IF NOT EXISTS`.
     pub if_not_exists: bool,
     /// `TEMPORARY` or `UNLOGGED`.
     pub persistence: Persistence,
@@ -62,7 +58,6 @@ pub enum Persistence {
 /// The rows that belong to a partition.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PartitionBound {
-    /// Its values.
     pub values: BoundValues,
     /// `FOR VALUES ...` as written, or `DEFAULT`.
     pub sql: String,

@@ -10,16 +10,12 @@ use squawk_syntax::SyntaxKind;
 pub struct TableObject {
     /// Its own name.
     pub name: String,
-    /// Its table.
     pub table: QualifiedName,
 }
 
-/// CREATE TRIGGER.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreateTrigger {
-    /// The new trigger.
     pub trigger: TableObject,
-    /// `OR REPLACE`.
     pub or_replace: bool,
     /// The statement as written, with a schema before its table.
     pub sql: String,
@@ -27,10 +23,8 @@ pub struct CreateTrigger {
     pub definition: String,
 }
 
-/// CREATE POLICY.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreatePolicy {
-    /// The new policy.
     pub policy: TableObject,
     /// All that follows its table, as written.
     pub clauses: String,
@@ -38,10 +32,8 @@ pub struct CreatePolicy {
     pub sql: String,
 }
 
-/// ALTER POLICY.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AlterPolicy {
-    /// The policy.
     pub policy: TableObject,
     /// The name behind RENAME TO.
     pub new_name: Option<String>,

@@ -8,7 +8,6 @@ use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 /// The table option that holds them, separated by semicolons.
 pub const OPTION: &str = "clauses";
 
-/// One such constraint.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clause {
     pub sql: String,

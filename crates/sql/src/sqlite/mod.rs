@@ -6,8 +6,6 @@
 //!
 //! Deliberately absent: the catalog, and any decision on what is safe.
 
-#![allow(missing_docs, reason = "fields and variants without a comment are named after their SQL keywords")]
-
 pub mod clauses;
 pub mod column;
 pub mod dml;
@@ -21,7 +19,6 @@ use self::object::{CreateIndex, CreateTrigger, CreateView, Object, ObjectKind};
 use self::table::{AlterTable, CreateTable};
 use crate::token::{Reader, Token, verbatim};
 
-/// One statement.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Statement {
     CreateTable(CreateTable),

@@ -64,7 +64,6 @@ pub struct IndexKey {
     pub terms: Vec<Vec<Token>>,
     /// What follows `WHERE`.
     pub condition: Option<String>,
-    /// All of it.
     pub text: String,
 }
 
@@ -97,7 +96,6 @@ impl IndexKey {
     }
 }
 
-/// `CREATE VIEW`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreateView {
     pub object: Object,
@@ -115,7 +113,6 @@ impl CreateView {
     }
 }
 
-/// `CREATE TRIGGER`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreateTrigger {
     pub object: Object,

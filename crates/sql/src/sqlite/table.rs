@@ -99,7 +99,6 @@ impl ExternalContent {
     }
 }
 
-/// `ALTER TABLE`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AlterTable {
     pub table: String,

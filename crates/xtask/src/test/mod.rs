@@ -30,7 +30,6 @@ const PYTHON_FRAMEWORKS: [&str; 7] = [
 ];
 const NODE_FRAMEWORKS: [&str; 2] = ["knex@3.3.0", "pg@8.23.1"];
 
-/// Which tests run.
 pub(crate) enum Selection {
     /// Those that every submission must pass.
     Gate,

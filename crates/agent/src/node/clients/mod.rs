@@ -27,7 +27,6 @@ const TRIAL_TIME_MAX: Duration = Duration::from_secs(60);
 /// Statement statistics cost more to read, so only one of this many looks reads them.
 const LOOKS_PER_STATISTICS: u32 = 12;
 
-/// See the module.
 pub(super) struct Watcher {
     node: NodeId,
     database: Arc<dyn Database>,

@@ -13,7 +13,6 @@ use tokio::time::timeout;
 /// A server that takes longer to answer holds up the others no further.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// See the module.
 pub(crate) struct Server {
     /// Those of its host.
     pub(crate) settings: config::Database,

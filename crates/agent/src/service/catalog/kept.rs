@@ -12,7 +12,6 @@ use std::collections::BTreeSet;
 /// If more objects must be read again, the whole schema is.
 const REREAD_OBJECTS_MAX: usize = 200;
 
-/// See the module.
 pub(in crate::service) struct Kept {
     pub(super) node: String,
     /// From before the reading.

@@ -55,7 +55,6 @@ impl Arguments {
     }
 }
 
-/// What was accepted.
 #[derive(Serialize)]
 struct Accepted {
     name: String,

@@ -19,7 +19,6 @@ use lockstep_rollout::obstacles::postpone;
 use lockstep_rollout::{Problem, Rejection};
 use std::collections::BTreeSet;
 
-/// See the module.
 pub(crate) struct Attempt<'a> {
     context: &'a Context,
     client: &'a Client,

@@ -15,7 +15,6 @@ pub(crate) struct Arguments {
     valid_for: Duration,
 }
 
-/// What was made.
 #[derive(Serialize)]
 struct JoinToken {
     join_token: String,

@@ -22,14 +22,12 @@ const RELEASES_MAX: usize = 10;
 pub(crate) struct Picture {
     /// What stays in view: the summary, and whether the rest can be trusted.
     pub(crate) head: Vec<String>,
-    /// What scrolls.
     pub(crate) body: Vec<String>,
 }
 
 /// The picture could not be refreshed.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Outage<'a> {
-    /// Why.
     pub(crate) reason: &'a str,
     /// The time by the clock of this machine.
     pub(crate) now: Timestamp,
@@ -63,7 +61,6 @@ impl Picture {
         Self { head: head.lines, body: body.lines }
     }
 
-    /// All of it.
     pub(crate) fn text(&self) -> String {
         [self.head.as_slice(), &self.body].concat().join("\n")
     }

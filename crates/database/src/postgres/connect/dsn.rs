@@ -29,7 +29,6 @@ pub(super) enum Wanted {
     PreferablyStandby,
 }
 
-/// See the module.
 pub(super) struct Dsn {
     /// At least one. Each has one host and one port.
     pub(super) hosts: Vec<Config>,

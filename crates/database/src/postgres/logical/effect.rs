@@ -42,7 +42,6 @@ const LOCAL: [&[&str]; 22] = [
 /// Beginnings of the statements that use the undo log. Each database keeps its own.
 const OF_UNDO_LOG: [&str; 2] = ["SELECT lockstep.", "INSERT INTO lockstep.changed "];
 
-/// See the module.
 #[derive(Debug, PartialEq)]
 pub(super) enum Effect {
     /// A lock, or a check of Lockstep. Only the publisher runs it.

@@ -87,7 +87,6 @@ impl NewColumn {
 /// The first release in which a computed column can be VIRTUAL, and is, unless it says STORED.
 const VIRTUAL_SINCE: u32 = 18;
 
-/// Reads a column.
 pub(crate) fn read(target: Target, catalog: &Catalog, written: &ColumnDefinition) -> Result<NewColumn, Refused> {
     let data_type = written.data_type.as_ref().ok_or(Unreadable)?;
     if written.generated.as_ref().is_some_and(|generated| !generated.is_stored) && target.version < VIRTUAL_SINCE {

@@ -12,7 +12,6 @@ use lockstep_core::step::Phase;
 use lockstep_sql::mysql::text::{quote, same};
 use std::fmt::Display;
 
-/// The dialect.
 #[derive(Clone)]
 pub(crate) struct Mysql;
 

@@ -23,7 +23,6 @@ pub(crate) const ONLINE: Mode = Mode {
 pub(crate) const COPY: Mode =
     Mode { name: "SHARED NO WRITE metadata lock", blocks: "writes", stall: Stall::Throughout };
 
-/// Writing rows.
 pub(crate) const ROWS: Mode =
     Mode { name: "row locks", blocks: "writes of the same rows", stall: Stall::Throughout };
 

@@ -32,7 +32,6 @@ pub(crate) const SHARE: Mode = Mode { name: "SHARE", blocks: "writes", stall: St
 pub(crate) const SHARE_UPDATE_EXCLUSIVE: Mode =
     Mode { name: "SHARE UPDATE EXCLUSIVE", blocks: "other schema changes", stall: Stall::Never };
 
-/// Writing rows.
 pub(crate) const ROW_EXCLUSIVE: Mode =
     Mode { name: "ROW EXCLUSIVE", blocks: "schema changes", stall: Stall::Never };
 
@@ -40,7 +39,6 @@ pub(crate) const ROW_EXCLUSIVE: Mode =
 /// every difference between two catalogs, and needs only the parent's.
 pub(crate) const NOTED_REACH: Reach = Reach::Only;
 
-/// The dialect.
 #[derive(Clone)]
 pub(crate) struct Postgres;
 

@@ -36,7 +36,6 @@ impl Trigger {
         self.first.as_deref().map(statements).unwrap_or_default()
     }
 
-    /// Makes both.
     pub(crate) fn create(&self) -> Vec<String> {
         let (name, table, function) = (self.name(), self.table.sql(), self.function.sql());
         let trigger = format!(
@@ -57,7 +56,6 @@ impl Trigger {
         format!("pg_catalog.to_regprocedure({}) IS NOT NULL", literal(&format!("{}()", self.function.sql())))
     }
 
-    /// Takes both away.
     pub(crate) fn drop(&self) -> Vec<String> {
         let trigger = format!("DROP TRIGGER {} ON {}", self.name(), self.table.sql());
         [vec![trigger, format!("DROP FUNCTION {}()", self.function.sql())], self.of_first(Self::drop)].concat()

@@ -22,7 +22,6 @@ pub(crate) fn rights(rule: &mut RuleContext<'_>, statement: &str) -> Noted {
     noted(rule, statement, &format!("lockstep.change_rights({})", literal(statement)))
 }
 
-/// A comment.
 pub(crate) fn comment(rule: &mut RuleContext<'_>, statement: &str) -> Noted {
     noted(rule, statement, &format!("lockstep.change_comment({})", literal(statement)))
 }

@@ -6,7 +6,6 @@ use lockstep_sql::postgres::TableAction;
 use lockstep_sql::sqlite::table::{Alteration, ColumnRename};
 use lockstep_sql::{mysql, postgres, sqlite};
 
-/// See the module.
 #[derive(Clone, Copy)]
 pub(crate) struct Edit<'a> {
     /// Without its schema.

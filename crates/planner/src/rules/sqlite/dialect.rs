@@ -19,7 +19,6 @@ use std::fmt::Display;
 pub(crate) const LOCK: Mode =
     Mode { name: "RESERVED", blocks: "writes to the whole file", stall: Stall::Throughout };
 
-/// The dialect.
 #[derive(Clone)]
 pub(crate) struct Sqlite;
 

@@ -60,7 +60,6 @@ impl<D: Dialect> Triggers<'_, D> {
         steps
     }
 
-    /// Drops them.
     pub(crate) fn stop(self) -> Draft {
         let Self { found, column, create, drop } = self;
         let name = format!("drop the fill trigger of {}", found.display_name(column));

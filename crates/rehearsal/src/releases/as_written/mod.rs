@@ -86,7 +86,6 @@ struct Watch<'a> {
     tables: BTreeMap<String, Vec<String>>,
     /// Those of them that have rows.
     filled: BTreeSet<String>,
-    /// All others.
     untouched: BTreeSet<String>,
     trial: &'a mut Trial,
 }

@@ -245,7 +245,6 @@ impl Arguments {
     }
 }
 
-/// One invocation.
 #[derive(Clone, Copy)]
 struct Runner<'a> {
     arguments: &'a Arguments,

@@ -17,7 +17,6 @@ pub(crate) struct Search {
     pub(crate) check: Assertion,
     /// Creates the function.
     pub(crate) create: String,
-    /// Drops it.
     pub(crate) drop: String,
 }
 

@@ -42,7 +42,6 @@ impl Statistics {
         [format!("CREATE STATISTICS {} {}", self.name.sql(), self.definition), sync::do_block(&body)]
     }
 
-    /// Drops them.
     pub(crate) fn drop(&self) -> String {
         format!("DROP STATISTICS {}", self.name.sql())
     }

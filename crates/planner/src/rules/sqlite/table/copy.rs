@@ -204,7 +204,6 @@ impl Copy {
         [self.triggers(), vec![create_view, create_trigger]].concat()
     }
 
-    /// Drops them.
     pub(crate) fn stop(&self) -> Vec<String> {
         [vec![format!("DROP VIEW {}", self.helper("copy"))], self.drop_triggers()].concat()
     }

@@ -66,7 +66,6 @@ impl<'a, D: Dialect> KnownObjects<'a, D> {
         Self { remedy: ROLLBACK_REMEDY, ..self }
     }
 
-    /// Adds names.
     pub(crate) fn and(mut self, names: impl IntoIterator<Item = String>) -> Self {
         self.names.extend(names);
         self
