@@ -62,10 +62,10 @@ pub(super) async fn execute(
             checked => checked.map(|()| true)?,
         };
     let ledger = Ledger { server, job, connection: Mutex::new(server.connect().await?.0) };
-    let mut session = Session { run, ledger, can_roll_back };
+    let mut session = MysqlFileSession { run, ledger, can_roll_back };
     let outcome = file.run(&mut session).await;
 
-    let Session { run, ledger, .. } = session;
+    let MysqlFileSession { run, ledger, .. } = session;
     let measurement = run.measurement(0, 0);
     let _ = ledger.connection.into_inner().disconnect().await;
     match file.needs_session() {
@@ -92,14 +92,14 @@ impl Ledger<'_> {
     }
 }
 
-struct Session<'a> {
+struct MysqlFileSession<'a> {
     run: Run<'a>,
     ledger: Ledger<'a>,
     /// False: the file writes a table of an engine such as MyISAM.
     can_roll_back: bool,
 }
 
-impl Session<'_> {
+impl MysqlFileSession<'_> {
     /// The watchdog bounds the waits for locks, whatever the file has set.
     async fn send(&mut self, sql: &str) -> Result<(), Error> {
         self.run.wait_for_holders().await?;
@@ -114,7 +114,7 @@ impl Session<'_> {
 }
 
 #[async_trait::async_trait]
-impl FileSession for Session<'_> {
+impl FileSession for MysqlFileSession<'_> {
     async fn claim(&mut self) -> Result<Option<Begin>, Error> {
         self.ledger.write(ClaimRow).await
     }

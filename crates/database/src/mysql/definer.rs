@@ -38,7 +38,7 @@ struct Origin {
 
 /// A `CREATE TRIGGER` that names no definer, or a `DROP TRIGGER`.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Statement<'a> {
+pub(super) struct TriggerStatement<'a> {
     /// What stands before the word `TRIGGER`.
     head: &'a str,
     pub(super) name: String,
@@ -48,7 +48,7 @@ pub(super) struct Statement<'a> {
     pub(super) body: Option<&'a str>,
 }
 
-impl<'a> Statement<'a> {
+impl<'a> TriggerStatement<'a> {
     pub(super) fn of(sql: &'a str) -> Option<Self> {
         let all = tokens(sql);
         let tokens = super::statement::behind_set_statement(&all);
@@ -92,7 +92,9 @@ fn head(sql: &str) -> &str {
 
 /// Notes the definer of the trigger that the statement drops or replaces.
 pub(super) async fn note(server: &Server, connection: &mut Conn, sql: &str) -> Result<(), Error> {
-    let Some(Statement { name, .. }) = Statement::of(sql).filter(|one| !one.name.starts_with("lockstep_")) else {
+    let Some(TriggerStatement { name, .. }) =
+        TriggerStatement::of(sql).filter(|one| !one.name.starts_with("lockstep_"))
+    else {
         return Ok(());
     };
     let Some((origin, body)) = existing(server, connection, &literal(&name)).await? else { return Ok(()) };
@@ -110,7 +112,7 @@ pub(super) async fn note(server: &Server, connection: &mut Conn, sql: &str) -> R
 ///
 /// [`Error::NoPermission`] when the agent may not name that definer.
 pub(super) async fn put_in(server: &Server, connection: &mut Conn, sql: &str) -> Result<String, Error> {
-    let Some(statement) = Statement::of(sql) else { return Ok(sql.to_owned()) };
+    let Some(statement) = TriggerStatement::of(sql) else { return Ok(sql.to_owned()) };
     let Some(Origin { account, collation }) = wanted(server, connection, &statement).await? else {
         return Ok(sql.to_owned());
     };
@@ -121,8 +123,8 @@ pub(super) async fn put_in(server: &Server, connection: &mut Conn, sql: &str) ->
 
 /// True for a `CREATE TRIGGER` whose name is taken. The server would say so too, but it first looks for the trigger in `FOLLOWS`.
 pub(super) async fn is_created(server: &Server, connection: &mut Conn, sql: &str) -> Result<bool, Error> {
-    let replaces = |one: &Statement<'_>| tokens(one.head).iter().any(|token| token.is_word("replace"));
-    match Statement::of(sql).filter(|one| one.body.is_some() && !replaces(one)) {
+    let replaces = |one: &TriggerStatement<'_>| tokens(one.head).iter().any(|token| token.is_word("replace"));
+    match TriggerStatement::of(sql).filter(|one| one.body.is_some() && !replaces(one)) {
         Some(one) => Ok(existing(server, connection, &literal(&one.name)).await?.is_some()),
         None => Ok(false),
     }
@@ -131,9 +133,9 @@ pub(super) async fn is_created(server: &Server, connection: &mut Conn, sql: &str
 async fn wanted(
     server: &Server,
     connection: &mut Conn,
-    statement: &Statement<'_>,
+    statement: &TriggerStatement<'_>,
 ) -> Result<Option<Origin>, Error> {
-    let Statement { name, body: Some(body), .. } = statement else { return Ok(None) };
+    let TriggerStatement { name, body: Some(body), .. } = statement else { return Ok(None) };
     for model in statement.models() {
         if let Some((origin, _)) = existing(server, connection, &model).await? {
             return Ok(Some(origin));

@@ -78,7 +78,7 @@ async fn binary_log(server: &Server, connection: &mut Conn, action: &Action) -> 
     if server.user() != crate::blueprint::MYSQL_USER && statements.iter().any(|sql| Call::parse(sql).is_some()) {
         super::log_copy::support::check(server, connection).await?;
     }
-    if statements.iter().any(|sql| definer::Statement::of(sql).is_some()) {
+    if statements.iter().any(|sql| definer::TriggerStatement::of(sql).is_some()) {
         rights::check_triggers(server, connection).await?;
     }
     Ok(())

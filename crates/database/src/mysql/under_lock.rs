@@ -7,7 +7,7 @@
 //! rest is a second piece, and a [`Deputy`] has it too.
 
 use super::connect::{code, meaning};
-use super::definer::{self, Statement};
+use super::definer::{self, TriggerStatement};
 use super::lookout::GONE_ALREADY;
 use super::sessions;
 use super::sql::{literal, tokens};
@@ -52,7 +52,7 @@ impl<'a> Section<'a> {
             }
             _ => return None,
         };
-        let end = rest.iter().position(|sql| Statement::of(sql).is_none() && !is_session_setting(sql))?;
+        let end = rest.iter().position(|sql| TriggerStatement::of(sql).is_none() && !is_session_setting(sql))?;
         rest[end].eq_ignore_ascii_case("UNLOCK TABLES").then_some(Self { lock, table, inside: &rest[..end] })
     }
 
@@ -110,7 +110,7 @@ impl<'a> Section<'a> {
 
     /// How many statements the first piece has.
     fn first_piece(&self) -> usize {
-        let creates = |sql: &String| Statement::of(sql).is_some_and(|statement| statement.body.is_some());
+        let creates = |sql: &String| TriggerStatement::of(sql).is_some_and(|statement| statement.body.is_some());
         self.inside.iter().rposition(creates).map_or(0, |last| last + 1)
     }
 
@@ -164,7 +164,8 @@ struct Deputy {
 impl Deputy {
     fn start(mut connection: Conn, section: &Section<'_>) -> Self {
         let (first, second) = section.inside.split_at(section.first_piece());
-        let created = first.last().and_then(|sql| Statement::of(sql)).map(|last| last.name).unwrap_or_default();
+        let created =
+            first.last().and_then(|sql| TriggerStatement::of(sql)).map(|last| last.name).unwrap_or_default();
         // Two rows are an error, which skips the rest.
         let only_if_created = format!(
             "SET @lockstep_created = (SELECT 1 UNION ALL SELECT 2 FROM DUAL WHERE {} NOT IN ({}))",
@@ -201,10 +202,10 @@ impl Deputy {
 /// True when the statement has yet to run on a table with the `existing` triggers, which it then changes. A trigger is not created behind one
 /// that is gone: that exchange is finished, or never began.
 fn is_left(sql: &str, existing: &mut BTreeSet<String>) -> bool {
-    match Statement::of(sql) {
+    match TriggerStatement::of(sql) {
         None => true,
-        Some(Statement { name, body: None, .. }) => existing.remove(&name),
-        Some(Statement { name, follows, .. }) => {
+        Some(TriggerStatement { name, body: None, .. }) => existing.remove(&name),
+        Some(TriggerStatement { name, follows, .. }) => {
             follows.is_none_or(|other| existing.contains(&other)) && existing.insert(name)
         }
     }

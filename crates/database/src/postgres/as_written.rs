@@ -60,8 +60,11 @@ pub(super) async fn execute(
     };
     let owner = run.client.query_typed_opt(TABLE_OWNER, &[]).await;
     let owner = owner.map_err(|error| meaning(&server.place, "looking for the owner of the tables", &error))?;
-    let mut session =
-        Session { run, owner: literal(owner.as_ref().map_or("none", |row| row.get(0))), is_resumed: false };
+    let mut session = PostgresFileSession {
+        run,
+        owner: literal(owner.as_ref().map_or("none", |row| row.get(0))),
+        is_resumed: false,
+    };
     let mut file = File::new(Engine::Postgres, &server.place, job, has_state);
     let outcome = file.run(&mut session).await;
     let measurement = session.run.measurement(0, 0);
@@ -71,7 +74,7 @@ pub(super) async fn execute(
     outcome.map(|()| measurement)
 }
 
-struct Session<'a> {
+struct PostgresFileSession<'a> {
     run: Run<'a>,
     /// See [`TABLE_OWNER`]. A literal.
     owner: String,
@@ -79,7 +82,7 @@ struct Session<'a> {
     is_resumed: bool,
 }
 
-impl Session<'_> {
+impl PostgresFileSession<'_> {
     /// Takes back what a statement may have set of the agent's time limits. Unless the file has chosen a role, the owner's holds until
     /// the transaction ends, or with `is_lasting` for the session.
     fn settings(&self, is_lasting: bool) -> String {
@@ -107,7 +110,7 @@ impl Session<'_> {
 }
 
 #[async_trait::async_trait]
-impl FileSession for Session<'_> {
+impl FileSession for PostgresFileSession<'_> {
     async fn claim(&mut self) -> Result<Option<Begin>, Error> {
         let begin = self.run.write(&AsAgent(ClaimRow)).await?;
         self.is_resumed = begin.as_ref().is_some_and(|begin| begin.resumed);

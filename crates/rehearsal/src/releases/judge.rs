@@ -7,7 +7,7 @@ use super::definition::{constraints, unique_keys};
 use super::probe::{Intent, Probe};
 use super::rows::is_numbered;
 use super::twin::{Answers, Record, Recorded};
-use super::{Catalog, Release, redefined};
+use super::{Catalog, ReleaseView, redefined};
 use lockstep_core::comparison::{self, Difference, Effect};
 use lockstep_core::schema::{Column, ConstraintKind};
 use std::collections::BTreeSet;
@@ -17,7 +17,7 @@ const STATEMENT_CHARS_MAX: usize = 300;
 
 /// The answers to one script.
 pub(super) struct Judge<'a> {
-    pub(super) release: Release<'a>,
+    pub(super) release: ReleaseView<'a>,
     twins: &'a Recorded,
     /// What the other release's twin has answered for the same relation.
     other: Option<&'a Recorded>,
@@ -29,7 +29,7 @@ pub(super) struct Judge<'a> {
 impl<'a> Judge<'a> {
     /// `found` answers the release's script at this `position` of the record.
     pub(super) fn new(
-        release: Release<'a>,
+        release: ReleaseView<'a>,
         record: &'a Record,
         position: usize,
         found: &'a Answers,

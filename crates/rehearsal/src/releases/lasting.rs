@@ -8,7 +8,7 @@ use super::route::{Move, Route};
 use super::rows::takes_numbers;
 use super::twin::{Record, Script, run_files};
 use super::writer::Writer;
-use super::{Release, Upgrade, redefined};
+use super::{ReleaseView, Upgrade, redefined};
 use crate::Impossible;
 use crate::stage::Stage;
 use lockstep_core::comparison::{Difference, Effect};
@@ -127,7 +127,7 @@ impl Trial<'_> {
             // A rollback of the preparation drops the new release's columns, and wider values would block any rollback.
             let (new_is_kept, is_final) = (Some(at) > last_preparation, Some(at) >= last_revert);
             let writes =
-                |release: &Release<'_>| if release.is_old() { traffic == Traffic::Full } else { new_is_kept };
+                |release: &ReleaseView<'_>| if release.is_old() { traffic == Traffic::Full } else { new_is_kept };
             for release in self.route.releases(next.position).into_iter().filter(writes) {
                 if !release.is_old() && is_arrival(next, meeting_point) {
                     writer.meet(copy.connection(), release).await?;
@@ -213,7 +213,7 @@ impl Trial<'_> {
             [missing_of_old, extra_of_old].map(|rows| without_columns(&rows, &constant));
         let of_old = [subtract(&missing_of_old, &extra_of_old), subtract(&extra_of_old, &missing_of_old)];
 
-        let difference = |(release, [missing, extra]): (Release<'_>, [Rows; 2])| {
+        let difference = |(release, [missing, extra]): (ReleaseView<'_>, [Rows; 2])| {
             let [expected, found] = match missing.len() == extra.len() {
                 true => contrast(&script.columns, &missing, &extra),
                 false => [expected.len(), expected.len() + extra.len() - missing.len()].map(row_count),

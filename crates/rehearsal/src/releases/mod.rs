@@ -68,7 +68,7 @@ pub(crate) struct Upgrade<'a> {
 
 /// An upgrade as one release sees it.
 #[derive(Clone, Copy)]
-struct Release<'a> {
+struct ReleaseView<'a> {
     upgrade: &'a Upgrade<'a>,
     name: comparison::Release,
 }
@@ -135,16 +135,16 @@ impl<'a> Upgrade<'a> {
         })
     }
 
-    fn old(&self) -> Release<'_> {
-        Release { upgrade: self, name: comparison::Release::Old }
+    fn old(&self) -> ReleaseView<'_> {
+        ReleaseView { upgrade: self, name: comparison::Release::Old }
     }
 
-    fn new_release(&self) -> Release<'_> {
+    fn new_release(&self) -> ReleaseView<'_> {
         self.old().other()
     }
 }
 
-impl<'a> Release<'a> {
+impl<'a> ReleaseView<'a> {
     fn other(self) -> Self {
         Self { name: if self.is_old() { comparison::Release::New } else { comparison::Release::Old }, ..self }
     }

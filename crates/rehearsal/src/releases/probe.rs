@@ -1,6 +1,6 @@
 //! The writes that a release may send to a table, generated from its schema.
 
-use super::Release;
+use super::ReleaseView;
 use super::answer::Rows;
 use super::definition::{Reference, constraints, references, relation_sql, unique_keys};
 use super::rows::{NULL, Row, insert, is_optional};
@@ -55,7 +55,7 @@ pub(super) fn equations(engine: Engine, values: &BTreeMap<String, String>, separ
 
 /// What the writes to one table are made from.
 pub(super) struct Writes<'a> {
-    pub(super) release: Release<'a>,
+    pub(super) release: ReleaseView<'a>,
     pub(super) name: &'a str,
     pub(super) table: &'a Table,
     /// What the twin holds, in the order of the table's columns.
@@ -121,7 +121,7 @@ impl Writes<'_> {
 
     /// For the new release, the tables that only the old release's foreign keys tie this one to.
     fn former_parents(&self) -> Vec<String> {
-        let parents = |release: Release<'_>| {
+        let parents = |release: ReleaseView<'_>| {
             let (engine, schema) = (release.engine(), release.schema());
             let keys =
                 schema.tables.get(self.name).into_iter().flat_map(|table| references(engine, schema, table));

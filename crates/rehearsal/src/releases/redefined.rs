@@ -2,13 +2,13 @@
 
 use super::definition::{bare, words};
 use super::probe::Probe;
-use super::{Catalog, Release};
+use super::{Catalog, ReleaseView};
 use lockstep_core::schema::{Column, Table};
 use lockstep_sql::mysql::data_type::replaces_null;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The columns whose value a write leaves to a definition that the other release or the copy does not share.
-pub(super) fn columns(release: Release<'_>, copy: &Catalog, table: &str, probe: &Probe) -> Vec<String> {
+pub(super) fn columns(release: ReleaseView<'_>, copy: &Catalog, table: &str, probe: &Probe) -> Vec<String> {
     let others = [release.counterpart(table), copy.schema.tables.get(table)];
     let is_redefined = |own: &&Column| {
         let mut namesakes = others.iter().flatten().flat_map(|table| &table.columns);
@@ -28,7 +28,7 @@ pub(super) fn columns(release: Release<'_>, copy: &Catalog, table: &str, probe: 
 
 /// Those of these columns whose default or other automatic value the files change.
 pub(super) fn columns_among(
-    release: Release<'_>,
+    release: ReleaseView<'_>,
     table: &str,
     names: impl Iterator<Item = String>,
 ) -> Vec<String> {
@@ -41,7 +41,7 @@ pub(super) fn columns_among(
 }
 
 /// The triggers and functions that a write to this table may run.
-pub(super) fn code_of_table(release: Release<'_>, table: &str) -> Vec<String> {
+pub(super) fn code_of_table(release: ReleaseView<'_>, table: &str) -> Vec<String> {
     let none = Table::default();
     let (own, other) = (&release.schema().tables[table], release.counterpart(table).unwrap_or(&none));
     let mut names = differing(&own.triggers, &other.triggers);
@@ -57,13 +57,13 @@ pub(super) fn code_of_table(release: Release<'_>, table: &str) -> Vec<String> {
 }
 
 /// The view itself if the files change it, or else the views that it may read; and the functions that it may call.
-pub(super) fn code_of_view(release: Release<'_>, view: &String) -> Vec<String> {
+pub(super) fn code_of_view(release: ReleaseView<'_>, view: &String) -> Vec<String> {
     let views = objects(release, "view");
     let views = if views.contains(view) { vec![view.clone()] } else { views };
     [views, objects(release, "function")].concat()
 }
 
-fn objects(release: Release<'_>, kind: &str) -> Vec<String> {
+fn objects(release: ReleaseView<'_>, kind: &str) -> Vec<String> {
     let none = BTreeMap::new();
     let [own, other] = [release, release.other()].map(|one| one.schema().objects.get(kind).unwrap_or(&none));
     differing(own, other)

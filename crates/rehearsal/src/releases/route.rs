@@ -1,7 +1,7 @@
 //! The ways through an upgrade's steps, and which releases may run along them.
 
 use super::definition::{loose_words, words};
-use super::{Release, Upgrade};
+use super::{ReleaseView, Upgrade};
 use crate::Impossible;
 use crate::copy::Copy;
 use lockstep_core::Engine;
@@ -112,7 +112,7 @@ impl<'a> Route<'a> {
     }
 
     /// The releases that may run at a position.
-    pub(super) fn releases(self, position: usize) -> Vec<Release<'a>> {
+    pub(super) fn releases(self, position: usize) -> Vec<ReleaseView<'a>> {
         let breaks_old = |step: &Step| step.requires == ClientRequirement::Understands;
         let finished = self.upgrade.change.steps.get(self.meeting_point..position).unwrap_or_default();
         let old = (!finished.iter().any(breaks_old)).then(|| self.upgrade.old());

@@ -1,6 +1,6 @@
 //! Finds rows that a table takes, by trying: the server judges its own constraints.
 
-use super::Release;
+use super::ReleaseView;
 use super::answer::attempt;
 use super::definition::{Reference, bare, checks_of, constraints, references, relation_sql, unique_keys, words};
 use super::value::{Values, Variant, hash};
@@ -30,7 +30,7 @@ type Candidates<'a> = Vec<(&'a Column, Vec<Option<String>>)>;
 
 /// Generates rows for the schema of one release.
 pub(super) struct Generator<'a> {
-    release: Release<'a>,
+    release: ReleaseView<'a>,
     connection: &'a Connection,
     /// Tables that get no stored rows.
     excluded: &'a BTreeSet<String>,
@@ -59,7 +59,7 @@ pub(super) fn takes_numbers(engine: Engine, column: &Column) -> bool {
         || column.default.as_ref().is_some_and(|default| words(engine, default).contains("nextval"))
 }
 
-pub(super) fn insert(release: Release<'_>, table: &str, values: &BTreeMap<String, String>) -> String {
+pub(super) fn insert(release: ReleaseView<'_>, table: &str, values: &BTreeMap<String, String>) -> String {
     let engine = release.engine();
     let name = relation_sql(engine, table);
     if values.is_empty() && !lockstep_sql::is_mysql(engine) {
@@ -76,7 +76,11 @@ pub(super) fn insert(release: Release<'_>, table: &str, values: &BTreeMap<String
 }
 
 impl<'a> Generator<'a> {
-    pub(super) fn new(release: Release<'a>, connection: &'a Connection, excluded: &'a BTreeSet<String>) -> Self {
+    pub(super) fn new(
+        release: ReleaseView<'a>,
+        connection: &'a Connection,
+        excluded: &'a BTreeSet<String>,
+    ) -> Self {
         let (rows, choices, rejections) = Default::default();
         Self { release, connection, excluded, rows, choices, stored: Vec::new(), rejections }
     }

@@ -6,7 +6,7 @@ use super::dependents::Objects;
 use super::probe::{Probe, Writes};
 use super::rows::{Generator, takes_rows};
 use super::value::Variant;
-use super::{Release, Upgrade};
+use super::{ReleaseView, Upgrade};
 use crate::copy::Copy;
 use crate::stage::Stage;
 use lockstep_core::Engine;
@@ -117,7 +117,7 @@ pub(super) async fn record(stage: &mut Stage, upgrade: &Upgrade<'_>) -> Result<R
 }
 
 impl Record {
-    pub(super) fn of(&self, release: Release<'_>) -> &[Recorded] {
+    pub(super) fn of(&self, release: ReleaseView<'_>) -> &[Recorded] {
         if release.is_old() { &self.old } else { &self.new }
     }
 
@@ -227,7 +227,7 @@ async fn run_plainly(
 
 /// Generates the statements of a release, and sends them to its twin.
 async fn scripts(
-    release: Release<'_>,
+    release: ReleaseView<'_>,
     connection: &Connection,
     mut generator: Generator<'_>,
     rejections: &mut BTreeMap<String, Option<String>>,

@@ -1,6 +1,6 @@
 //! Values for a column, as SQL. They are the same in every run.
 
-use super::Release;
+use super::ReleaseView;
 use super::definition::{checks_of, constants, strings_after, words};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
@@ -65,7 +65,7 @@ pub(super) fn hash(value: impl Hash) -> usize {
 /// A column in the schema of one release.
 #[derive(Clone, Copy)]
 pub(super) struct Values<'a> {
-    pub(super) release: Release<'a>,
+    pub(super) release: ReleaseView<'a>,
     pub(super) table_name: &'a str,
     pub(super) table: &'a Table,
     pub(super) column: &'a Column,

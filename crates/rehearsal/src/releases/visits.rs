@@ -6,7 +6,7 @@ use super::definition::reads_server_state;
 use super::judge::Judge;
 use super::route::{Move, Route};
 use super::twin::{Answers, Record, Recorded};
-use super::{OUT_OF_TIME, Release, Upgrade};
+use super::{OUT_OF_TIME, ReleaseView, Upgrade};
 use crate::Impossible;
 use crate::copy::Copy;
 use crate::stage::Stage;
@@ -22,7 +22,7 @@ struct Visit<'a> {
     after: Option<Move<'a>>,
     is_of_rollback: bool,
     /// Each with the position of its script.
-    answers: Vec<(Release<'a>, usize, Answers)>,
+    answers: Vec<(ReleaseView<'a>, usize, Answers)>,
     of_catalog: Vec<Difference>,
 }
 
@@ -176,7 +176,7 @@ impl<'a> Visits<'a> {
         record: &Record,
         position: usize,
         words: Option<&BTreeSet<String>>,
-    ) -> Result<Vec<(Release<'a>, usize, Answers)>, Error> {
+    ) -> Result<Vec<(ReleaseView<'a>, usize, Answers)>, Error> {
         let mut answers = Vec::new();
         for release in self.route.releases(position) {
             for (at, Recorded { script, .. }) in record.of(release).iter().enumerate() {
@@ -230,7 +230,7 @@ impl<'a> Visits<'a> {
         let judges = judges.filter(|_| record.is_repeated);
         let skewed =
             Vec::from_iter(judges.filter_map(|judge| Some((judge.release.name, judge.table_with_other_rows()?))));
-        let of_release = |release: Release<'a>| {
+        let of_release = |release: ReleaseView<'a>| {
             let tables = skewed.iter().filter(|(name, _)| *name == release.name).map(|(_, table)| *table);
             (release.name, release.views_over(tables, |_, query| reads_server_state(release.engine(), query)))
         };

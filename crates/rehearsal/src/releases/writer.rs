@@ -1,6 +1,6 @@
 //! The writes that the releases commit between the steps. The old release touches only rows that it has inserted itself.
 
-use super::Release;
+use super::ReleaseView;
 use super::answer::{Answer, rejection};
 use super::definition::{constraints, references, relation_sql, unique_keys};
 use super::probe::{Intent, equations};
@@ -42,7 +42,7 @@ impl<'a> Writer<'a> {
     }
 
     /// The new release begins: it writes NULL into its new columns in existing rows, and a batch into each table.
-    pub(super) async fn meet(&mut self, connection: &Connection, release: Release<'_>) -> Result<(), Error> {
+    pub(super) async fn meet(&mut self, connection: &Connection, release: ReleaseView<'_>) -> Result<(), Error> {
         for Recorded { script, .. } in self.record.of(release) {
             for write in &script.nulls {
                 self.commit(connection, release, write.clone()).await?;
@@ -55,14 +55,14 @@ impl<'a> Writer<'a> {
     pub(super) async fn after(
         &mut self,
         connection: &Connection,
-        release: Release<'_>,
+        release: ReleaseView<'_>,
         words: &BTreeSet<String>,
     ) -> Result<(), Error> {
         self.write(connection, release, |recorded| !recorded.script.uses.is_disjoint(words)).await
     }
 
     /// Gives the new release's latest rows values that the old types may not hold.
-    pub(super) async fn widen(&mut self, connection: &Connection, release: Release<'_>) -> Result<(), Error> {
+    pub(super) async fn widen(&mut self, connection: &Connection, release: ReleaseView<'_>) -> Result<(), Error> {
         for name in std::mem::take(&mut self.narrow) {
             let table = &release.schema().tables[name];
             let Some(row) = self.batches[release.index()][name].kept.clone() else { continue };
@@ -80,7 +80,7 @@ impl<'a> Writer<'a> {
     async fn write(
         &mut self,
         connection: &Connection,
-        release: Release<'_>,
+        release: ReleaseView<'_>,
         is_picked: impl Fn(&Recorded) -> bool,
     ) -> Result<(), Error> {
         let is_written = |recorded: &&Recorded| !recorded.script.writes.is_empty() && is_picked(recorded);
@@ -115,7 +115,7 @@ impl<'a> Writer<'a> {
     async fn change(
         &mut self,
         connection: &Connection,
-        release: Release<'_>,
+        release: ReleaseView<'_>,
         recorded: &Recorded,
         Batch { updated, deleted, .. }: Batch,
     ) -> Result<(), Error> {
@@ -146,7 +146,7 @@ impl<'a> Writer<'a> {
     async fn commit_any(
         &mut self,
         connection: &Connection,
-        release: Release<'_>,
+        release: ReleaseView<'_>,
         write: Option<String>,
     ) -> Result<(), Error> {
         match write {
@@ -155,7 +155,12 @@ impl<'a> Writer<'a> {
         }
     }
 
-    async fn commit(&mut self, connection: &Connection, release: Release<'_>, write: String) -> Result<(), Error> {
+    async fn commit(
+        &mut self,
+        connection: &Connection,
+        release: ReleaseView<'_>,
+        write: String,
+    ) -> Result<(), Error> {
         if rejection(connection.batch(&write).await)?.is_ok() {
             self.committed[release.index()].push(write);
         }
@@ -164,7 +169,7 @@ impl<'a> Writer<'a> {
 }
 
 /// The columns that belong to no unique or foreign key of either release.
-fn free_columns<'t>(release: Release<'_>, name: &str, table: &'t Table) -> Vec<&'t Column> {
+fn free_columns<'t>(release: ReleaseView<'_>, name: &str, table: &'t Table) -> Vec<&'t Column> {
     let tables = || [table].into_iter().chain(release.counterpart(name));
     let unique = tables().flat_map(|table| unique_keys(release.engine(), table)).flatten();
     let foreign = tables().flat_map(|table| constraints(table, ConstraintKind::ForeignKey));
@@ -173,14 +178,19 @@ fn free_columns<'t>(release: Release<'_>, name: &str, table: &'t Table) -> Vec<&
 }
 
 /// Finds a row by a key. `None`: the row has given no key its values.
-fn condition(release: Release<'_>, table: &str, row: &Row) -> Option<String> {
+fn condition(release: ReleaseView<'_>, table: &str, row: &Row) -> Option<String> {
     let value = |column: String| row.values.get(&column).map(|value| (column, value.clone()));
     let keys = unique_keys(release.engine(), &release.schema().tables[table]);
     let key: BTreeMap<_, _> = keys.into_iter().find_map(|key| key.into_iter().map(value).collect())?;
     Some(equations(release.engine(), &key, " AND "))
 }
 
-fn update(release: Release<'_>, table: &str, row: &Row, assigned: &BTreeMap<String, String>) -> Option<String> {
+fn update(
+    release: ReleaseView<'_>,
+    table: &str,
+    row: &Row,
+    assigned: &BTreeMap<String, String>,
+) -> Option<String> {
     let (engine, condition) = (release.engine(), condition(release, table, row).filter(|_| !assigned.is_empty())?);
     Some(format!(
         "UPDATE {} SET {} WHERE {condition}",
