@@ -10,7 +10,7 @@ use crate::plan::{self, Target};
 use crate::rules;
 use crate::script::{self, Statement};
 use crate::source::{Change, Language};
-use crate::tenant_schemas::{Resolver, Session};
+use crate::tenant_schemas::{Resolver, SessionScript};
 use lockstep_core::Engine;
 use lockstep_core::rehearsal::{Recording, Script};
 use lockstep_sql::session::Control;
@@ -45,7 +45,7 @@ impl Code {
         }
         let mut code = Self { engine: target.engine, script: Script::default(), places: Vec::new() };
         let mut earlier = Vec::new();
-        let (mut resolver, mut session) = (Resolver::new(catalog), Session::default());
+        let (mut resolver, mut session) = (Resolver::new(catalog), SessionScript::default());
         for (change, file) in changes.iter().take_while(|one| one.language == Language::Sql).enumerate() {
             let mut statements = plan::read_change(target, file).ok()?.statements;
             resolver.resolve(&mut statements);

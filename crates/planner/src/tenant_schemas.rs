@@ -267,12 +267,12 @@ pub(crate) fn assign_part(statement: &Statement, drafts: &mut Drafts, catalog: &
 
 /// Statements for one session, each after the search path of its part.
 #[derive(Default)]
-pub(crate) struct Session {
+pub(crate) struct SessionScript {
     pub(crate) statements: Vec<String>,
     part: Option<Part>,
 }
 
-impl Session {
+impl SessionScript {
     pub(crate) fn push(&mut self, sql: &str, part: Option<&Part>) {
         if self.part.as_ref() != part {
             self.part = part.cloned();

@@ -1,7 +1,7 @@
 //! What must be in the tables of a node.
 
 use super::form::{Form, Known, KnownTable};
-use super::work::Release;
+use super::work::RunningRelease;
 use anyhow::Result;
 use lockstep_core::Engine;
 use lockstep_database::plain::Value;
@@ -51,7 +51,7 @@ pub(super) struct Model {
 
 impl Model {
     /// Rows of tables of which nothing is known yet.
-    pub(super) async fn learn(&mut self, release: &Release) -> Result<()> {
+    pub(super) async fn learn(&mut self, release: &RunningRelease) -> Result<()> {
         self.used = self.used.max(1_000);
         for (meaning, table) in &release.form.tables {
             if self.tables.contains_key(meaning) {

@@ -4,7 +4,7 @@ use super::form::{Form, Known};
 use super::model::{Model, Random};
 use super::moments;
 use super::witness::Witness;
-use super::work::Release;
+use super::work::RunningRelease;
 use crate::golden::{Golden, Ground, Stand};
 use anyhow::{Context as _, Result};
 use lockstep_core::step::Action;
@@ -37,7 +37,7 @@ pub(super) struct Node {
     witness: Witness,
     name: &'static str,
     /// The old one, the new one, and one that uses only what both know.
-    releases: [Release; 3],
+    releases: [RunningRelease; 3],
     model: Model,
     random: Random,
     /// True: rows that the change finds are left as they are until the new release is there.
@@ -57,7 +57,7 @@ impl Node {
         super::scene::prepare(&stand, golden).await?;
         stand.owner().await?.batch(&witness.script).await?;
         stand.claim().await?;
-        let release = async |name, form: &Form| Release::connect(&stand, name, form.clone()).await;
+        let release = async |name, form: &Form| RunningRelease::connect(&stand, name, form.clone()).await;
         let releases =
             [release("old", &forms.0).await?, release("new", &forms.1).await?, release("common", &forms.2).await?];
         let mut model = Model::default();
@@ -149,7 +149,7 @@ impl Node {
 }
 
 async fn write(
-    releases: &[Release; 3],
+    releases: &[RunningRelease; 3],
     at_work: AtWork,
     model: &mut Model,
     random: &mut Random,

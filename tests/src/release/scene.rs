@@ -6,7 +6,7 @@ use super::moments::{moments, prove};
 use super::node::{AtWork, Node};
 use super::proof;
 use super::witness::{self, Witness};
-use super::work::Release;
+use super::work::RunningRelease;
 use crate::golden::{Golden, Ground, Stand, check_before, run_script};
 use anyhow::{Context as _, Result};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
@@ -201,7 +201,7 @@ pub(super) async fn prepare(stand: &Stand, golden: &Golden) -> Result<()> {
 
 /// All rows, as a release reads them, by the meaning of the table.
 async fn rows(stand: &Stand, form: Form) -> Result<BTreeMap<String, Vec<Row>>> {
-    let reader = Release::connect(stand, "reader", form).await?;
+    let reader = RunningRelease::connect(stand, "reader", form).await?;
     let mut tables = BTreeMap::new();
     for (meaning, table) in &reader.form.tables {
         let row = |values: Vec<Value>| {

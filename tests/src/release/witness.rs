@@ -3,7 +3,7 @@
 
 use super::dialect::Dialect;
 use super::form::Form;
-use super::work::Release;
+use super::work::RunningRelease;
 use crate::golden::{Golden, Stand};
 use anyhow::{Context as _, Result, ensure};
 use lockstep_core::schema::{ConstraintKind, Table};
@@ -217,7 +217,7 @@ impl Witness {
     }
 
     /// The same release sees no row as another tenant, under whichever name it knows a table.
-    pub(super) async fn hides_rows(&self, release: &Release) -> Result<()> {
+    pub(super) async fn hides_rows(&self, release: &RunningRelease) -> Result<()> {
         let tables = release.form.tables.iter().filter(|(meaning, _)| self.guarded.contains(*meaning));
         let selects: Vec<String> = tables.map(|(_, table)| format!("SELECT 1 FROM {}", table.name)).collect();
         if selects.is_empty() {

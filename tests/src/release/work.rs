@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use std::collections::HashMap;
 
 /// A release of the application, with a connection of its own.
-pub(super) struct Release {
+pub(super) struct RunningRelease {
     pub(super) name: &'static str,
     pub(super) connection: Connection,
     pub(super) form: Form,
@@ -22,7 +22,7 @@ pub(super) struct Release {
 /// Columns of a row and their values, as the old form has them.
 type Values<'a> = Vec<(&'a Known, Value)>;
 
-impl Release {
+impl RunningRelease {
     pub(super) async fn connect(stand: &Stand, name: &'static str, form: Form) -> Result<Self> {
         let (connection, dialect) = (stand.application().await?, Dialect(stand.engine));
         connection.batch(dialect.session()).await?;

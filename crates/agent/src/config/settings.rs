@@ -32,7 +32,7 @@ settings! {
         advertise: Advertise,
         database: Databases,
         cluster: Cluster,
-        change: Change,
+        change: ChangeSettings,
         clients: Clients,
         drift: Drift,
         parking: Parking,
@@ -127,7 +127,7 @@ settings! {
 
 settings! {
     /// Defaults for changes. Use the same values on all agents: the agent that accepts a change applies its own.
-    struct Change in "change." {
+    struct ChangeSettings in "change." {
         /// How long a change keeps the old column or table after all clients have left it.
         retention: Duration = "24h",
         /// How many backfills, index builds and validations of large tables run at once. Short steps do not wait for them.

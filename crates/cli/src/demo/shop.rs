@@ -14,7 +14,7 @@ const INTERVAL: Duration = Duration::from_millis(10);
 
 /// What a version of the application does.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Release {
+pub(super) struct ShopRelease {
     pub(super) version: &'static str,
     /// Its database user.
     pub(super) user: &'static str,
@@ -32,7 +32,11 @@ pub(super) struct Shop {
 
 impl Shop {
     /// Returns once it has sent a request to every shard.
-    pub(super) async fn start(release: Release, shards: Vec<Connection>, label: &watch::Sender<String>) -> Self {
+    pub(super) async fn start(
+        release: ShopRelease,
+        shards: Vec<Connection>,
+        label: &watch::Sender<String>,
+    ) -> Self {
         let (begun, stop) = (Arc::new(Barrier::new(shards.len() + 1)), CancellationToken::new());
         let mut workers = JoinSet::new();
         for connection in shards {

@@ -3,7 +3,7 @@
 use super::agent::Agent;
 use super::app::Report;
 use super::shards::Shards;
-use super::shop::{Release, Shop};
+use super::shop::{Shop, ShopRelease};
 use super::summary::Summary;
 use super::{NODES, program, shard_name};
 use crate::project::{self, Project};
@@ -98,7 +98,7 @@ impl Stage {
     }
 
     /// The flag by which agents recognise a release's connections. SQLite has no users.
-    pub(super) fn user_flag(&self, release: Release) -> String {
+    pub(super) fn user_flag(&self, release: ShopRelease) -> String {
         match self.shards.engine {
             Engine::Sqlite => String::new(),
             _ => format!(" --user {}", release.user),
@@ -156,7 +156,7 @@ impl Stage {
     }
 
     /// Starts a release of the application.
-    pub(super) async fn start(&mut self, release: Release) -> Result<()> {
+    pub(super) async fn start(&mut self, release: ShopRelease) -> Result<()> {
         let connections = self.shards.connect_as(release.user).await?;
         self.running.insert(release.version, Shop::start(release, connections, &self.label).await);
         let columns = release.columns.join(" and ");
@@ -165,7 +165,7 @@ impl Stage {
     }
 
     /// Stops a release, and waits until no agent sees its connections.
-    pub(super) async fn stop(&mut self, release: Release) -> Result<()> {
+    pub(super) async fn stop(&mut self, release: ShopRelease) -> Result<()> {
         let shop = self.running.remove(release.version).context("the release does not run")?;
         self.report.add(shop.stop().await?);
         println!("# shop {} stops", release.version);

@@ -1,16 +1,16 @@
 //! What happens in the demo.
 
-use super::shop::Release;
+use super::shop::ShopRelease;
 use super::stage::Stage;
 use super::summary::Summary;
 use anyhow::Result;
 use lockstep_core::Engine;
 use std::time::Duration;
 
-const OLD: Release = Release { version: "1.0", user: "shop_10", columns: &["mail"], row: 1_000_000_000 };
-const NEW: Release = Release { version: "1.1", user: "shop_11", columns: &["email"], row: 1_000_000_001 };
-const NEXT: Release =
-    Release { version: "1.2", user: "shop_12", columns: &["email", "login"], row: 1_000_000_002 };
+const OLD: ShopRelease = ShopRelease { version: "1.0", user: "shop_10", columns: &["mail"], row: 1_000_000_000 };
+const NEW: ShopRelease = ShopRelease { version: "1.1", user: "shop_11", columns: &["email"], row: 1_000_000_001 };
+const NEXT: ShopRelease =
+    ShopRelease { version: "1.2", user: "shop_12", columns: &["email", "login"], row: 1_000_000_002 };
 
 /// How long traffic runs while nothing else happens.
 const A_WHILE: Duration = Duration::from_secs(2);

@@ -40,7 +40,7 @@ use crate::name::has_word;
 use crate::rules;
 use crate::script::{self, Directive, LeftOut, Line, Script};
 use crate::source::Change;
-use crate::tenant_schemas::{Resolver, Session};
+use crate::tenant_schemas::{Resolver, SessionScript};
 use crate::wording::{GapCause, Hazard, Notice};
 use candidate::Candidate;
 use drafting::Refusals;
@@ -118,7 +118,7 @@ impl Plan {
             one.code.as_ref().zip(next.code.as_ref()).is_some_and(|(one, next)| Arc::ptr_eq(one, next))
         };
         let written = self.statements.chunk_by(are_of_one_block).map(|statements| &statements[0]);
-        let mut session = Session::default();
+        let mut session = SessionScript::default();
         // As written, it would fail on the label that a rollback has left.
         let finds_its_label = |one: &Explained| {
             one.code.is_none() && one.notices.iter().any(|notice| matches!(notice, Notice::HasValue { .. }))

@@ -43,7 +43,7 @@ pub(crate) struct AppArguments {
     instance: String,
     /// What it knows
     #[arg(long)]
-    release: Release,
+    release: AppRelease,
     /// The row that it writes on each shard; no other process may write it
     #[arg(long)]
     row: i64,
@@ -57,14 +57,14 @@ pub(crate) struct AppArguments {
 
 /// What a release knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
-pub(crate) enum Release {
+pub(crate) enum AppRelease {
     /// The column `mail` only.
     Old,
     /// Both columns; uses the one that its guard says.
     New,
 }
 
-impl Release {
+impl AppRelease {
     fn columns(self) -> Columns {
         match self {
             Self::Old => Columns::Always(&["mail"]),
