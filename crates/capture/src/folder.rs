@@ -6,7 +6,7 @@
 use crate::draft::Draft;
 use crate::{Error, job};
 use lockstep_core::Source;
-use lockstep_planner::source::{self, Change};
+use lockstep_planner::source::{self, SourceChange};
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -66,7 +66,7 @@ struct Header<'a> {
 
 impl<'a> Header<'a> {
     /// The header of a captured file, and the text below it.
-    fn of(change: &'a Change) -> Option<(Self, &'a str)> {
+    fn of(change: &'a SourceChange) -> Option<(Self, &'a str)> {
         let (line, body) = change.file.text.trim_start_matches('\u{feff}').split_once('\n')?;
         let inside = line.trim_end().strip_prefix(HEADER_START)?.strip_suffix(HEADER_END)?;
         let (migration, hash) = inside.rsplit_once(" (")?;
@@ -79,7 +79,7 @@ impl<'a> Header<'a> {
 }
 
 /// The migration from which a file was captured.
-pub(crate) fn migration_of(change: &Change) -> Option<&str> {
+pub(crate) fn migration_of(change: &SourceChange) -> Option<&str> {
     Header::of(change).map(|(header, _)| header.migration)
 }
 
@@ -90,14 +90,14 @@ fn hash(body: &str) -> String {
 
 /// The folder, and the files that were captured so far.
 pub(crate) struct Folder<'a> {
-    existing: &'a [Change],
+    existing: &'a [SourceChange],
     /// Each with its position among the existing and the new files.
     files: Vec<(usize, File)>,
     added: usize,
 }
 
 impl<'a> Folder<'a> {
-    pub(crate) fn new(existing: &'a [Change]) -> Self {
+    pub(crate) fn new(existing: &'a [SourceChange]) -> Self {
         Self { existing, files: Vec::new(), added: 0 }
     }
 
@@ -153,7 +153,7 @@ impl<'a> Folder<'a> {
     fn add_pending_permissions(&mut self) {
         let first = self.files.iter().map(|(position, _)| *position).min().unwrap_or(usize::MAX);
         let later = self.existing.iter().enumerate().skip(first);
-        for (position, Change { file, .. }) in
+        for (position, SourceChange { file, .. }) in
             later.filter(|(_, change)| change.file.text.contains(PERMISSIONS_HEADER))
         {
             self.files
@@ -173,7 +173,9 @@ impl<'a> Folder<'a> {
     }
 
     /// The captured ones among the existing files: position, change, header and body.
-    fn captured(&self) -> impl DoubleEndedIterator<Item = (usize, &'a Change, Header<'a>, &'a str)> + use<'a> {
+    fn captured(
+        &self,
+    ) -> impl DoubleEndedIterator<Item = (usize, &'a SourceChange, Header<'a>, &'a str)> + use<'a> {
         let files = self.existing.iter().enumerate();
         files.filter_map(|(at, change)| Header::of(change).map(|(header, body)| (at, change, header, body)))
     }

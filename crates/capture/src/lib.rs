@@ -35,7 +35,7 @@ use draft::{Draft, terminated};
 use folder::Folder;
 use lockstep_core::{Engine, Schema};
 use lockstep_planner::bookkeeping::recording_tables;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use migration::Run;
 use permissions::{Changes, Snapshot};
 use sandbox::{Ids, Sandbox, Server};
@@ -84,7 +84,7 @@ pub async fn capture(
     base: &Base,
     command: Command<'_>,
     code: Code,
-    existing: &[Change],
+    existing: &[SourceChange],
 ) -> Result<Capture, Error> {
     let mut server = Server::start(base).await?;
     let sandbox = server.sandbox(Ids::Usual).await?;

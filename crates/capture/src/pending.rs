@@ -4,7 +4,7 @@
 
 use crate::sandbox::{Ids, Server};
 use crate::{Base, Command, Error, applied_migrations, folder};
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -95,7 +95,12 @@ impl Question {
     /// # Errors
     ///
     /// See [`Error`].
-    pub async fn uncaptured(&self, base: &Base, directory: &Path, files: &[Change]) -> Result<Vec<String>, Error> {
+    pub async fn uncaptured(
+        &self,
+        base: &Base,
+        directory: &Path,
+        files: &[SourceChange],
+    ) -> Result<Vec<String>, Error> {
         let mut server = Server::start(base).await?;
         let sandbox = server.sandbox(Ids::Usual).await?;
         let applied = applied_migrations(&sandbox, &sandbox.schema().await?).await?;
@@ -120,7 +125,7 @@ impl Question {
 }
 
 /// A file that was written by hand may record the migration itself, Django's without its application.
-fn has_file(migration: &str, files: &[Change]) -> bool {
+fn has_file(migration: &str, files: &[SourceChange]) -> bool {
     let names = [migration, migration.split_once('.').map_or(migration, |(_, name)| name)];
     files.iter().any(|change| match folder::migration_of(change) {
         Some(captured) => captured == migration,

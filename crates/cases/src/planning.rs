@@ -6,7 +6,7 @@ use lockstep_core::facts::Facts;
 use lockstep_core::rehearsal::Recording;
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Schema, Step};
-use lockstep_planner::source::{self, Change, File};
+use lockstep_planner::source::{self, File, SourceChange};
 use lockstep_planner::{Catalog, Code, Plan, Target, plan, plan_upgrade, replay};
 use serde::{Deserialize, Serialize};
 
@@ -116,7 +116,7 @@ impl Case {
         plan_upgrade(target, &self.name, &migrations, catalog)
     }
 
-    fn migrations(&self) -> Vec<Change> {
+    fn migrations(&self) -> Vec<SourceChange> {
         let file = |(text, number): (&String, usize)| {
             let path = format!("{number}_file.sql");
             File { shown: path.clone(), path, text: text.clone() }

@@ -7,7 +7,7 @@ use crate::code;
 use crate::plan::{self, Error, Plan, Target};
 use crate::plan_file;
 use crate::script::{self, AsWritten, Directive, Line, Script};
-use crate::source::{self, Change, File, Language, annotations};
+use crate::source::{self, File, Language, SourceChange, annotations};
 use crate::tenant_schemas::Resolver;
 use lockstep_core::tenant_schema::Part;
 use std::sync::Arc;
@@ -24,7 +24,7 @@ const FOLLOWS_UNTRIED: &str = "without a rehearsal, the schema after an earlier 
 /// # Errors
 ///
 /// See [`Error`]; never retryable.
-pub fn plan_change(target: Target, change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
+pub fn plan_change(target: Target, change: &SourceChange, catalog: &mut Catalog) -> Result<Plan, Error> {
     let mut plan = match change.language {
         Language::Sql if change.runs_as_written() => {
             plan_upgrade(target, &change.name, std::slice::from_ref(change), catalog)
@@ -36,7 +36,7 @@ pub fn plan_change(target: Target, change: &Change, catalog: &mut Catalog) -> Re
     Ok(plan)
 }
 
-fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
+fn of_plan_file(change: &SourceChange, catalog: &mut Catalog) -> Result<Plan, Error> {
     let mut spec = plan_file::parse(&change.file.shown, &change.name, &change.file.text)?;
     let before = std::mem::replace(catalog, Catalog::unknown());
     if let Some(template) = before.schema.template() {
@@ -55,7 +55,12 @@ fn of_plan_file(change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
 /// # Errors
 ///
 /// See [`Error`]; never retryable. A plan file is refused.
-pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mut Catalog) -> Result<Plan, Error> {
+pub fn plan_upgrade(
+    target: Target,
+    name: &str,
+    changes: &[SourceChange],
+    catalog: &mut Catalog,
+) -> Result<Plan, Error> {
     refuse_unsupported(target, changes)?;
     let (mut all, mut remarks, mut bookkeeping) = (Script::default(), Vec::new(), Bookkeeping::default());
     let (mut resolver, mut written) = (Resolver::new(catalog), Vec::<WrittenFile<'_>>::new());
@@ -103,7 +108,7 @@ pub fn plan_upgrade(target: Target, name: &str, changes: &[Change], catalog: &mu
 
 /// False when the file's text shows that it would be refused as written, too.
 #[must_use]
-pub fn can_run_as_written(target: Target, change: &Change, catalog: &Catalog) -> bool {
+pub fn can_run_as_written(target: Target, change: &SourceChange, catalog: &Catalog) -> bool {
     let has_no_refusal =
         |script: Script| as_written::first_refusal(target.engine, &script.statements, catalog).is_none();
     change.language == Language::Sql
@@ -111,7 +116,7 @@ pub fn can_run_as_written(target: Target, change: &Change, catalog: &Catalog) ->
         && script::parse_as_written(target.engine, &change.file.text).is_ok_and(has_no_refusal)
 }
 
-fn of_script(target: Target, change: &Change, catalog: &mut Catalog) -> Result<Plan, Error> {
+fn of_script(target: Target, change: &SourceChange, catalog: &mut Catalog) -> Result<Plan, Error> {
     refuse_unsupported(target, std::slice::from_ref(change))?;
     let (mut script, remarks) = read(target, change, false)?;
     Resolver::new(catalog).resolve(&mut script.statements);
@@ -124,12 +129,13 @@ fn of_script(target: Target, change: &Change, catalog: &mut Catalog) -> Result<P
 }
 
 /// Names each SQL file whose own tool would run something else than its statements.
-fn refuse_unsupported(target: Target, changes: &[Change]) -> Result<(), Error> {
-    let mut refusals =
-        changes.iter().filter(|change| change.language == Language::Sql).filter_map(|Change { file, .. }| {
+fn refuse_unsupported(target: Target, changes: &[SourceChange]) -> Result<(), Error> {
+    let mut refusals = changes.iter().filter(|change| change.language == Language::Sql).filter_map(
+        |SourceChange { file, .. }| {
             let (line, refused) = annotations::unsupported(target.engine, file)?;
             Some(Error::refused(target, &file.shown, (line.into(), refused)))
-        });
+        },
+    );
     let Some(mut first) = refusals.next() else { return Ok(()) };
     if let Error::Refused { others, .. } = &mut first {
         others.extend(refusals);
@@ -138,7 +144,7 @@ fn refuse_unsupported(target: Target, changes: &[Change]) -> Result<(), Error> {
 }
 
 /// The statements of a change, and the remarks on its files.
-fn read(target: Target, change: &Change, is_as_written: bool) -> Result<(Script, Vec<String>), Error> {
+fn read(target: Target, change: &SourceChange, is_as_written: bool) -> Result<(Script, Vec<String>), Error> {
     let File { shown, text, .. } = &change.file;
     let script = match is_as_written {
         true => script::parse_as_written(target.engine, text),
@@ -195,13 +201,13 @@ mod tests {
     use crate::catalog::{Catalog, Known};
     use crate::draft::statements_of;
     use crate::plan::{Error, Plan, Target};
-    use crate::source::{self, Change, File};
+    use crate::source::{self, File, SourceChange};
     use lockstep_core::Engine;
     use lockstep_core::step::Action;
 
     const TARGET: Target = Target { engine: Engine::Sqlite, version: 3 };
 
-    fn files(files: &[(&str, &str)]) -> Vec<Change> {
+    fn files(files: &[(&str, &str)]) -> Vec<SourceChange> {
         let read = |&(path, text): &(&str, &str)| File {
             path: path.into(),
             shown: format!("m/{path}"),

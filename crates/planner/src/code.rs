@@ -9,7 +9,7 @@ use crate::name;
 use crate::plan::{self, Target};
 use crate::rules;
 use crate::script::{self, Statement};
-use crate::source::{Change, Language};
+use crate::source::{Language, SourceChange};
 use crate::tenant_schemas::{Resolver, SessionScript};
 use lockstep_core::Engine;
 use lockstep_core::rehearsal::{Recording, Script};
@@ -39,7 +39,7 @@ struct Place {
 impl Code {
     /// `None` if the files have no code that can be recorded. `catalog` is the schema before them.
     #[must_use]
-    pub fn find(target: Target, changes: &[Change], catalog: &Catalog) -> Option<Self> {
+    pub fn find(target: Target, changes: &[SourceChange], catalog: &Catalog) -> Option<Self> {
         if target.engine == Engine::Sqlite {
             return None;
         }
@@ -72,7 +72,7 @@ impl Code {
     }
 
     /// Gives the files the statements that their code has executed. Returns a sentence for each piece of code that stays as it is.
-    pub fn resolve(&self, changes: &mut [Change], recordings: Vec<Recording>) -> Vec<String> {
+    pub fn resolve(&self, changes: &mut [SourceChange], recordings: Vec<Recording>) -> Vec<String> {
         let mut unresolved = Vec::new();
         for (place, recording) in self.places.iter().zip(recordings) {
             let change = &mut changes[place.change];
@@ -113,7 +113,7 @@ fn parsed(engine: Engine, texts: &[String]) -> Option<Vec<String>> {
 }
 
 /// The statements of a file, with recorded ones in the place of their code.
-pub(crate) fn substituted(engine: Engine, change: &Change, written: Vec<Statement>) -> Vec<Statement> {
+pub(crate) fn substituted(engine: Engine, change: &SourceChange, written: Vec<Statement>) -> Vec<Statement> {
     let mut statements = Vec::with_capacity(written.len());
     for (at, statement) in written.into_iter().enumerate() {
         let Some(recorded) = change.recorded.get(&at) else {
@@ -134,7 +134,7 @@ mod tests {
     use super::Code;
     use crate::catalog::Catalog;
     use crate::plan::Target;
-    use crate::source::{self, Change, File};
+    use crate::source::{self, File, SourceChange};
     use lockstep_core::Engine;
     use lockstep_core::footprint::Object;
     use lockstep_core::rehearsal::Recording;
@@ -150,7 +150,7 @@ mod tests {
         catalog
     }
 
-    fn file(text: &str) -> [Change; 1] {
+    fn file(text: &str) -> [SourceChange; 1] {
         [source::file(File { path: "1_a.sql".into(), shown: "1_a.sql".into(), text: text.into() }, None).unwrap()]
     }
 

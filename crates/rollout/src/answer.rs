@@ -6,12 +6,12 @@ use crate::obstacles::{
 };
 use crate::{Plan, Planned, Problem, Refusal, Rehearsal, Rejection, Upgrade};
 use lockstep_core::Source;
-use lockstep_planner::source::{self, Change, File};
+use lockstep_planner::source::{self, File, SourceChange};
 use lockstep_presentation::wording;
 use lockstep_proto::view::{self, FilePlans, Gap, Grouping, MigrationFile, PlanOptions, PlanProblem, UpgradePlan};
 
 /// The changes of a release's folder, in order.
-pub fn changes(files: &[MigrationFile]) -> Result<Vec<Change>, Rejection> {
+pub fn changes(files: &[MigrationFile]) -> Result<Vec<SourceChange>, Rejection> {
     let file = |MigrationFile { path, text }: &MigrationFile| File {
         path: path.clone(),
         shown: path.clone(),

@@ -14,7 +14,7 @@ use lockstep_core::step::ClientRequirement;
 use lockstep_core::text::cut;
 use lockstep_core::upgrade::steps_before_deployment;
 use lockstep_planner::name::Words;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{Grouping, PlanOptions, RehearsalMode};
 use std::collections::BTreeSet;
@@ -31,7 +31,7 @@ struct Blame {
 /// Plans the pending files as one upgrade. Only `options` let a file run as written that does not ask for it.
 pub(crate) async fn plan<H: Host>(
     host: &H,
-    mut files: Vec<Change>,
+    mut files: Vec<SourceChange>,
     options: &PlanOptions,
 ) -> Result<Plan, H::Error> {
     let options = &PlanOptions { grouping: Grouping::Upgrade, ..options.clone() };
@@ -73,7 +73,7 @@ pub(crate) async fn plan<H: Host>(
             driver::rehearse(host, &mut plans, options.sample_rows).await?;
         }
         let mut plan = plans.remove(0);
-        if files.iter().all(Change::runs_as_written) {
+        if files.iter().all(SourceChange::runs_as_written) {
             forget_differences(&mut plan);
         }
         if !(options.as_written && give_up(&mut files, of_rehearsal(&plan))) {
@@ -83,7 +83,7 @@ pub(crate) async fn plan<H: Host>(
 }
 
 /// Lets the blamed files run as written. False if all of them do already.
-fn give_up(files: &mut [Change], blame: Option<Blame>) -> bool {
+fn give_up(files: &mut [SourceChange], blame: Option<Blame>) -> bool {
     let Some(Blame { files: blamed, reason }) = blame else { return false };
     let mut has_changed = false;
     for file in files {
@@ -173,7 +173,7 @@ fn failed(plan: &Plan, failure: &Finding) -> Rejection {
 async fn try_last_file<H: Host>(
     host: &H,
     plan: &Plan,
-    file: &Change,
+    file: &SourceChange,
 ) -> Result<Result<Result<Trial, Finding>, String>, H::Error> {
     let mut spec = plan.planned.change.clone();
     let is_of_file = |position: &usize| {

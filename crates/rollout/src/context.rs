@@ -11,7 +11,7 @@ use lockstep_core::rehearsal::Recording;
 use lockstep_core::step::ClientRequirement;
 use lockstep_core::upgrade::UpgradeFile;
 use lockstep_planner::plan::Error;
-use lockstep_planner::source::{Change, Language};
+use lockstep_planner::source::{Language, SourceChange};
 use lockstep_planner::{Catalog, Code, Target, can_run_as_written};
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{self, ChangeSummary, Grouping};
@@ -84,7 +84,7 @@ impl Cluster {
 pub type Planned = Result<Vec<Plan>, Rejection>;
 
 /// False when all steps were written by hand: then the schema is nobody's business.
-pub fn needs_schema(changes: &[Change]) -> bool {
+pub fn needs_schema(changes: &[SourceChange]) -> bool {
     changes.iter().any(|change| change.language == Language::Sql)
 }
 
@@ -227,7 +227,7 @@ impl PlanContext {
     }
 
     /// The code among the files, if they might be planned better once a server has run it. `planned` is the result of [`Self::plan`].
-    pub(crate) fn code_to_record(&self, changes: &[Change], planned: &Planned) -> Option<Code> {
+    pub(crate) fn code_to_record(&self, changes: &[SourceChange], planned: &Planned) -> Option<Code> {
         let may_help = match planned {
             Ok(plans) => {
                 let mut notes = plans.iter().filter_map(Plan::analysis).flat_map(|analysis| &analysis.notes);
@@ -243,7 +243,7 @@ impl PlanContext {
     /// recordings, there may be the reason why no server has run the code.
     pub(crate) fn plan_recorded(
         &self,
-        changes: &[Change],
+        changes: &[SourceChange],
         grouping: Grouping,
         (code, recordings): (&Code, Result<Vec<Recording>, String>),
         planned: Planned,
@@ -276,10 +276,10 @@ impl PlanContext {
     }
 
     /// Plans files as one change each, or as one upgrade. A file that runs as written makes them an upgrade.
-    pub fn plan(&self, changes: &[Change], grouping: Grouping) -> Planned {
+    pub fn plan(&self, changes: &[SourceChange], grouping: Grouping) -> Planned {
         let can_be_grouped = changes.len() > 1 && changes.iter().all(|change| change.language == Language::Sql);
         match grouping {
-            _ if changes.iter().any(Change::runs_as_written) => self.plan_upgrade(changes),
+            _ if changes.iter().any(SourceChange::runs_as_written) => self.plan_upgrade(changes),
             Grouping::Upgrade => self.plan_upgrade(changes),
             Grouping::UpgradeIfNeeded if can_be_grouped => match self.plan_by_file(changes) {
                 Ok(plans) if !can_overlap(&plans) => self.plan_upgrade(changes),
@@ -293,7 +293,7 @@ impl PlanContext {
     }
 
     /// As [`Self::plan`], against a [kept catalog](crate::driver::Host::kept_catalog). `None` if the files need a whole reading.
-    pub(crate) fn plan_additions(&self, changes: &[Change], grouping: Grouping) -> Option<Vec<Plan>> {
+    pub(crate) fn plan_additions(&self, changes: &[SourceChange], grouping: Grouping) -> Option<Vec<Plan>> {
         let planned = self.plan(changes, grouping);
         if self.code_to_record(changes, &planned).is_some() {
             return None;
@@ -302,13 +302,13 @@ impl PlanContext {
     }
 
     /// Plans changes, one after the other.
-    fn plan_by_file(&self, changes: &[Change]) -> Planned {
+    fn plan_by_file(&self, changes: &[SourceChange]) -> Planned {
         let mut context = self.clone();
         changes.iter().map(|change| context.plan_one(change)).collect()
     }
 
     /// Plans files together: one plan, or none if there is no file.
-    fn plan_upgrade(&self, changes: &[Change]) -> Planned {
+    fn plan_upgrade(&self, changes: &[SourceChange]) -> Planned {
         let (Some(first), Some(last)) = (changes.first(), changes.last()) else { return Ok(Vec::new()) };
         let target = self.target_of(first)?;
         let name = free_name(&stem("upgrade", &last.name), self.changes());
@@ -323,7 +323,7 @@ impl PlanContext {
 
         let files: Vec<_> =
             changes.iter().map(|change| UpgradeFile::new(&change.name, change.source.clone())).collect();
-        let reverts_of = |change: &Change| {
+        let reverts_of = |change: &SourceChange| {
             let mut reverts = RevertByHand::all(target.engine, &change.file.text);
             reverts.iter_mut().for_each(|revert| revert.line.file = Some(change.file.shown.as_str().into()));
             reverts
@@ -346,7 +346,7 @@ impl PlanContext {
         }])
     }
 
-    fn target_of(&self, change: &Change) -> Result<Target, Rejection> {
+    fn target_of(&self, change: &SourceChange) -> Result<Target, Rejection> {
         match (self.target, change.language) {
             (Some(target), _) => Ok(target),
             // A plan file says its engine itself.
@@ -383,7 +383,7 @@ impl PlanContext {
         })
     }
 
-    fn plan_one(&mut self, change: &Change) -> Result<Plan, Rejection> {
+    fn plan_one(&mut self, change: &SourceChange) -> Result<Plan, Rejection> {
         let target = self.target_of(change)?;
         let plan = |catalog: &mut Catalog| lockstep_planner::plan_change(target, change, catalog);
         let planned = plan(&mut self.catalog).map_err(|error| {
@@ -422,7 +422,7 @@ impl PlanContext {
         })
     }
 
-    fn refused(&self, target: Target, error: &Error, changes: &[Change]) -> Rejection {
+    fn refused(&self, target: Target, error: &Error, changes: &[SourceChange]) -> Rejection {
         let mut rejection = Rejection::from(error);
         if rejection.problem == Problem::Refused && self.basis == Basis::Nothing && self.cluster.is_none() {
             rejection = rejection.hint(wording::PLAN_AGAINST_SCHEMA_FILE);
@@ -431,7 +431,7 @@ impl PlanContext {
         let would_fail = matches!(error, Error::Refused { refusal, .. } if refusal.finding.is_some());
         let blamed = changes.iter().find(|change| Some(&change.file.shown) == rejection.file.as_ref());
         let would_run =
-            |change: &Change| !change.runs_as_written() && can_run_as_written(target, change, &self.catalog);
+            |change: &SourceChange| !change.runs_as_written() && can_run_as_written(target, change, &self.catalog);
         if !would_fail && blamed.is_some_and(would_run) { rejection.offering_as_written() } else { rejection }
     }
 }

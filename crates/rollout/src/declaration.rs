@@ -3,7 +3,7 @@
 use crate::known::file_names;
 use lockstep_core::release::Declaration;
 use lockstep_core::session::Compatibility;
-use lockstep_planner::source::{Change, repeatable};
+use lockstep_planner::source::{SourceChange, repeatable};
 use lockstep_proto::view::ChangeSummary;
 
 /// Of a folder with more files, the oldest are taken to be in effect.
@@ -11,7 +11,7 @@ pub const NEEDS_MAX: usize = 150;
 
 /// Adds the files to what a release declares. It needs each of them, unless it says that it only understands it.
 /// `changes` are the cluster's, newest first.
-pub fn declaration(files: &[Change], changes: &[ChangeSummary], mut declared: Declaration) -> Declaration {
+pub fn declaration(files: &[SourceChange], changes: &[ChangeSummary], mut declared: Declaration) -> Declaration {
     let own = &mut declared.compatibility;
     let names = files.iter().map(|change| change.name.clone()).filter(|name| !own.understands.contains(name));
     let Compatibility { needs, understands, knows_up_to } = of_files(names.collect());
@@ -29,9 +29,9 @@ pub fn repeated(declared: Declaration, known: Option<&Declaration>) -> Declarati
 }
 
 /// The earlier texts of repeatable migrations. The release knows them, although it no longer has their files.
-fn replaced_repeatables(files: &[Change], changes: &[ChangeSummary]) -> Vec<String> {
+fn replaced_repeatables(files: &[SourceChange], changes: &[ChangeSummary]) -> Vec<String> {
     let is_own = |name: &String| files.iter().any(|file| file.name == *name);
-    let is_pending = |file: &Change| changes.iter().flat_map(file_names).all(|name| *name != file.name);
+    let is_pending = |file: &SourceChange| changes.iter().flat_map(file_names).all(|name| *name != file.name);
     let is_newest = files.iter().rev().take(NEEDS_MAX).any(is_pending);
     let earlier = changes.iter().skip_while(|change| !is_newest && !file_names(change).any(is_own));
     let has_file = |description| files.iter().any(|file| repeatable(&file.name) == Some(description));

@@ -17,7 +17,7 @@ use lockstep_core::rehearsal::{self, Outcome, Recording, Script};
 use lockstep_core::usage::{Finding, Question};
 use lockstep_core::{ChangeId, Engine, Footprint, LogIndex};
 use lockstep_planner::name::Words;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{self, ChangeSummary, PlanOptions, RehearsalMode, SeenChanges};
 
@@ -97,7 +97,7 @@ pub enum Submission {
 }
 
 /// Finds out which files the cluster already has.
-pub async fn sort<H: Host>(host: &H, files: Vec<Change>) -> Result<Sorted, H::Error> {
+pub async fn sort<H: Host>(host: &H, files: Vec<SourceChange>) -> Result<Sorted, H::Error> {
     let mut sorted = Sorted::default();
     for file in files {
         let namesake = host.change(&file.name).await?;
@@ -112,7 +112,11 @@ pub async fn sort<H: Host>(host: &H, files: Vec<Change>) -> Result<Sorted, H::Er
 }
 
 /// Plans the pending files, has the nodes look for the causes of their risks, and rehearses the plans. Changes nothing.
-pub async fn plan<H: Host>(host: &H, files: Vec<Change>, options: &PlanOptions) -> Result<Vec<Plan>, H::Error> {
+pub async fn plan<H: Host>(
+    host: &H,
+    files: Vec<SourceChange>,
+    options: &PlanOptions,
+) -> Result<Vec<Plan>, H::Error> {
     let pending = sort(host, files).await?.pending;
     if pending.is_empty() {
         return Ok(Vec::new());
@@ -127,7 +131,7 @@ pub async fn plan<H: Host>(host: &H, files: Vec<Change>, options: &PlanOptions) 
 /// [`plan`], for files that no node has.
 pub(crate) async fn plan_pending<H: Host>(
     host: &H,
-    pending: Vec<Change>,
+    pending: Vec<SourceChange>,
     options: &PlanOptions,
 ) -> Result<Vec<Plan>, H::Error> {
     if may_run_as_written(&pending, options.as_written) {
@@ -143,8 +147,8 @@ pub(crate) async fn plan_pending<H: Host>(
 
 /// True when [`plan`] may need a rehearsal to find the steps of these files.
 #[must_use]
-pub fn may_run_as_written(files: &[Change], is_allowed: bool) -> bool {
-    is_allowed || files.iter().any(Change::runs_as_written)
+pub fn may_run_as_written(files: &[SourceChange], is_allowed: bool) -> bool {
+    is_allowed || files.iter().any(SourceChange::runs_as_written)
 }
 
 /// Has the nodes look for the causes of the plans' risks.
@@ -155,7 +159,7 @@ pub(crate) async fn assess<H: Host>(host: &H, plans: &mut [Plan], options: &Plan
 }
 
 /// The parts of [`plan`] that need no cluster.
-pub fn plan_offline(context: &PlanContext, files: &[Change], options: &PlanOptions) -> Planned {
+pub fn plan_offline(context: &PlanContext, files: &[SourceChange], options: &PlanOptions) -> Planned {
     let mut plans = context.plan(files, options.grouping)?;
     complete(&mut plans, options, []);
     Ok(plans)
@@ -164,7 +168,7 @@ pub fn plan_offline(context: &PlanContext, files: &[Change], options: &PlanOptio
 /// If the files' code is in the way, it runs on a copy of the schema, and they are planned again.
 pub(crate) async fn plan_statements<H: Host>(
     host: &H,
-    files: Vec<Change>,
+    files: Vec<SourceChange>,
     options: &PlanOptions,
 ) -> Result<Planned, H::Error> {
     let (mut cluster, grouping) = (host.cluster().await?, options.grouping);

@@ -1,13 +1,13 @@
 //! The changes of the files and folders that a command line names.
 
 use crate::{Problem, Rejection};
-use lockstep_planner::source::{self, Change, File};
+use lockstep_planner::source::{self, File, SourceChange};
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{MigrationFile, MigrationPath, Migrations};
 use std::path::Path;
 
 /// In the order of the paths, and within a folder in the order of their numbers.
-pub fn changes(migrations: &Migrations) -> Result<Vec<Change>, Rejection> {
+pub fn changes(migrations: &Migrations) -> Result<Vec<SourceChange>, Rejection> {
     let invalid = |message: String| Rejection::new(Problem::InvalidFiles, message);
     let mut changes = Vec::new();
     for path in &migrations.paths {
@@ -25,7 +25,9 @@ pub fn changes(migrations: &Migrations) -> Result<Vec<Change>, Rejection> {
 }
 
 /// The changes of one folder or file.
-pub fn of_path(MigrationPath { shown, files, parent }: &MigrationPath) -> Result<Vec<Change>, source::Error> {
+pub fn of_path(
+    MigrationPath { shown, files, parent }: &MigrationPath,
+) -> Result<Vec<SourceChange>, source::Error> {
     let files = files.iter().cloned().map(|MigrationFile { path, text }| {
         let shown =
             if parent.is_some() { shown.clone() } else { Path::new(shown).join(&path).display().to_string() };

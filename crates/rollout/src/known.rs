@@ -2,7 +2,7 @@
 
 use crate::{Problem, Rejection};
 use lockstep_core::change::Status;
-use lockstep_planner::source::{Change, repeatable};
+use lockstep_planner::source::{SourceChange, repeatable};
 use lockstep_presentation::{replace_file, sentence, wording};
 use lockstep_proto::view;
 
@@ -24,7 +24,7 @@ pub struct Sorted {
     /// Those that it has.
     pub known: Vec<Known>,
     /// Those that it has not.
-    pub pending: Vec<Change>,
+    pub pending: Vec<SourceChange>,
     /// A note for each pending file that sorts before a known one, as after a merge.
     pub out_of_order: Vec<String>,
 }
@@ -44,7 +44,7 @@ impl Known {
 
 impl Sorted {
     /// Adds the next file. `namesake` is the change or upgrade that the cluster has under its name.
-    pub fn add(&mut self, change: Change, namesake: Option<&view::Change>) -> Result<(), Rejection> {
+    pub fn add(&mut self, change: SourceChange, namesake: Option<&view::Change>) -> Result<(), Rejection> {
         match holder(&change, namesake) {
             Some(found) => {
                 self.known.push(known(&change, found)?);
@@ -86,14 +86,14 @@ impl Sorted {
     /// Fails if a pending file is the one that `found` has under one of the [former names](Self::former_names). It would run a second time.
     pub fn refuse_renumbered(&self, name: &str, found: &view::Change) -> Result<(), Rejection> {
         let is_same =
-            |change: &&Change| found.change.source_of(name).is_some_and(|source| change.is_made_of(source));
+            |change: &&SourceChange| found.change.source_of(name).is_some_and(|source| change.is_made_of(source));
         let Some(change) = self.pending_like(name).find(is_same) else { return Ok(()) };
         let problem = sentence!(Renumbered { file: change.file.shown, name });
         Err(Rejection::new(Problem::NameTaken, problem).hint(wording::RESTORE_FILE_NAME))
     }
 
     /// The pending files whose names differ from this one in their number only.
-    fn pending_like(&self, name: &str) -> impl Iterator<Item = &Change> {
+    fn pending_like(&self, name: &str) -> impl Iterator<Item = &SourceChange> {
         fn title(name: &str) -> Option<&str> {
             Some(name.split_once('_')?.1)
         }
@@ -102,7 +102,7 @@ impl Sorted {
 }
 
 /// The namesake, unless it has freed the name.
-fn holder<'a>(change: &Change, namesake: Option<&'a view::Change>) -> Option<&'a view::Change> {
+fn holder<'a>(change: &SourceChange, namesake: Option<&'a view::Change>) -> Option<&'a view::Change> {
     namesake.filter(|found| !found.change.has_freed(&change.name))
 }
 
@@ -113,7 +113,7 @@ pub fn file_names(change: &view::ChangeSummary) -> impl Iterator<Item = &String>
 }
 
 /// Fails if the cluster has a change of this name from another text: a release would take that one for its own.
-pub fn refuse_namesake(change: &Change, namesake: Option<&view::Change>) -> Result<(), Rejection> {
+pub fn refuse_namesake(change: &SourceChange, namesake: Option<&view::Change>) -> Result<(), Rejection> {
     let Some(found) = holder(change, namesake) else { return Ok(()) };
     if found.change.source_of(&change.name).is_none_or(|source| change.is_made_of(source)) {
         return Ok(());
@@ -130,7 +130,7 @@ fn has_failed(status: Status) -> bool {
 }
 
 /// Why a file cannot be submitted whose change has ended without settling, and the ways on.
-fn failed(change: &Change, found: &view::Change) -> Rejection {
+fn failed(change: &SourceChange, found: &view::Change) -> Rejection {
     let (name, file) = (&change.name, &change.file.shown);
     if found.change.is_upgrade() && found.status != Status::Accepted {
         return stopped_upgrade(file, found);
@@ -160,7 +160,7 @@ fn stopped_upgrade(file: &str, found: &view::Change) -> Rejection {
 }
 
 /// A file whose change the cluster has, if it is that very file and the change came to something.
-fn known(change: &Change, found: &view::Change) -> Result<Known, Rejection> {
+fn known(change: &SourceChange, found: &view::Change) -> Result<Known, Rejection> {
     let (name, file, status) = (&change.name, &change.file.shown, found.status);
     let conflict = |problem, message: String| Err(Rejection::new(problem, message));
     let show = sentence!(ShowNamesake { name });

@@ -3,12 +3,12 @@
 use crate::{Cluster, ClusterCheck, Conflict, Grouping, Plan, PlanContext};
 use lockstep_core::change::Status;
 use lockstep_core::{ChangeId, Engine, Timestamp};
-use lockstep_planner::source::{self, Change, File};
+use lockstep_planner::source::{self, File, SourceChange};
 use lockstep_proto::view::ChangeSummary;
 
 const SCHEMA: &str = "CREATE TABLE users (id int PRIMARY KEY, name text); CREATE TABLE teams (id int PRIMARY KEY); CREATE TABLE fax (id int)";
 
-pub(crate) fn file(path: &str, text: &str) -> Change {
+pub(crate) fn file(path: &str, text: &str) -> SourceChange {
     source::file(File { path: path.to_owned(), shown: path.to_owned(), text: text.to_owned() }, None).unwrap()
 }
 

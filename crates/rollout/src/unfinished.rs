@@ -5,7 +5,7 @@ use crate::obstacles::{finish_first, postpone_file};
 use crate::{Problem, Rejection};
 use lockstep_core::change::Status;
 use lockstep_planner::plan::Error;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_planner::{Catalog, Plan};
 use lockstep_presentation::sentence;
 use lockstep_proto::view::ChangeSummary;
@@ -37,7 +37,7 @@ impl Unfinished {
     pub(crate) fn explain(
         &self,
         error: &Error,
-        changes: &[Change],
+        changes: &[SourceChange],
         before: Catalog,
         plan: impl Fn(&mut Catalog) -> Result<Plan, Error>,
     ) -> Option<Rejection> {

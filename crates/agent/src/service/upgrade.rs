@@ -3,7 +3,7 @@
 use super::host::{Failure, Local};
 use super::{Context, schema_dump};
 use lockstep_core::{ChangeId, Command, LogIndex};
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_proto::v1::upgrade_service_server::UpgradeService;
 use lockstep_proto::view::{Migrations, RehearsalMode, SeenChanges, Upgrade, UpgradePlan};
 use lockstep_proto::{convert, limits, status, v1};
@@ -155,7 +155,7 @@ async fn plan_upgrade(
     host: &Local,
     upgrade: &Upgrade,
     rehearses: impl Fn(&Plan) -> bool,
-) -> Result<(Vec<Change>, Option<Plan>), Failure> {
+) -> Result<(Vec<SourceChange>, Option<Plan>), Failure> {
     let files = answer::changes(&upgrade.files)?;
     host.context.read().await?;
     let mut options = answer::options(upgrade);

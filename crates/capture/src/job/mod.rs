@@ -26,7 +26,7 @@ use crate::effect::keywords_of_data;
 use crate::tenant_schemas::END_OF_SHARED_PART;
 use crate::{Command, Error, folder};
 use lockstep_core::{Engine, Source};
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 
 const RUNNERS: [(&str, &str); 10] = [
     ("catalog.sql", include_str!("catalog.sql")),
@@ -101,7 +101,7 @@ pub(crate) fn name_in(text: &str, migration: &str) -> Option<String> {
 impl<'a> Job<'a> {
     /// The job with this name, if a capture has written it into one of the files.
     #[must_use]
-    pub fn find(files: &'a [Change], name: &str) -> Option<Self> {
+    pub fn find(files: &'a [SourceChange], name: &str) -> Option<Self> {
         files.iter().find_map(|change| {
             let (migration, text) = (folder::migration_of(change)?, change.file.text.as_str());
             (name_in(text, migration)? == name).then_some(Self { migration, text })
@@ -110,7 +110,7 @@ impl<'a> Job<'a> {
 
     /// The columns that the `upgrade`, which has the job's file, adds before the job.
     #[must_use]
-    pub fn new_columns(self, engine: Engine, upgrade: &[&Change]) -> Vec<NewColumn> {
+    pub fn new_columns(self, engine: Engine, upgrade: &[&SourceChange]) -> Vec<NewColumn> {
         let texts = Vec::from_iter(upgrade.iter().map(|change| change.file.text.as_str()));
         let position = texts.iter().position(|text| *text == self.text);
         let Some((position, (head, tail))) =

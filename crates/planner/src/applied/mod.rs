@@ -13,7 +13,7 @@ use crate::plan::{self, Error, Target};
 use crate::replay;
 use crate::rules::outline::Outline;
 use crate::script::{Line, Statement};
-use crate::source::Change;
+use crate::source::SourceChange;
 use crate::tenant_schemas::Resolver;
 use lockstep_core::footprint::Object;
 use lockstep_core::tenant_schema::Part;
@@ -58,7 +58,7 @@ pub struct Evidence {
 /// # Errors
 ///
 /// [`Error::Invalid`] for a file that cannot be read.
-pub fn examine(target: Target, files: &[Change], found: &Schema) -> Result<Evidence, Error> {
+pub fn examine(target: Target, files: &[SourceChange], found: &Schema) -> Result<Evidence, Error> {
     let (engine, before) = (target.engine, Catalog::of(found.clone(), Default::default()).without_helpers());
     let (mut resolver, mut statements, mut resolved) = (Resolver::new(&before), Vec::new(), Vec::new());
     for file in files {

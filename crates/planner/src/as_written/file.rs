@@ -8,7 +8,7 @@ use crate::footprint;
 use crate::name::{Words, joined};
 use crate::plan::{Error, Explained, Gap, Note, Plan, Target};
 use crate::script::{self, Statement};
-use crate::source::{Change, annotations};
+use crate::source::{SourceChange, annotations};
 use crate::wording::{Hazard, hazard, message};
 use lockstep_core::change::Spec;
 use lockstep_core::footprint::{Footprint, Object};
@@ -23,7 +23,7 @@ use std::sync::Arc;
 
 /// A file that runs as written.
 pub(crate) struct WrittenFile<'a> {
-    pub(crate) change: &'a Change,
+    pub(crate) change: &'a SourceChange,
     /// Why it is not planned. `None`: its directive asks for that.
     pub(crate) reason: Option<&'a str>,
     /// Empty: it may touch anything.

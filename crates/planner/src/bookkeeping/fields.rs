@@ -1,7 +1,7 @@
 //! The values that tools derive from a file.
 
 use crate::name::joined;
-use crate::source::{Change, FolderTool, layout};
+use crate::source::{FolderTool, SourceChange, layout};
 use lockstep_core::{Engine, Source};
 use sha2::{Digest as _, Sha384};
 use std::time::UNIX_EPOCH;
@@ -44,7 +44,7 @@ pub(super) enum Field {
 
 impl Field {
     /// `None` if the file has no such value.
-    pub(super) fn sql(self, engine: Engine, table: &str, change: &Change) -> Option<String> {
+    pub(super) fn sql(self, engine: Engine, table: &str, change: &SourceChange) -> Option<String> {
         let (path, text) = (&change.file.path, |text: &str| lockstep_sql::literal(engine, text));
         let (stem, _) = layout::kind(layout::file_name(path))?;
         let separator = if layout::is_of_flyway(path) { "__" } else { "_" };
@@ -87,12 +87,12 @@ impl Field {
 }
 
 /// The name of a `migration.sql`, unless its folder belongs to the other tool.
-pub(super) fn folder_name(change: &Change, tool: FolderTool) -> Option<&str> {
+pub(super) fn folder_name(change: &SourceChange, tool: FolderTool) -> Option<&str> {
     change.file.path.strip_suffix("/migration.sql").filter(|_| change.in_folder.tool.is_none_or(|own| own == tool))
 }
 
 /// In milliseconds: from the journal, or since Drizzle 1.0 from the stamp of the migration's folder, which is in UTC.
-pub(super) fn drizzle_time(change: &Change) -> Option<u128> {
+pub(super) fn drizzle_time(change: &SourceChange) -> Option<u128> {
     if let Some(time) = change.in_folder.journal_time {
         return Some(time.into());
     }

@@ -6,7 +6,7 @@ use super::fields::{Field, drizzle_time, folder_name};
 use super::record;
 use super::written::WRITTEN_TABLES;
 use crate::source::layout::{self, Position};
-use crate::source::{Change, FolderTool, annotations};
+use crate::source::{FolderTool, SourceChange, annotations};
 use crate::{name, script};
 use lockstep_core::tenant_schema::is_in;
 use lockstep_core::{Engine, Schema};
@@ -49,7 +49,7 @@ struct Reader {
     /// Filters and orders the rows. The last row of a migration counts.
     clauses: &'static str,
     /// Whether a file is applied; `None` for a file that the tool would not run.
-    lists: fn(&History, &Change) -> Option<bool>,
+    lists: fn(&History, &SourceChange) -> Option<bool>,
 }
 
 /// What a row says of its migration.
@@ -260,18 +260,18 @@ impl State {
 impl History {
     /// Whether the tool has applied a file. `None` for a file that this tool would not run.
     #[must_use]
-    pub fn lists(&self, change: &Change) -> Option<bool> {
+    pub fn lists(&self, change: &SourceChange) -> Option<bool> {
         (READERS.iter().find(|reader| reader.tool == self.tool)?.lists)(self, change)
     }
 
     /// The same for each of some consecutive files, which may also be captured.
     #[must_use]
-    pub fn lists_each(&self, engine: Engine, files: &[Change]) -> Vec<Option<bool>> {
+    pub fn lists_each(&self, engine: Engine, files: &[SourceChange]) -> Vec<Option<bool>> {
         let table = name::bare(&self.table);
         // A file that has come in late lies before the newest version, and has not run.
         let mut exact = self.clone();
         exact.applied.extend(exact.applied_up_to.take());
-        let of_file = |file: &Change| {
+        let of_file = |file: &SourceChange| {
             let statements = script::parse_as_written(engine, &file.file.text).ok()?.statements;
             let writes = statements.iter().rev().filter(|statement| name::has_word(&statement.sql, table));
             let migration = writes.filter_map(|statement| record(engine, &statement.sql)?.migration).next();
@@ -287,7 +287,7 @@ impl History {
     }
 
     /// By the number that the file's name begins with.
-    fn has_file(&self, change: &Change) -> Option<bool> {
+    fn has_file(&self, change: &SourceChange) -> Option<bool> {
         Some(self.has_number(layout::digits(&change.file.path)?.parse().ok()?))
     }
 
@@ -298,7 +298,7 @@ impl History {
     }
 }
 
-fn flyway_lists(history: &History, change: &Change) -> Option<bool> {
+fn flyway_lists(history: &History, change: &SourceChange) -> Option<bool> {
     let path = &change.file.path;
     let position = layout::flyway_position(layout::file_name(path))?;
     if matches!(position, Position::Repeatable(_)) {

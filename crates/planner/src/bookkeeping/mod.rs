@@ -19,7 +19,7 @@ use crate::draft::{Drafts, Impact, add_missing, assertion, together};
 use crate::name::bare;
 use crate::plan::{Explained, Note, Plan};
 use crate::script::{Line, Statement};
-use crate::source::{Change, Selection};
+use crate::source::{Selection, SourceChange};
 use crate::wording::hazard;
 use heads::Heads;
 use lockstep_core::Engine;
@@ -143,7 +143,7 @@ impl Bookkeeping {
     pub(crate) fn add_file(
         &mut self,
         engine: Engine,
-        change: &Change,
+        change: &SourceChange,
         line: &Line,
         statements: &[Statement],
         catalog: &Catalog,

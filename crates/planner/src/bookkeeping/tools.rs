@@ -8,7 +8,7 @@ use super::fields::Field::{
 use super::fields::folder_name;
 use crate::name::{self, joined};
 use crate::script::Line;
-use crate::source::{Change, FolderTool, annotations, layout};
+use crate::source::{FolderTool, SourceChange, annotations, layout};
 use lockstep_core::tenant_schema::is_in;
 use lockstep_core::{Engine, Schema};
 
@@ -19,7 +19,7 @@ type Row = &'static [(&'static str, Field)];
 pub(super) struct Tool {
     pub(super) table: &'static str,
     /// True for a file that the tool would run.
-    runs: fn(&Change) -> bool,
+    runs: fn(&SourceChange) -> bool,
     /// A row with these values says that the file is applied.
     key: Row,
     rest: Row,
@@ -131,7 +131,7 @@ pub(super) const TOOLS: [Tool; 10] = [
     },
 ];
 
-fn is_of_flyway(change: &Change, prefix: char) -> bool {
+fn is_of_flyway(change: &SourceChange, prefix: char) -> bool {
     layout::is_of_flyway(&change.file.path) && layout::file_name(&change.file.path).starts_with(prefix)
 }
 
@@ -147,7 +147,7 @@ impl Tool {
     }
 
     /// The write that records a file. `None` for a file of another tool.
-    pub(super) fn entry(&self, engine: Engine, table: &str, change: &Change, line: &Line) -> Option<Entry> {
+    pub(super) fn entry(&self, engine: Engine, table: &str, change: &SourceChange, line: &Line) -> Option<Entry> {
         if !(self.runs)(change) {
             return None;
         }

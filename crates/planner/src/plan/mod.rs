@@ -39,7 +39,7 @@ use crate::draft::{EVERYTHING, Impact};
 use crate::name::has_word;
 use crate::rules;
 use crate::script::{self, Directive, LeftOut, Line, Script};
-use crate::source::Change;
+use crate::source::SourceChange;
 use crate::tenant_schemas::{Resolver, SessionScript};
 use crate::wording::{GapCause, Hazard, Notice};
 use candidate::Candidate;
@@ -393,7 +393,7 @@ pub(crate) fn read(target: Target, file: &str, text: &str) -> Result<Script, Err
 }
 
 /// Reads the file of a change.
-pub(crate) fn read_change(target: Target, change: &Change) -> Result<Script, Error> {
+pub(crate) fn read_change(target: Target, change: &SourceChange) -> Result<Script, Error> {
     let parse = if change.runs_as_written() { script::parse_as_written } else { script::parse };
     parse(target.engine, &change.file.text).map_err(|error| Error::invalid(&change.file.shown, error))
 }

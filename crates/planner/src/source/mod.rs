@@ -52,7 +52,7 @@ pub enum Language {
 
 /// A change, still to be planned.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Change {
+pub struct SourceChange {
     /// Its name: the file's or folder's, without what only says its kind; or the one that a plan file gives it.
     pub name: String,
     /// How it is written.
@@ -116,7 +116,7 @@ pub(crate) struct InFolder {
     pub(crate) is_checkpoint: bool,
 }
 
-impl Change {
+impl SourceChange {
     /// True when it is not planned: it has the directive `as-written`, or is [unplannable](Self::unplannable).
     #[must_use]
     pub fn runs_as_written(&self) -> bool {
@@ -150,7 +150,7 @@ pub fn repeatable(name: &str) -> Option<&str> {
 
 /// The number of the `nth` new file behind these changes, counted from 1.
 #[must_use]
-pub fn number_after(changes: &[Change], nth: usize) -> String {
+pub fn number_after(changes: &[SourceChange], nth: usize) -> String {
     let highest = changes.iter().filter_map(|change| layout::position(&change.name)?.leading_number()).max();
     format!("{:04}", highest.unwrap_or_default().saturating_add(nth as u128))
 }
@@ -218,7 +218,7 @@ pub enum Error {
 /// # Errors
 ///
 /// [`Error::Down`], [`Error::NoLayout`] for what is neither SQL nor TOML, [`Error::Sections`], [`Error::TooLarge`].
-pub fn file(mut file: File, parent: Option<&str>) -> Result<Change, Error> {
+pub fn file(mut file: File, parent: Option<&str>) -> Result<SourceChange, Error> {
     let name = file.path.clone();
     let (stem, part) = layout::kind(&name).ok_or_else(|| Error::NoLayout(file.shown.clone()))?;
     if part == Part::Down {
@@ -236,7 +236,7 @@ pub fn file(mut file: File, parent: Option<&str>) -> Result<Change, Error> {
 /// # Errors
 ///
 /// See [`Error`]; never retryable.
-pub fn folder(shown: &str, files: Vec<File>) -> Result<Vec<Change>, Error> {
+pub fn folder(shown: &str, files: Vec<File>) -> Result<Vec<SourceChange>, Error> {
     let has_changelogs = files.iter().any(annotations::is_of_liquibase);
     let is_ignored = |file: &File| stray::is_ignored(file) && !(has_changelogs && stray::may_be_changelog(file));
     let (ignored, files): (Vec<_>, Vec<_>) = files.into_iter().partition(is_ignored);
@@ -270,7 +270,7 @@ pub fn folder(shown: &str, files: Vec<File>) -> Result<Vec<Change>, Error> {
     }
 
     let journal_times = journal::times(&ignored, &Vec::from_iter(ups.values().map(|(name, ..)| name)))?;
-    let mut ordered: Vec<Change> = Vec::with_capacity(ups.len());
+    let mut ordered: Vec<SourceChange> = Vec::with_capacity(ups.len());
     for (position, (mut name, part, file)) in ups {
         if let Position::Repeatable(description) = &position {
             let hash = Source::of("", normalized(&file.text).as_bytes()).sha256;
@@ -301,7 +301,7 @@ fn place(file: &File) -> Result<(Position, String, Part), Error> {
     }
 }
 
-fn change(name: &str, part: Part, mut file: File, mut down: Option<File>) -> Result<Change, Error> {
+fn change(name: &str, part: Part, mut file: File, mut down: Option<File>) -> Result<SourceChange, Error> {
     if file.text.len() > FILE_BYTES_MAX {
         return Err(Error::TooLarge(file.shown));
     }
@@ -315,7 +315,7 @@ fn change(name: &str, part: Part, mut file: File, mut down: Option<File>) -> Res
         }
         (plain(name), Language::Sql)
     };
-    Ok(Change {
+    Ok(SourceChange {
         name,
         language,
         file,

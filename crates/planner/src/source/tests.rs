@@ -1,12 +1,12 @@
 //! Lists of files, and the changes that they are.
 
-use super::{Change, File, file, folder};
+use super::{File, SourceChange, file, folder};
 
 fn read(path: &str) -> File {
     File { path: path.to_owned(), shown: format!("migrations/{path}"), text: format!("text = '{path}'") }
 }
 
-fn shown(change: &Change) -> String {
+fn shown(change: &SourceChange) -> String {
     let down = change.down.as_ref().map(|down| format!(" - {}", down.path));
     format!("{} {:?} {}{}", change.name, change.language, change.file.path, down.unwrap_or_default())
 }
@@ -188,7 +188,7 @@ fn a_single_file_is_called_as_it_is() {
     assert!(single("a.txt", None).contains("fits no layout"));
 }
 
-fn with(text: &str) -> Result<Change, super::Error> {
+fn with(text: &str) -> Result<SourceChange, super::Error> {
     file(File { path: "a.sql".to_owned(), shown: "a.sql".to_owned(), text: text.to_owned() }, None)
 }
 

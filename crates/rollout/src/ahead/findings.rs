@@ -12,7 +12,7 @@ use lockstep_core::tenant_schema::Part;
 use lockstep_core::usage::HazardKind;
 use lockstep_planner::applied::{self, Examined, Mismatch, Role};
 use lockstep_planner::name::Words;
-use lockstep_planner::source::{Change, Selection};
+use lockstep_planner::source::{Selection, SourceChange};
 use lockstep_planner::{ALREADY_MIGRATED, DATA_COUNTS_AS_DONE, Target};
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{Catalog, ChangeSummary};
@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) struct Findings {
     pub(super) target: Target,
-    pub(super) files: Vec<Change>,
+    pub(super) files: Vec<SourceChange>,
     pub(super) holders: Holders,
     /// All nodes, also those that lack the files.
     pub(super) groups: Vec<Alike>,
@@ -43,7 +43,7 @@ impl Findings {
     /// Fails if a node is silent or lacks a part of the files that cannot be repeated, or an unfinished change would lose one.
     pub(super) fn of(
         target: Target,
-        files: Vec<Change>,
+        files: Vec<SourceChange>,
         holders: Holders,
         groups: Vec<Alike>,
         (cluster, catalog): (Cluster, Catalog),
@@ -145,14 +145,14 @@ impl Findings {
         self.repeated.iter().any(|statement| Line::from(&statement.line) == *line)
     }
 
-    pub(super) fn repeated_in(&self, file: &Change) -> BTreeSet<String> {
+    pub(super) fn repeated_in(&self, file: &SourceChange) -> BTreeSet<String> {
         let own =
             self.repeated.iter().filter(|statement| statement.line.file.as_deref() == Some(&file.file.shown));
         own.map(|statement| statement.sql.clone()).collect()
     }
 
     /// Of one of the files, once all nodes have them.
-    pub(super) fn what_is_left(&self, file: &Change) -> Selection {
+    pub(super) fn what_is_left(&self, file: &SourceChange) -> Selection {
         Selection::Only(self.repeated_in(file))
     }
 

@@ -21,7 +21,7 @@ use lockstep_core::tenant_schema::Part;
 use lockstep_planner::Target;
 use lockstep_planner::bookkeeping::history::History;
 use lockstep_planner::name::Words;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{Grouping, PlanOptions};
 use serde::{Deserialize, Serialize};
@@ -73,7 +73,7 @@ pub(crate) struct Survey {
 
 impl Survey {
     /// `None` if no node has any of the files.
-    pub(crate) async fn of<H: Host>(host: &H, pending: &[Change]) -> Result<Option<Self>, H::Error> {
+    pub(crate) async fn of<H: Host>(host: &H, pending: &[SourceChange]) -> Result<Option<Self>, H::Error> {
         let groups = host.survey(None).await;
         if groups.is_empty() {
             return Ok(None);
@@ -100,7 +100,7 @@ impl Survey {
     pub(crate) async fn plan<H: Host>(
         &self,
         host: &H,
-        mut pending: Vec<Change>,
+        mut pending: Vec<SourceChange>,
         options: &PlanOptions,
     ) -> Result<Plan, H::Error> {
         if options.grouping != Grouping::Upgrade || !host.cluster().await?.can_have_nodes_ahead() {
@@ -164,7 +164,7 @@ fn names<'a>(holders: impl IntoIterator<Item = &'a Holder>) -> BTreeSet<String> 
     holders.into_iter().map(|holder| holder.node.clone()).collect()
 }
 
-async fn findings<H: Host>(host: &H, files: Vec<Change>, holders: Holders) -> Result<Findings, H::Error> {
+async fn findings<H: Host>(host: &H, files: Vec<SourceChange>, holders: Holders) -> Result<Findings, H::Error> {
     let groups = host.survey(Some(&Words::of(files.iter().map(|change| change.file.text.as_str())))).await;
     let (cluster, catalog) = (host.cluster().await?, host.catalog().await?);
     let target = Target { engine: catalog.engine, version: catalog.engine_version };

@@ -14,7 +14,7 @@ use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
 use lockstep_planner::applied::drop_key;
 use lockstep_planner::bookkeeping::{Recorded, only_records};
 use lockstep_planner::plan::Note;
-use lockstep_planner::source::{Change, Selection};
+use lockstep_planner::source::{Selection, SourceChange};
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::PlanOptions;
 use std::collections::BTreeSet;
@@ -42,7 +42,7 @@ pub(super) async fn adopt<H: Host>(host: &H, findings: &Findings) -> Result<Opti
     if findings.is_adopted() || (adopts.is_empty() && !findings.has_data()) {
         return Ok(None);
     }
-    let as_written = |file: &Change| {
+    let as_written = |file: &SourceChange| {
         let mut file = file.clone();
         (file.selection, file.unplannable) = (Selection::Except(findings.repeated_in(&file)), Some(String::new()));
         file
@@ -84,7 +84,7 @@ fn common_objects(findings: &Findings) -> Result<Delta, Rejection> {
 pub(super) async fn bring_level<H: Host>(
     host: &H,
     findings: &Findings,
-    mut pending: Vec<Change>,
+    mut pending: Vec<SourceChange>,
     options: &PlanOptions,
 ) -> Result<Plan, H::Error> {
     findings.refuse_shared_line()?;

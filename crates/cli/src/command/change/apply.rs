@@ -13,7 +13,7 @@ use crate::render::{self, Detail};
 use crate::view::Plan;
 use lockstep_client::Client;
 use lockstep_core::{ChangeId, LogIndex};
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{PlanOptions, RehearsalMode};
 use lockstep_rollout::obstacles::{refuse_nodes_ahead, refuse_unsubmittable};
@@ -96,7 +96,7 @@ async fn apply(
     arguments: &Arguments,
     context: &Context,
     client: &Client,
-    changes: &[Change],
+    changes: &[SourceChange],
     attempt: &mut Attempt<'_>,
 ) -> Result<Exit, Failure> {
     let sorted = known::sort(client, changes.to_vec()).await?;

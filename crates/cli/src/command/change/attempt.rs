@@ -10,7 +10,7 @@ use crate::view::{Plan, Rehearsal};
 use lockstep_client::{Client, PageRequest, Submitted};
 use lockstep_core::Footprint;
 use lockstep_core::command::AS_WRITTEN_FORMAT;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_presentation::wording;
 use lockstep_proto::view::{Migrations, PlanOptions, SeenChanges};
 use lockstep_rollout::driver::Submission;
@@ -46,7 +46,7 @@ impl<'a> Attempt<'a> {
     }
 
     /// True when the attempt has failed because somebody else got ahead of it, so that another attempt should follow.
-    pub(crate) async fn was_overtaken(&self, outcome: &Result<Exit, Failure>, files: &[Change]) -> bool {
+    pub(crate) async fn was_overtaken(&self, outcome: &Result<Exit, Failure>, files: &[SourceChange]) -> bool {
         let may_help = outcome.as_ref().is_err_and(|failure| failure.exit != Exit::NoQuorum);
         let was_overtaken = may_help && (self.is_outdated || self.has_lost_file(files).await);
         if was_overtaken {
@@ -56,7 +56,7 @@ impl<'a> Attempt<'a> {
     }
 
     /// True when somebody else has submitted one of the files since the attempt began.
-    async fn has_lost_file(&self, files: &[Change]) -> bool {
+    async fn has_lost_file(&self, files: &[SourceChange]) -> bool {
         let mut changes = cluster::changes(self.client).await.unwrap_or_default();
         changes.retain(|change| Some(change.id) > self.seen.newest && !self.seen.own.contains(&change.id));
         changes.iter().flat_map(file_names).any(|name| files.iter().any(|file| file.name == *name))
@@ -92,7 +92,7 @@ impl<'a> Attempt<'a> {
     }
 
     /// The plans of exactly the `pending` files.
-    pub(crate) async fn plan(&self, pending: &[Change]) -> Result<Vec<Plan>, Failure> {
+    pub(crate) async fn plan(&self, pending: &[SourceChange]) -> Result<Vec<Plan>, Failure> {
         let plans = agent::plan(self.context, self.client, self.migrations, self.options).await;
         if plans.is_err() && self.options.as_written {
             // An older agent ignores the option.
@@ -158,7 +158,7 @@ pub(crate) async fn follow(name: &str, target: Target, context: &Context) -> Res
 }
 
 /// True when the plans are those of exactly these files. The agent sorts the files later than this program has.
-fn cover(plans: &[Plan], files: &[Change]) -> bool {
+fn cover(plans: &[Plan], files: &[SourceChange]) -> bool {
     let names = plans.iter().flat_map(|plan| {
         let own = plan.files.is_empty().then_some(&plan.planned.change.name);
         own.into_iter().chain(plan.files.iter().map(|file| &file.name))

@@ -9,7 +9,7 @@ use crate::{engine_version, render};
 use lockstep_capture::{Base, Capture, Code, Command, Error, File, Question, State};
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_presentation::wording;
 use lockstep_rollout::known::file_names;
 use std::collections::BTreeSet;
@@ -93,7 +93,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
 }
 
 /// The migrations that neither the base nor a file has, as far as the framework says.
-async fn uncaptured(base: Option<&Base>, command: Command<'_>, files: &[Change]) -> Vec<String> {
+async fn uncaptured(base: Option<&Base>, command: Command<'_>, files: &[SourceChange]) -> Vec<String> {
     let Some((base, question)) = base.zip(Question::for_command(command.words)) else { return Vec::new() };
     question.uncaptured(base, command.directory, files).await.unwrap_or_default()
 }
@@ -113,7 +113,7 @@ async fn existing_files(
     folder: &Path,
     arguments: &Arguments,
     context: &Context,
-) -> Result<(Vec<Change>, Renumbering), Failure> {
+) -> Result<(Vec<SourceChange>, Renumbering), Failure> {
     let mut renumbering = Renumbering::default();
     if let Ok(changes) = files::read_if_any(folder) {
         return Ok((changes, renumbering));

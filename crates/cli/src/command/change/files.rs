@@ -3,7 +3,7 @@
 use crate::failure::Failure;
 use lockstep_client::{decode_migration, is_migration_text};
 use lockstep_planner::script::limits::FILE_BYTES_MAX;
-use lockstep_planner::source::{self, Change, SQLX_SETTINGS};
+use lockstep_planner::source::{self, SQLX_SETTINGS, SourceChange};
 use lockstep_proto::view::{MigrationFile, MigrationPath, Migrations};
 use lockstep_rollout::files::{changes, of_path};
 use std::io::Read as _;
@@ -14,7 +14,7 @@ const DEPTH_MAX: usize = 3;
 
 /// The changes of files and folders, in the order in which they are named, and within a folder in the order of their numbers.
 /// `name` is the name of the one change there is, instead of its file's.
-pub(crate) fn read(paths: &[PathBuf], name: Option<&str>) -> Result<Vec<Change>, Failure> {
+pub(crate) fn read(paths: &[PathBuf], name: Option<&str>) -> Result<Vec<SourceChange>, Failure> {
     Ok(changes(&load(paths, name)?)?)
 }
 
@@ -25,12 +25,15 @@ pub(crate) fn load(paths: &[PathBuf], name: Option<&str>) -> Result<Migrations, 
 }
 
 /// The changes of a folder that may be empty, or may not exist yet.
-pub(crate) fn read_if_any(path: &Path) -> Result<Vec<Change>, Failure> {
+pub(crate) fn read_if_any(path: &Path) -> Result<Vec<SourceChange>, Failure> {
     read_edited(path, |_| {})
 }
 
 /// The same, after `edit` has changed the files in memory.
-pub(super) fn read_edited(path: &Path, edit: impl FnOnce(&mut [MigrationFile])) -> Result<Vec<Change>, Failure> {
+pub(super) fn read_edited(
+    path: &Path,
+    edit: impl FnOnce(&mut [MigrationFile]),
+) -> Result<Vec<SourceChange>, Failure> {
     if !path.exists() {
         return check_named(path).map(|()| Vec::new());
     }

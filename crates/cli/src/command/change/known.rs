@@ -3,11 +3,11 @@
 use super::cluster::Remote;
 use crate::failure::Failure;
 use lockstep_client::{Client, Kind, view};
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_rollout::driver;
 use lockstep_rollout::known::Sorted;
 
-pub(crate) async fn sort(client: &Client, changes: Vec<Change>) -> Result<Sorted, Failure> {
+pub(crate) async fn sort(client: &Client, changes: Vec<SourceChange>) -> Result<Sorted, Failure> {
     driver::sort(&Remote(client), changes).await
 }
 
@@ -22,7 +22,7 @@ pub(crate) async fn namesake(client: &Client, name: &str) -> Result<Option<view:
 
 #[cfg(test)]
 mod tests {
-    use super::{Change, Failure, Sorted, view};
+    use super::{Failure, Sorted, SourceChange, view};
     use crate::exit::Exit;
     use crate::view::sample;
     use lockstep_core::Source;
@@ -31,7 +31,7 @@ mod tests {
     use lockstep_planner::source::{self, File};
     use lockstep_rollout::known::Known;
 
-    fn known(change: &Change, found: &view::Change) -> Result<Known, Failure> {
+    fn known(change: &SourceChange, found: &view::Change) -> Result<Known, Failure> {
         let mut sorted = Sorted::default();
         sorted.add(change.clone(), Some(found))?;
         Ok(sorted.known.remove(0))

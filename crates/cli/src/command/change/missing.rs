@@ -5,7 +5,7 @@ use crate::context::Context;
 use crate::failure::Failure;
 use lockstep_client::Client;
 use lockstep_core::change::{Status, StepRecord};
-use lockstep_planner::source::{Change, repeatable};
+use lockstep_planner::source::{SourceChange, repeatable};
 use lockstep_presentation::sentence;
 use lockstep_proto::view::ChangeSummary;
 use lockstep_rollout::known::file_names;
@@ -15,7 +15,11 @@ use std::path::PathBuf;
 const MISSING_MAX: usize = 20;
 
 /// Their names, newest first. None if `paths` are only single files, which say nothing about the others.
-pub(crate) async fn find(client: &Client, paths: &[PathBuf], files: &[Change]) -> Result<Vec<String>, Failure> {
+pub(crate) async fn find(
+    client: &Client,
+    paths: &[PathBuf],
+    files: &[SourceChange],
+) -> Result<Vec<String>, Failure> {
     if !paths.iter().any(|path| path.is_dir()) {
         return Ok(Vec::new());
     }

@@ -9,7 +9,7 @@ use crate::output;
 use crate::render::{self, Detail};
 use lockstep_client::{Client, Options};
 use lockstep_core::Engine;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_proto::view::{Migrations, PlanOptions, RehearsalMode};
 use lockstep_rollout::{Plan, PlanContext, concerns, driver, needs_schema, obstacles};
 use std::path::PathBuf;
@@ -152,7 +152,7 @@ async fn plans(arguments: &Arguments, context: &Context) -> Result<Planned, Fail
     }
 }
 
-fn offline(arguments: &Arguments, context: &Context, changes: &[Change]) -> Result<Planned, Failure> {
+fn offline(arguments: &Arguments, context: &Context, changes: &[SourceChange]) -> Result<Planned, Failure> {
     let version = arguments.engine.zip(arguments.engine_version.as_deref());
     let version = version.map(|(engine, text)| engine_version::read(engine, text)).transpose()?;
     let schema = arguments
@@ -170,7 +170,7 @@ async fn against_cluster(
     arguments: &Arguments,
     context: &Context,
     migrations: &Migrations,
-    changes: Vec<Change>,
+    changes: Vec<SourceChange>,
 ) -> Result<Planned, Failure> {
     let client = Client::connect(options(context.options()?, context.patience())).await?;
     match look(arguments, &client, context, migrations, &changes).await {
@@ -194,7 +194,7 @@ async fn look(
     client: &Client,
     context: &Context,
     migrations: &Migrations,
-    changes: &[Change],
+    changes: &[SourceChange],
 ) -> Result<Planned, Failure> {
     let sorted = known::sort(client, changes.to_vec()).await?;
     sorted.known.iter().for_each(|known| context.output.say(&known.text()));

@@ -25,7 +25,7 @@ use lockstep_client::Client;
 use lockstep_core::node::is_name;
 use lockstep_core::release::{Declaration, Mark, ReleaseName};
 use lockstep_core::session::Compatibility;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_presentation::{sentence, wording};
 use settings::{Chosen, Listen};
 use std::path::{Path, PathBuf};
@@ -195,11 +195,11 @@ fn same_project(project: Project, arguments: &Arguments) -> Result<Project, Fail
 /// Marks the files that the migration tool has applied. Returns all applied files; `None` if only a person can tell which those are.
 async fn mark_applied(
     client: &Client,
-    files: Vec<Change>,
+    files: Vec<SourceChange>,
     project: &Project,
     own: &Context,
     context: &Context,
-) -> Result<Option<Vec<Change>>, Failure> {
+) -> Result<Option<Vec<SourceChange>>, Failure> {
     if files.is_empty() {
         return Ok(Some(files));
     }
@@ -234,7 +234,7 @@ async fn mark_applied(
 }
 
 /// The files that the cluster already has.
-async fn submitted(client: &Client, files: Vec<Change>) -> Result<Vec<Change>, Failure> {
+async fn submitted(client: &Client, files: Vec<SourceChange>) -> Result<Vec<SourceChange>, Failure> {
     let mut submitted = Vec::new();
     for file in files {
         submitted.extend(known::namesake(client, &file.name).await?.map(|_| file));
@@ -246,7 +246,7 @@ async fn submitted(client: &Client, files: Vec<Change>) -> Result<Vec<Change>, F
 async fn declare(
     client: &Client,
     release: ReleaseName,
-    applied: &[Change],
+    applied: &[SourceChange],
     users: &[String],
     context: &Context,
 ) -> Result<(), Failure> {

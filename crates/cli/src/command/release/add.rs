@@ -11,7 +11,7 @@ use lockstep_client::Client;
 use lockstep_core::connection::Login;
 use lockstep_core::release::{Declaration, Mark};
 use lockstep_core::session::Compatibility;
-use lockstep_planner::source::{Change, repeatable};
+use lockstep_planner::source::{SourceChange, repeatable};
 use lockstep_presentation::sentence;
 use lockstep_rollout::NEEDS_MAX;
 use lockstep_rollout::known::refuse_namesake;
@@ -56,7 +56,11 @@ pub(super) struct DeclarationFlags {
 
 impl DeclarationFlags {
     /// The declaration of a release that has these files.
-    pub(super) async fn declaration(&self, client: &Client, files: &[Change]) -> Result<Declaration, Failure> {
+    pub(super) async fn declaration(
+        &self,
+        client: &Client,
+        files: &[SourceChange],
+    ) -> Result<Declaration, Failure> {
         let (needs, understands) =
             (self.needs.iter().cloned().collect(), self.understands.iter().cloned().collect());
         let compatibility = Compatibility { needs, understands, knows_up_to: None };

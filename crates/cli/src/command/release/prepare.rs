@@ -22,7 +22,7 @@ use lockstep_core::Step;
 use lockstep_core::release::ReleaseName;
 use lockstep_core::upgrade::steps_before_deployment;
 use lockstep_planner::ENDS_RETENTION;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{Driver, Migrations, PlanOptions, RehearsalMode};
 use lockstep_rollout::risks::Assessed;
@@ -95,7 +95,7 @@ struct Preparation<'a> {
     arguments: &'a Arguments,
     context: &'a Context,
     client: &'a Client,
-    files: &'a [Change],
+    files: &'a [SourceChange],
     options: &'a PlanOptions,
     /// The project here, if it is that of the release's application.
     project: Option<&'a Project>,
@@ -228,7 +228,7 @@ impl Preparation<'_> {
     }
 
     /// Plans, rehearses and shows the upgrade. Returns its plan once a person or the flags have accepted it.
-    async fn decide(&mut self, attempt: &Attempt<'_>, pending: &[Change]) -> Result<Plan, Failure> {
+    async fn decide(&mut self, attempt: &Attempt<'_>, pending: &[SourceChange]) -> Result<Plan, Failure> {
         let Arguments { yes, flags, .. } = self.arguments;
         let mut plans = self.plan(attempt, pending).await?;
         // The drift that a preliminary change ends would block the end of the retention.
@@ -255,7 +255,7 @@ impl Preparation<'_> {
     }
 
     /// Plans the upgrade, which is the only item. Fails if the releases cannot overlap, or if it needs a decision that nobody can make.
-    async fn plan(&mut self, attempt: &Attempt<'_>, pending: &[Change]) -> Result<Vec<Plan>, Failure> {
+    async fn plan(&mut self, attempt: &Attempt<'_>, pending: &[SourceChange]) -> Result<Vec<Plan>, Failure> {
         let plans = attempt.plan(pending).await?;
         let upgrade = Upgrade::of(plans[0].clone());
         self.report.upgrade = Some(upgrade.clone());

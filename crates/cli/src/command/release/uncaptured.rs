@@ -7,14 +7,14 @@ use crate::project::Project;
 use lockstep_capture::Question;
 use lockstep_client::Client;
 use lockstep_core::objects::listed;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 
 /// Fails if the project's framework has such a migration. Only warns if the framework cannot be asked.
 pub(super) async fn refuse(
     context: &Context,
     client: &Client,
     project: &Project,
-    files: &[Change],
+    files: &[SourceChange],
 ) -> Result<(), Failure> {
     let asked = async {
         let question = Question::for_command(&project.migrate)

@@ -4,17 +4,17 @@ use crate::exit::Exit;
 use crate::failure::Failure;
 use lockstep_client::{Client, Kind, view};
 use lockstep_planner::bookkeeping::history::History;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 
 /// The files that a tool's table lists.
 pub(crate) struct Listed {
     pub(crate) table: String,
     /// In the order of the folder.
-    pub(crate) applied: Vec<Change>,
+    pub(crate) applied: Vec<SourceChange>,
 }
 
 /// `None` if no table is of a tool that runs these files, or if the agent is too old to read them.
-pub(crate) async fn listed(client: &Client, files: &[Change]) -> Result<Option<Listed>, Failure> {
+pub(crate) async fn listed(client: &Client, files: &[SourceChange]) -> Result<Option<Listed>, Failure> {
     let histories = match client.tool_histories().await {
         Err(error) if error.kind() == Kind::Unsupported => return Ok(None),
         histories => histories?,

@@ -16,7 +16,7 @@ use lockstep_core::step::{Action, Phase, Step};
 use lockstep_core::{Engine, Schema};
 use lockstep_planner::applied::{self, Mismatch};
 use lockstep_planner::catalog::Known;
-use lockstep_planner::source::{Change, File, Language};
+use lockstep_planner::source::{File, Language, SourceChange};
 use lockstep_planner::{Catalog, replay_all};
 use lockstep_presentation::wording;
 use lockstep_proto::view;
@@ -73,7 +73,11 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
 }
 
 /// The changes that the migration tool's table lists. All of them if it lists none: the table may belong to another folder.
-async fn listed_by_tool(client: &Client, changes: Vec<Change>, context: &Context) -> Result<Vec<Change>, Failure> {
+async fn listed_by_tool(
+    client: &Client,
+    changes: Vec<SourceChange>,
+    context: &Context,
+) -> Result<Vec<SourceChange>, Failure> {
     let Some(Listed { table, applied }) = history::listed(client, &changes).await? else { return Ok(changes) };
     if applied.is_empty() {
         context.output.say(&format!("warning: {table} lists none of these migrations, so it is not used"));
@@ -84,7 +88,7 @@ async fn listed_by_tool(client: &Client, changes: Vec<Change>, context: &Context
 }
 
 /// Marks changes that the cluster does not have yet, and waits for each.
-pub(crate) async fn mark(client: &Client, changes: &[Change], context: &Context) -> Result<Exit, Failure> {
+pub(crate) async fn mark(client: &Client, changes: &[SourceChange], context: &Context) -> Result<Exit, Failure> {
     let engine = client.status().await?.engine;
     for change in changes {
         client.submit(marked(engine, change)).await?;
@@ -97,7 +101,7 @@ pub(crate) async fn mark(client: &Client, changes: &[Change], context: &Context)
     Ok(Exit::Ok)
 }
 
-fn up_to(mut changes: Vec<Change>, last: Option<&str>) -> Result<Vec<Change>, Failure> {
+fn up_to(mut changes: Vec<SourceChange>, last: Option<&str>) -> Result<Vec<SourceChange>, Failure> {
     let Some(last) = last else { return Ok(changes) };
     let Some(at) = changes.iter().position(|change| change.name == last) else {
         let names = changes.iter().rev().take(3).rev().map(|change| change.name.as_str()).collect::<Vec<_>>();
@@ -116,7 +120,7 @@ fn empty_like(schema: &Schema) -> Catalog {
 
 /// Whoever marks a change that is not applied gets a schema that lacks it for good, so the databases must have what the files create.
 /// Returns the places of the statements that cannot be checked.
-pub(crate) fn check(changes: &[Change], found: &view::Catalog) -> Result<Vec<String>, Failure> {
+pub(crate) fn check(changes: &[SourceChange], found: &view::Catalog) -> Result<Vec<String>, Failure> {
     let target = lockstep_planner::Target { engine: found.engine, version: found.engine_version };
     let files = changes.iter().filter(|change| change.language == Language::Sql).map(|change| &change.file);
     let mut made = empty_like(&found.schema);
@@ -166,7 +170,7 @@ fn dropped<'a>(
 }
 
 /// A change that does nothing, and says from which file it is.
-fn marked(engine: Engine, change: &Change) -> Spec {
+fn marked(engine: Engine, change: &SourceChange) -> Spec {
     let step = Step::new("already applied", Phase::Expand, Action::Nothing, Some(Action::Nothing));
     Spec {
         description: "applied before, by another tool".to_owned(),
@@ -181,11 +185,11 @@ mod tests {
     use super::{check, up_to};
     use crate::exit::Exit;
     use lockstep_core::{Engine, Version};
-    use lockstep_planner::source::{self, Change, File};
+    use lockstep_planner::source::{self, File, SourceChange};
     use lockstep_planner::{Catalog, Target};
     use lockstep_proto::view;
 
-    fn change(name: &str, text: &str) -> Change {
+    fn change(name: &str, text: &str) -> SourceChange {
         let path = format!("{name}.sql");
         source::file(File { shown: path.clone(), path, text: text.to_owned() }, None).unwrap()
     }

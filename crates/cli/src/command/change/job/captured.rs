@@ -9,7 +9,7 @@ use crate::project::Project;
 use lockstep_capture::{Address, Command, Error, Job, NewColumn};
 use lockstep_core::Engine;
 use lockstep_core::node::Node;
-use lockstep_planner::source::Change;
+use lockstep_planner::source::SourceChange;
 use lockstep_presentation::sentence;
 
 /// Names the databases that the project's own agent does not have.
@@ -19,7 +19,7 @@ pub(super) const URL_VARIABLE: &str = "LOCKSTEP_JOB_URL";
 pub(super) struct Captured<'a> {
     name: &'a str,
     project: &'a Project,
-    files: Vec<Change>,
+    files: Vec<SourceChange>,
     /// The project's own agent, if the cluster is its.
     local: Option<LocalAgent>,
     url: Option<String>,
@@ -52,8 +52,9 @@ impl<'a> Captured<'a> {
 
     /// The columns that `change` adds before the job.
     pub(super) fn new_columns(&self, engine: Engine, change: &lockstep_core::change::Change) -> Vec<NewColumn> {
-        let is_of_change =
-            |file: &&Change| file.name == change.name || change.files.iter().any(|own| own.name == file.name);
+        let is_of_change = |file: &&SourceChange| {
+            file.name == change.name || change.files.iter().any(|own| own.name == file.name)
+        };
         self.job().new_columns(engine, &Vec::from_iter(self.files.iter().filter(is_of_change)))
     }
 
