@@ -8,7 +8,7 @@ use crate::catalog::Catalog;
 use crate::name;
 use crate::plan::{self, Target};
 use crate::rules;
-use crate::script::{self, Statement};
+use crate::script::{self, ScriptStatement};
 use crate::source::{Language, SourceChange};
 use crate::tenant_schemas::{Resolver, SessionScript};
 use lockstep_core::Engine;
@@ -113,7 +113,11 @@ fn parsed(engine: Engine, texts: &[String]) -> Option<Vec<String>> {
 }
 
 /// The statements of a file, with recorded ones in the place of their code.
-pub(crate) fn substituted(engine: Engine, change: &SourceChange, written: Vec<Statement>) -> Vec<Statement> {
+pub(crate) fn substituted(
+    engine: Engine,
+    change: &SourceChange,
+    written: Vec<ScriptStatement>,
+) -> Vec<ScriptStatement> {
     let mut statements = Vec::with_capacity(written.len());
     for (at, statement) in written.into_iter().enumerate() {
         let Some(recorded) = change.recorded.get(&at) else {
@@ -123,7 +127,7 @@ pub(crate) fn substituted(engine: Engine, change: &SourceChange, written: Vec<St
         let code: Arc<str> = statement.sql.as_str().into();
         let texts = recorded.iter().map(String::as_str).chain(recorded.is_empty().then_some(NOTHING));
         statements.extend(
-            texts.map(|sql| Statement { code: Some(Arc::clone(&code)), ..statement.with_sql(engine, sql) }),
+            texts.map(|sql| ScriptStatement { code: Some(Arc::clone(&code)), ..statement.with_sql(engine, sql) }),
         );
     }
     statements

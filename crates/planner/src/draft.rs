@@ -3,7 +3,7 @@
 use crate::name;
 use crate::plan::Redefinition;
 use crate::rules::cascade::Cascade;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::Hazard;
 use crate::wording::Notice;
 use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase, Step};
@@ -384,7 +384,7 @@ pub(crate) struct Drafts {
 }
 
 /// Each statement with what its rule makes of it.
-pub(crate) type Drafted<'a> = Vec<(&'a Statement, Drafts)>;
+pub(crate) type Drafted<'a> = Vec<(&'a ScriptStatement, Drafts)>;
 
 impl Draft {
     /// A step whose statements each commit by themselves.

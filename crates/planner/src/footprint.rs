@@ -9,7 +9,7 @@ use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts, Role};
 use crate::name::{self, bare};
 use crate::rules::outline::{Alteration, KeyOutline, Outline, TableWrite, is_table};
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_core::footprint::{CLAIMS_MAX, Footprint, Object};
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::{Action, Backfill, RowWrite};
@@ -27,7 +27,7 @@ type Tables = BTreeMap<String, BTreeSet<String>>;
 /// anything.
 pub(crate) fn of(
     engine: Engine,
-    drafted: &[(&Statement, Drafts)],
+    drafted: &[(&ScriptStatement, Drafts)],
     before: &Catalog,
     after: &Catalog,
     Created(created): Created,
@@ -78,7 +78,7 @@ fn differing(schema: &Schema, other: &Schema) -> Schema {
 }
 
 /// The tables that recorded code names, also in strings. On a node where one of them differs, it might have executed other statements.
-pub(crate) fn read_by_code(statements: &[Statement], before: &Catalog) -> BTreeSet<Object> {
+pub(crate) fn read_by_code(statements: &[ScriptStatement], before: &Catalog) -> BTreeSet<Object> {
     let code = BTreeSet::from_iter(statements.iter().filter_map(|statement| statement.code.as_deref()));
     let words = BTreeSet::from_iter(code.into_iter().flat_map(name::words_in).map(str::to_lowercase));
     let named = before.schema.tables.keys().filter(|table| words.contains(&bare(table).to_lowercase()));
@@ -166,7 +166,7 @@ impl<'a> Claims<'a> {
     }
 
     /// Adds what a statement needs; `None` if nobody can say what that is.
-    fn add(&mut self, statement: &Statement, drafts: &Drafts) -> Option<()> {
+    fn add(&mut self, statement: &ScriptStatement, drafts: &Drafts) -> Option<()> {
         if let Some(touched) = statement.touches().or(drafts.job_tables().filter(|tables| !tables.is_empty())) {
             self.writes.extend(named(self.engine, touched));
             return Some(());
@@ -290,7 +290,7 @@ impl<'a> Claims<'a> {
     }
 
     /// What the expressions and statements in a statement's directives depend on.
-    fn add_directives(&mut self, statement: &Statement) {
+    fn add_directives(&mut self, statement: &ScriptStatement) {
         for directive in &statement.directives {
             let mut words = Words::default();
             match directive {

@@ -2,7 +2,7 @@
 
 use crate::catalog::Catalog;
 use crate::plan::{self, Error, Target};
-use crate::script::{Script, Statement};
+use crate::script::{Script, ScriptStatement};
 use crate::source::File;
 use crate::tenant_schemas::Resolver;
 use crate::wording::Refused;
@@ -50,7 +50,7 @@ fn read(
     file: &str,
     text: &str,
     catalog: &mut Catalog,
-    skipped: Option<&mut Vec<Statement>>,
+    skipped: Option<&mut Vec<ScriptStatement>>,
 ) -> Result<(), Error> {
     let Script { mut statements, as_written, .. } = plan::read(target, file, text)?;
     let is_of_session = |sql: &str| Control::of(target.engine, sql).is_some() || is_setting(target.engine, sql);
@@ -63,9 +63,9 @@ fn read(
 pub(crate) fn apply(
     target: Target,
     file: &str,
-    mut rest: &[Statement],
+    mut rest: &[ScriptStatement],
     catalog: &mut Catalog,
-    mut skipped: Option<&mut Vec<Statement>>,
+    mut skipped: Option<&mut Vec<ScriptStatement>>,
 ) -> Result<(), Error> {
     while let Some(statement) = rest.first() {
         match (fold::apply(target, statement, catalog), &mut skipped) {

@@ -9,7 +9,7 @@ use self::namesakes::Namesakes;
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::name::{bare, has_word, is_listed};
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine::Postgres;
 use lockstep_core::Schema;
@@ -55,7 +55,7 @@ impl Resolver {
         resolver
     }
 
-    pub(crate) fn resolve(&mut self, statements: &mut [Statement]) {
+    pub(crate) fn resolve(&mut self, statements: &mut [ScriptStatement]) {
         let Some(template) = self.template.clone() else { return };
         for statement in statements {
             let schema = if statement.has_public_path { DEFAULT_SCHEMA } else { &template };
@@ -143,7 +143,7 @@ fn qualify_all(names: &mut [String], schema: &str) {
 }
 
 /// Code may name anything.
-fn is_code(statement: &Statement) -> bool {
+fn is_code(statement: &ScriptStatement) -> bool {
     matches!(
         statement.parsed(),
         None | Some(
@@ -153,7 +153,7 @@ fn is_code(statement: &Statement) -> bool {
 }
 
 /// The first relation that a statement names without a schema, or other object that it changes.
-fn unqualified_object(statement: &Statement) -> Option<String> {
+fn unqualified_object(statement: &ScriptStatement) -> Option<String> {
     let mut names = sql::unqualified_names(&statement.sql).ok()?.into_iter();
     Some(
         names
@@ -190,7 +190,7 @@ pub(crate) struct Boundary {
 
 impl Boundary {
     /// `catalog` is the one before the statement.
-    pub(crate) fn of(statement: &Statement, catalog: &Catalog) -> Option<Self> {
+    pub(crate) fn of(statement: &ScriptStatement, catalog: &Catalog) -> Option<Self> {
         let (part, template) = (statement.part.clone()?, catalog.schema.template()?.to_owned());
         let (schemas, namesakes) = (catalog.objects("schema").count(), Namesakes::of(&template, &catalog.schema));
         let boundary = Self { template, part, others: Schema::default(), schemas, namesakes };
@@ -210,7 +210,7 @@ impl Boundary {
     /// Refuses statements that a rule took together if they cross it. `catalog` is the one after them.
     pub(crate) fn check(
         &self,
-        statements: &[Statement],
+        statements: &[ScriptStatement],
         drafts: &Drafts,
         catalog: &Catalog,
     ) -> Result<(), Refused> {
@@ -231,7 +231,7 @@ impl Boundary {
             return reached.map_or(Ok(()), |object| Err(refusal!(SharedChangeReachesTenants { object })));
         }
 
-        let writes = statements.iter().filter_map(Statement::parsed).flat_map(sql::Statement::writes);
+        let writes = statements.iter().filter_map(ScriptStatement::parsed).flat_map(sql::Statement::writes);
         let written =
             writes.map(|write| write.table.printed()).find(|table| self.others.tables.contains_key(table));
         let is_of_tenant = statements
@@ -243,7 +243,11 @@ impl Boundary {
 }
 
 /// Gives a statement's steps its part, once they are complete. A shared step must not name the template: it would miss the tenants.
-pub(crate) fn assign_part(statement: &Statement, drafts: &mut Drafts, catalog: &Catalog) -> Result<(), Refused> {
+pub(crate) fn assign_part(
+    statement: &ScriptStatement,
+    drafts: &mut Drafts,
+    catalog: &Catalog,
+) -> Result<(), Refused> {
     let Some(template) = catalog.schema.template() else { return Ok(()) };
     for step in drafts.steps.iter_mut().map(|draft| &mut draft.step) {
         step.part.clone_from(&statement.part);

@@ -12,7 +12,7 @@ use crate::name::{Words, backquote, quote};
 use crate::plan::{self, Error, Target};
 use crate::replay;
 use crate::rules::outline::Outline;
-use crate::script::{Line, Statement};
+use crate::script::{Line, ScriptStatement};
 use crate::source::SourceChange;
 use crate::tenant_schemas::Resolver;
 use lockstep_core::footprint::Object;
@@ -94,7 +94,7 @@ pub fn examine(target: Target, files: &[SourceChange], found: &Schema) -> Result
     Ok(Evidence { statements, mismatches: differences })
 }
 
-fn is_of_migration(engine: Engine, statement: &Statement) -> bool {
+fn is_of_migration(engine: Engine, statement: &ScriptStatement) -> bool {
     let sql = &statement.sql;
     record(engine, sql).is_none()
         && !is_permission_insertion(engine, statement)
@@ -102,7 +102,7 @@ fn is_of_migration(engine: Engine, statement: &Statement) -> bool {
         && !is_setting(engine, sql)
 }
 
-fn role(target: Target, statement: &Statement, found: &Catalog) -> Role {
+fn role(target: Target, statement: &ScriptStatement, found: &Catalog) -> Role {
     let outline = Outline::of(target.engine, statement);
     if statement.job().is_some() || outline.is_block || !outline.writes.is_empty() || statement.is_query() {
         return Role::Data;

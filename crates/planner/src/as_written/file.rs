@@ -7,7 +7,7 @@ use crate::draft::Drafts;
 use crate::footprint;
 use crate::name::{Words, joined};
 use crate::plan::{Error, Explained, Gap, Note, Plan, Target};
-use crate::script::{self, Statement};
+use crate::script::{self, ScriptStatement};
 use crate::source::{SourceChange, annotations};
 use crate::wording::{Hazard, hazard, message};
 use lockstep_core::change::Spec;
@@ -35,7 +35,7 @@ impl WrittenFile<'_> {
     pub(super) fn plans(
         &self,
         target: Target,
-        statements: &[Statement],
+        statements: &[ScriptStatement],
         catalog: &Catalog,
     ) -> Result<Vec<Plan>, Error> {
         let refuse = |refusal| Error::refused(target, &self.change.file.shown, refusal);
@@ -62,7 +62,7 @@ impl WrittenFile<'_> {
     fn plan(
         &self,
         engine: Engine,
-        statements: &[Statement],
+        statements: &[ScriptStatement],
         verdict: Option<Verdict>,
         (catalog, changed): (&Catalog, BTreeSet<String>),
     ) -> Plan {
@@ -114,7 +114,7 @@ impl WrittenFile<'_> {
     fn explained(
         &self,
         engine: Engine,
-        statements: &[Statement],
+        statements: &[ScriptStatement],
         tables: BTreeSet<String>,
         hazard: Option<Hazard>,
     ) -> Vec<Explained> {
@@ -140,8 +140,8 @@ impl WrittenFile<'_> {
 }
 
 /// The statements of each step. A step begins with the settings that earlier ones have made, since it has a session of its own.
-fn sections(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Vec<Vec<Statement>> {
-    let (mut sections, mut settings, mut open) = (Vec::new(), Vec::new(), Vec::<Statement>::new());
+fn sections(engine: Engine, statements: &[ScriptStatement], catalog: &Catalog) -> Vec<Vec<ScriptStatement>> {
+    let (mut sections, mut settings, mut open) = (Vec::new(), Vec::new(), Vec::<ScriptStatement>::new());
     // Beside a template, the search path has decided each statement's part.
     let is_left_out = |sql: &str| catalog.schema.template().is_some() && script::search_path(sql).is_some();
     for statement in statements.iter().filter(|statement| !is_left_out(&statement.sql)) {
@@ -162,25 +162,25 @@ fn sections(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Vec<
     sections
 }
 
-fn is_of_session(engine: Engine, statement: &Statement) -> bool {
+fn is_of_session(engine: Engine, statement: &ScriptStatement) -> bool {
     let sql = &statement.sql;
     Control::of(engine, sql).is_some()
         || (engine == Engine::Postgres && (is_setting(engine, sql) || begins_with_any(engine, sql, &["set"])))
 }
 
-pub(super) fn part(engine: Engine, statements: &[Statement]) -> Option<&Part> {
+pub(super) fn part(engine: Engine, statements: &[ScriptStatement]) -> Option<&Part> {
     statements.iter().find(|statement| !is_of_session(engine, statement))?.part.as_ref()
 }
 
 /// Nothing is known of the schema in the middle of the file.
-fn plan_job(target: Target, job: &[Statement], catalog: &Catalog) -> Result<Plan, Error> {
+fn plan_job(target: Target, job: &[ScriptStatement], catalog: &Catalog) -> Result<Plan, Error> {
     let mut unknown = Catalog::unknown();
     catalog.schema.template().iter().for_each(|template| unknown.schema.set_template(template));
     super::plan_statements(target, "job", job, &mut unknown)
 }
 
 /// The tables that the statements may name, also in strings, or through the routines that they may call.
-fn named_tables(statements: &[Statement], catalog: &Catalog) -> BTreeSet<String> {
+fn named_tables(statements: &[ScriptStatement], catalog: &Catalog) -> BTreeSet<String> {
     let mut texts = Vec::from_iter(statements.iter().map(|statement| statement.sql.as_str()));
     let mut routines = Vec::from_iter(catalog.objects("function").chain(catalog.objects("procedure")));
     loop {
@@ -194,12 +194,12 @@ fn named_tables(statements: &[Statement], catalog: &Catalog) -> BTreeSet<String>
 
 /// The statements as one text, where a rehearsal's twin cannot run them one by one: it has no transaction around them, and turns
 /// SQLite's foreign keys on.
-fn twin_batch(engine: Engine, statements: &[Statement]) -> Option<Arc<str>> {
-    let needs_transaction = |statement: &Statement| {
+fn twin_batch(engine: Engine, statements: &[ScriptStatement]) -> Option<Arc<str>> {
+    let needs_transaction = |statement: &ScriptStatement| {
         begins_with_any(engine, &statement.sql, &["lock", "savepoint", "declare", "set local", "set constraints"])
             || plain_words(engine, &statement.sql).windows(2).any(|pair| pair == ["on", "commit"])
     };
-    let is_sent = |one: &&Statement| engine == Engine::Postgres || Control::of(engine, &one.sql).is_none();
+    let is_sent = |one: &&ScriptStatement| engine == Engine::Postgres || Control::of(engine, &one.sql).is_none();
     let sent = Vec::from_iter(statements.iter().filter(is_sent));
     let (begin, end) = match (engine, sent.iter().copied().any(needs_transaction)) {
         (Engine::Sqlite, false) => ("PRAGMA foreign_keys = OFF", ""),

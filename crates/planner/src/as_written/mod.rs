@@ -13,7 +13,7 @@ pub(crate) use refusal::first_refusal;
 
 use crate::catalog::Catalog;
 use crate::plan::{self, Error, Gap, Note, Plan, SubscriberSql, Target};
-use crate::script::{Script, Statement};
+use crate::script::{Script, ScriptStatement};
 use crate::wording::message;
 use lockstep_core::as_written::Trial;
 use lockstep_core::change::Spec;
@@ -30,7 +30,7 @@ pub(crate) fn plan(
     written: &[WrittenFile<'_>],
     catalog: &mut Catalog,
 ) -> Result<Plan, Error> {
-    let file_of = |statement: &Statement| {
+    let file_of = |statement: &ScriptStatement| {
         written.iter().position(|file| statement.line.file.as_deref() == Some(file.change.file.shown.as_str()))
     };
     let (before, mut joined) = (catalog.clone(), Joined::new(name, target.engine));
@@ -57,7 +57,7 @@ pub(crate) fn plan(
 fn plan_statements(
     target: Target,
     name: &str,
-    statements: &[Statement],
+    statements: &[ScriptStatement],
     catalog: &mut Catalog,
 ) -> Result<Plan, Error> {
     let script = Script { statements: statements.to_vec(), ..Script::default() };

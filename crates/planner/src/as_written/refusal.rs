@@ -2,7 +2,7 @@
 
 use crate::catalog::Catalog;
 use crate::name::words_in;
-use crate::script::{self, Directive, Line, Statement};
+use crate::script::{self, Directive, Line, ScriptStatement};
 use crate::tenant_schemas::has_in_string;
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 /// The first statement of a file whose text shows that it cannot.
 pub(crate) fn first_refusal(
     engine: Engine,
-    statements: &[Statement],
+    statements: &[ScriptStatement],
     catalog: &Catalog,
 ) -> Option<(Line, Refused)> {
     let mut rest = statements;
@@ -30,7 +30,7 @@ pub(crate) fn first_refusal(
     None
 }
 
-fn on_any_cluster(engine: Engine, statement: &Statement) -> Option<Refused> {
+fn on_any_cluster(engine: Engine, statement: &ScriptStatement) -> Option<Refused> {
     let changes_meaning =
         |directive: &Directive| matches!(directive, Directive::As { .. } | Directive::Backfill { .. });
     if statement.directives.iter().any(changes_meaning) {
@@ -39,7 +39,7 @@ fn on_any_cluster(engine: Engine, statement: &Statement) -> Option<Refused> {
     (Control::of(engine, &statement.sql) == Some(Control::Unsupported)).then_some(Refused::SessionOfFileAsWritten)
 }
 
-fn with_tenants(statement: &Statement, template: &str) -> Option<Refused> {
+fn with_tenants(statement: &ScriptStatement, template: &str) -> Option<Refused> {
     if script::search_path(&statement.sql).is_some_and(|path| !path.is_public) {
         return Some(Refused::SearchPathOfTenants);
     }
@@ -47,7 +47,7 @@ fn with_tenants(statement: &Statement, template: &str) -> Option<Refused> {
 }
 
 /// A subscriber gets the DDL of one transaction, from calls between the statements.
-fn with_subscribers(statement: &Statement, later: &[Statement]) -> Option<Refused> {
+fn with_subscribers(statement: &ScriptStatement, later: &[ScriptStatement]) -> Option<Refused> {
     let (engine, sql) = (Engine::Postgres, statement.sql.to_lowercase());
     let says = |verbs: [&str; 3]| words_in(&sql).iter().any(|word| verbs.contains(word));
     let goes_on = || later.iter().any(|later| Control::of(engine, &later.sql).is_none());
@@ -73,7 +73,7 @@ fn with_subscribers(statement: &Statement, later: &[Statement]) -> Option<Refuse
 
 /// What only the trial shows of the statements of one step. `changed` are the objects whose definitions they change.
 pub(super) fn of_trial(
-    statements: &[Statement],
+    statements: &[ScriptStatement],
     trial: Option<&Trial>,
     changed: &BTreeSet<String>,
     catalog: &Catalog,

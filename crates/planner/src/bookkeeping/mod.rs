@@ -18,7 +18,7 @@ use crate::catalog::Catalog;
 use crate::draft::{Drafts, Impact, add_missing, assertion, together};
 use crate::name::bare;
 use crate::plan::{Explained, Note, Plan};
-use crate::script::{Line, Statement};
+use crate::script::{Line, ScriptStatement};
 use crate::source::{Selection, SourceChange};
 use crate::wording::hazard;
 use heads::Heads;
@@ -117,9 +117,9 @@ pub(crate) struct Bookkeeping {
 
 impl Bookkeeping {
     /// Takes the writes to a tool's table out of the statements. They stay in place if another statement may depend on them.
-    pub(crate) fn take_from(&mut self, engine: Engine, statements: &mut Vec<Statement>, catalog: &Catalog) {
+    pub(crate) fn take_from(&mut self, engine: Engine, statements: &mut Vec<ScriptStatement>, catalog: &Catalog) {
         for table in &WRITTEN_TABLES {
-            let uses_rows = |statement: &Statement| uses_rows_of(engine, statement, table.name);
+            let uses_rows = |statement: &ScriptStatement| uses_rows_of(engine, statement, table.name);
             let writes = statements
                 .iter()
                 .filter(|statement| uses_rows(statement))
@@ -145,7 +145,7 @@ impl Bookkeeping {
         engine: Engine,
         change: &SourceChange,
         line: &Line,
-        statements: &[Statement],
+        statements: &[ScriptStatement],
         catalog: &Catalog,
     ) {
         if matches!(change.selection, Selection::Only(_)) {
@@ -242,7 +242,7 @@ impl Bookkeeping {
 }
 
 /// True for a statement that names the table, other than its creation.
-fn uses_rows_of(engine: Engine, statement: &Statement, table: &str) -> bool {
+fn uses_rows_of(engine: Engine, statement: &ScriptStatement, table: &str) -> bool {
     if !statement.sql.to_ascii_lowercase().contains(table) {
         return false;
     }

@@ -3,7 +3,7 @@
 use super::{Entry, uses_rows_of};
 use crate::name;
 use crate::rules::outline::Outline;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_core::Engine;
 use lockstep_sql::token::{Reader, tokens};
 
@@ -14,9 +14,9 @@ pub const PERMISSION_TABLES: [&str; 2] = ["django_content_type", "auth_permissio
 pub const REVERT_NOTHING: &str = "SELECT 1";
 
 /// Takes the insertions that no other use of these tables follows.
-pub(super) fn take_from(engine: Engine, statements: &mut Vec<Statement>) -> Vec<(Entry, Statement)> {
+pub(super) fn take_from(engine: Engine, statements: &mut Vec<ScriptStatement>) -> Vec<(Entry, ScriptStatement)> {
     let uses_them =
-        |statement: &Statement| PERMISSION_TABLES.iter().any(|table| uses_rows_of(engine, statement, table));
+        |statement: &ScriptStatement| PERMISSION_TABLES.iter().any(|table| uses_rows_of(engine, statement, table));
     let mut taken = Vec::new();
     while let Some(last) = statements.iter().rposition(uses_them)
         && let Some(entry) = insertion(engine, &statements[last])
@@ -29,12 +29,12 @@ pub(super) fn take_from(engine: Engine, statements: &mut Vec<Statement>) -> Vec<
 
 /// True for such an insertion. Its revert is the capture's, not the author's.
 #[must_use]
-pub fn is_permission_insertion(engine: Engine, statement: &Statement) -> bool {
+pub fn is_permission_insertion(engine: Engine, statement: &ScriptStatement) -> bool {
     insertion(engine, statement).is_some()
 }
 
 /// `None` unless the statement adds the rows that are missing, and changes no others.
-fn insertion(engine: Engine, statement: &Statement) -> Option<Entry> {
+fn insertion(engine: Engine, statement: &ScriptStatement) -> Option<Entry> {
     let table = Outline::of(engine, statement).writes.into_iter().next()?.table;
     let tokens = tokens(engine, &statement.sql);
     let mut rest = Reader::new(&tokens);

@@ -3,7 +3,7 @@
 use super::{Entry, Heads};
 use crate::name::{self, joined};
 use crate::rules::outline::Outline;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_sql::token::{Reader, tokens};
 
@@ -43,7 +43,7 @@ pub(super) const WRITTEN_TABLES: [WrittenTable; 4] = [
 
 impl WrittenTable {
     /// `None` unless the statement writes this table as the tool does.
-    pub(super) fn read(&self, engine: Engine, statement: &Statement) -> Option<Entry> {
+    pub(super) fn read(&self, engine: Engine, statement: &ScriptStatement) -> Option<Entry> {
         let [write] = &Outline::of(engine, statement).writes[..] else { return None };
         if name::bare(&write.table) != self.name || !statement.directives.is_empty() {
             return None;

@@ -9,12 +9,12 @@ pub(crate) mod sqlite;
 
 use crate::catalog::Catalog;
 use crate::plan::Target;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::Refused;
 use lockstep_core::Engine;
 
 /// Moves the catalog on by one statement.
-pub(crate) fn apply(target: Target, statement: &Statement, catalog: &mut Catalog) -> Result<(), Refused> {
+pub(crate) fn apply(target: Target, statement: &ScriptStatement, catalog: &mut Catalog) -> Result<(), Refused> {
     match target.engine {
         _ if statement.job().is_some() => Ok(()),
         Engine::Postgres => postgres::apply(target, statement, catalog),

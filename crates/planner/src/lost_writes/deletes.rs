@@ -7,7 +7,7 @@ use crate::draft::{Draft, Drafted, Role, assertion};
 use crate::name::joined;
 use crate::rules::copied_rows::CopiedRows;
 use crate::rules::outline::{KeyOutline, Outline, is_table};
-use crate::script::{Line, Statement};
+use crate::script::{Line, ScriptStatement};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_core::step::{Action, Backfill, Phase, RowWrite};
@@ -34,7 +34,7 @@ pub(super) struct Deletion {
 
 impl Copies {
     /// Notes which earlier statements the DELETEs among these may count on.
-    pub(crate) fn note_deletes(&mut self, (at, statements): (usize, &[Statement]), catalog: &Catalog) {
+    pub(crate) fn note_deletes(&mut self, (at, statements): (usize, &[ScriptStatement]), catalog: &Catalog) {
         if self.sources.is_empty() {
             return;
         }

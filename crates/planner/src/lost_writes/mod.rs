@@ -15,7 +15,7 @@ use crate::name;
 use crate::rules::copied_rows::CopiedRows;
 use crate::rules::outline::Outline;
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
-use crate::script::{Line, Statement};
+use crate::script::{Line, ScriptStatement};
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
@@ -66,7 +66,12 @@ struct Source {
 }
 
 impl Source {
-    fn new((copy, statement): (usize, &Statement), name: &str, table: &Table, columns: BTreeSet<String>) -> Self {
+    fn new(
+        (copy, statement): (usize, &ScriptStatement),
+        name: &str,
+        table: &Table,
+        columns: BTreeSet<String>,
+    ) -> Self {
         Self {
             copy,
             line: statement.line.clone(),
@@ -111,7 +116,7 @@ impl Source {
     }
 
     /// Notes the new names of its columns, where one rule has taken several renames together.
-    fn follow_renames(&mut self, statements: &[Statement]) {
+    fn follow_renames(&mut self, statements: &[ScriptStatement]) {
         for (_, from, to) in statements.iter().filter_map(column_rename) {
             let column =
                 self.table.columns.iter().find(|column| self.present_name(column).eq_ignore_ascii_case(from));
@@ -121,7 +126,7 @@ impl Source {
 }
 
 /// The table, the old name and the new name.
-fn column_rename(statement: &Statement) -> Option<(&str, &str, &str)> {
+fn column_rename(statement: &ScriptStatement) -> Option<(&str, &str, &str)> {
     let Edit { table, change: ColumnEdit::Rename { from, to } } = Edit::of(statement)? else { return None };
     Some((table, from, to))
 }
@@ -141,9 +146,14 @@ struct Loss {
 }
 
 /// The new names of the columns in use that these statements convert with `-- lockstep: as`. Different values can become the same.
-fn converted_columns<'a>(statements: &'a [Statement], drafts: &Drafts) -> Vec<&'a str> {
+fn converted_columns<'a>(statements: &'a [ScriptStatement], drafts: &Drafts) -> Vec<&'a str> {
     let is_in_use = drafts.steps.iter().any(|draft| draft.step.requires != ClientRequirement::Nothing);
-    statements.iter().filter(|_| is_in_use).flat_map(Statement::conversions).map(|(column, ..)| column).collect()
+    statements
+        .iter()
+        .filter(|_| is_in_use)
+        .flat_map(ScriptStatement::conversions)
+        .map(|(column, ..)| column)
+        .collect()
 }
 
 /// How a statement may copy values.
@@ -157,7 +167,7 @@ enum Copying {
 }
 
 impl Copying {
-    fn of(engine: Engine, statement: &Statement, drafts: &Drafts) -> Option<Self> {
+    fn of(engine: Engine, statement: &ScriptStatement, drafts: &Drafts) -> Option<Self> {
         let words = plain_words(engine, &statement.sql);
         let says = |word: &str| words.iter().any(|said| said == word);
         let may_write_rows = drafts
@@ -184,7 +194,7 @@ impl Copying {
 }
 
 /// The columns that an UPDATE sets, in lower case.
-fn assigned(engine: Engine, statement: &Statement) -> Vec<String> {
+fn assigned(engine: Engine, statement: &ScriptStatement) -> Vec<String> {
     let tokens = tokens(engine, &statement.sql);
     let mut words = Reader::new(&tokens);
     words.skip_past("set");
@@ -192,7 +202,7 @@ fn assigned(engine: Engine, statement: &Statement) -> Vec<String> {
 }
 
 /// True when a function gets a whole row, as in `to_jsonb(person)`: its only argument is a name, and no column.
-fn passes_row(engine: Engine, statement: &Statement, is_column: impl Fn(&str) -> bool) -> bool {
+fn passes_row(engine: Engine, statement: &ScriptStatement, is_column: impl Fn(&str) -> bool) -> bool {
     tokens(engine, &statement.sql).windows(3).any(|call| {
         call[0].is_symbol("(") && call[1].is_name() && call[2].is_symbol(")") && !is_column(&call[1].value)
     })
@@ -220,7 +230,7 @@ impl Copies {
     /// Notes what the statements of one rule copy from, and warns of it, if they copy rows of tables in use.
     pub(crate) fn note(
         &mut self,
-        (at, statements): (usize, &[Statement]),
+        (at, statements): (usize, &[ScriptStatement]),
         names: &Names,
         catalog: &Catalog,
         drafts: &mut Drafts,
@@ -246,7 +256,7 @@ impl Copies {
         if copying.is_none() || is_late {
             return;
         }
-        let is_insert = |one: &Statement| matches!(one.parsed(), Some(postgres::Statement::Insert(_)));
+        let is_insert = |one: &ScriptStatement| matches!(one.parsed(), Some(postgres::Statement::Insert(_)));
         let fills_several = statements.len() > 1 && statements.iter().all(is_insert);
         let written = drafts.subject().filter(|_| !fills_several).cloned();
         let named: BTreeSet<&String> = words.iter().filter_map(|word| self.tables.get(word)).flatten().collect();
@@ -292,7 +302,7 @@ impl Copies {
     }
 
     /// A job may copy any column that the old release writes. No `tables`: of any table.
-    fn note_job(&mut self, job: (usize, &Statement), tables: &[String], names: &Names, catalog: &Catalog) {
+    fn note_job(&mut self, job: (usize, &ScriptStatement), tables: &[String], names: &Names, catalog: &Catalog) {
         let is_source =
             |name: &String| (tables.is_empty() || tables.contains(name)) && !catalog.is_created_here(name);
         for (name, table) in catalog.schema.tables.iter().filter(|(name, _)| is_source(name)) {
@@ -305,7 +315,7 @@ impl Copies {
     /// Adds a hazard if the statement drops or converts what an earlier one has copied. `before` and `now` have the names of the tables that it touches.
     pub(crate) fn follow(
         &mut self,
-        (at, statements): (usize, &[Statement]),
+        (at, statements): (usize, &[ScriptStatement]),
         [before, now]: [&Names; 2],
         drafts: &mut Drafts,
     ) {

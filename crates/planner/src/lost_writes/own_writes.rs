@@ -6,7 +6,7 @@ use crate::draft::Drafted;
 use crate::name;
 use crate::rules::outline::Outline;
 use crate::rules::strategy::removal;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::Hazard;
 use lockstep_core::Engine;
 use lockstep_sql::Write;
@@ -41,7 +41,7 @@ impl Copies {
 
 impl Source {
     /// True when the statement may write a column that is compared.
-    fn is_written_by(&self, engine: Engine, statement: &Statement, loss: &Loss) -> bool {
+    fn is_written_by(&self, engine: Engine, statement: &ScriptStatement, loss: &Loss) -> bool {
         let is_compared = |word: &String| {
             let mut names = loss.columns.iter().chain(loss.columns.iter().filter_map(|old| loss.renamed.get(old)));
             names.any(|column| column.eq_ignore_ascii_case(word))

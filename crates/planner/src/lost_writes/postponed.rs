@@ -11,7 +11,7 @@ use crate::name::joined;
 use crate::rules::copied_rows::CopiedRows;
 use crate::rules::outline::Outline;
 use crate::rules::strategy::removal;
-use crate::script::{Line, Statement};
+use crate::script::{Line, ScriptStatement};
 use crate::wording::hazard;
 use lockstep_core::Engine;
 use lockstep_core::schema::Table;
@@ -102,13 +102,14 @@ impl Copies {
     /// Names the tables in use from which the statements of one rule delete, and notes a DELETE that is postponed.
     pub(crate) fn note_lost_rows(
         &mut self,
-        (at, statements): (usize, &[Statement]),
+        (at, statements): (usize, &[ScriptStatement]),
         catalog: &Catalog,
         drafts: &mut Drafts,
     ) {
         let engine = self.engine;
         // REPLACE and MERGE count as deletes in an outline.
-        let says_delete = |one: &&Statement| plain_words(engine, &one.sql).iter().any(|word| word == "delete");
+        let says_delete =
+            |one: &&ScriptStatement| plain_words(engine, &one.sql).iter().any(|word| word == "delete");
         let deleting = statements.iter().filter(|one| one.is_of_upgrade()).filter(says_delete);
         let writes = Vec::from_iter(deleting.flat_map(|statement| Outline::of(engine, statement).writes));
         let is_plain = matches!(

@@ -6,7 +6,7 @@ use crate::draft::{Drafts, EVERYTHING};
 use crate::footprint::{self, Created};
 use crate::name;
 use crate::rules::outline::{Outline, Rights};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::footprint::{Claim, Footprint, Object};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
@@ -71,7 +71,7 @@ impl Access {
     /// Of the statements that a rule has taken together, and that move the catalog from `before` to `after`.
     pub(super) fn of(
         engine: Engine,
-        statements: &[Statement],
+        statements: &[ScriptStatement],
         drafts: &Drafts,
         [before, after]: [&Catalog; 2],
     ) -> Self {
@@ -125,7 +125,11 @@ impl Access {
     }
 
     /// Claims as a whole each of these tables that the statements name. The catalog has no columns of them to compare.
-    pub(super) fn add_formless<'t>(&mut self, statements: &[Statement], tables: impl Iterator<Item = &'t String>) {
+    pub(super) fn add_formless<'t>(
+        &mut self,
+        statements: &[ScriptStatement],
+        tables: impl Iterator<Item = &'t String>,
+    ) {
         let named =
             tables.filter(|table| statements.iter().any(|one| name::has_word(&one.sql, name::bare(table))));
         let claims =
@@ -178,7 +182,7 @@ impl Access {
 /// Takes out the claims of SQLite's statements that keep other changes away, but need not order the statements of one change.
 fn leave_out_unneeded(
     footprint: &mut Footprint,
-    statements: &[Statement],
+    statements: &[ScriptStatement],
     outlines: &[Outline],
     drafts: &Drafts,
     before: &Catalog,
@@ -206,7 +210,7 @@ fn leave_out_unneeded(
     }
 }
 
-fn is_sqlite_rename(statement: &Statement) -> bool {
+fn is_sqlite_rename(statement: &ScriptStatement) -> bool {
     let Some(sqlite::Statement::AlterTable(alter)) = statement.sqlite() else { return false };
     matches!(alter.action, Alteration::RenameTo(_) | Alteration::RenameColumn(_))
 }

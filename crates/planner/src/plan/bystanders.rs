@@ -3,7 +3,7 @@
 use crate::catalog::Catalog;
 use crate::name::is_of_word;
 use crate::rules::outline::{KeyOutline, Outline, is_table};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::schema::Table;
 use lockstep_core::{Engine, Schema};
 use lockstep_sql::token::opened;
@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 pub(super) struct Bystanders(BTreeSet<String>);
 
 impl Bystanders {
-    pub(super) fn of(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Self {
+    pub(super) fn of(engine: Engine, statements: &[ScriptStatement], catalog: &Catalog) -> Self {
         let Schema { tables, objects } = &catalog.schema;
         let words = |texts: Vec<&String>| -> BTreeSet<String> {
             texts

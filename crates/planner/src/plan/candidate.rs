@@ -9,7 +9,7 @@ use crate::catalog::Catalog;
 use crate::draft::{Draft, Role};
 use crate::footprint;
 use crate::rules;
-use crate::script::{Line, Statement};
+use crate::script::{Line, ScriptStatement};
 use crate::wording::message;
 use lockstep_core::Engine;
 use lockstep_core::footprint::Footprint;
@@ -31,7 +31,7 @@ impl Candidate {
     /// `steps` are those of the graph, in order.
     pub(super) fn new(
         target: Target,
-        written: &[Statement],
+        written: &[ScriptStatement],
         Graph { mut drafted, after, created, .. }: Graph<'_>,
         mut steps: Vec<Draft>,
         before: &Catalog,

@@ -5,7 +5,7 @@ use crate::catalog::Catalog;
 use crate::draft::{Drafted, Drafts, Finish};
 use crate::name::joined;
 use crate::rules::outline::Outline;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::step::Action;
@@ -15,7 +15,7 @@ use lockstep_sql::token::{Reader, tokens};
 use lockstep_sql::{Write, is_mysql};
 
 /// Names an UPDATE of a column that the old release has. It never runs a second time: that would overwrite the new release's values.
-pub(super) fn warn_of_update(engine: Engine, statement: &Statement, catalog: &Catalog, drafts: &mut Drafts) {
+pub(super) fn warn_of_update(engine: Engine, statement: &ScriptStatement, catalog: &Catalog, drafts: &mut Drafts) {
     if !statement.is_of_upgrade() {
         return;
     }
@@ -36,7 +36,7 @@ pub(super) fn warn_of_update(engine: Engine, statement: &Statement, catalog: &Ca
 }
 
 /// True when an UPDATE only assigns the constants that later rows get by default.
-fn sets_defaults(engine: Engine, statement: &Statement, catalog: &Catalog, table: &str) -> bool {
+fn sets_defaults(engine: Engine, statement: &ScriptStatement, catalog: &Catalog, table: &str) -> bool {
     let is_default = |assignment: Reader<'_>| {
         let [name, _, value] = assignment.rest else { return None };
         let column = catalog.schema.tables.get(table)?.columns.iter().find(|column| name.names(&column.name))?;
@@ -53,7 +53,7 @@ fn sets_defaults(engine: Engine, statement: &Statement, catalog: &Catalog, table
 }
 
 /// An UPDATE in one transaction that sets only new columns needs no revert: a rollback drops them.
-pub(super) fn spare_revert(engine: Engine, statement: &Statement, catalog: &Catalog, drafts: &mut Drafts) {
+pub(super) fn spare_revert(engine: Engine, statement: &ScriptStatement, catalog: &Catalog, drafts: &mut Drafts) {
     let has_other_effect =
         |hazard: &Hazard| matches!(hazard, Hazard::CallMayWrite { .. } | Hazard::WriteFiresTrigger { .. });
     let is_plain = statement
@@ -80,7 +80,7 @@ fn is_new(catalog: &Catalog, table: &str, column: &str) -> bool {
 }
 
 /// Each table with its columns. Of a join, MySQL's outline has every name with every column: the catalog tells the real ones.
-fn updated(engine: Engine, statement: &Statement, catalog: &Catalog) -> Vec<(String, Vec<String>)> {
+fn updated(engine: Engine, statement: &ScriptStatement, catalog: &Catalog) -> Vec<(String, Vec<String>)> {
     let (mut written, mut known) = (Vec::new(), Vec::new());
     for one in Outline::of(engine, statement).writes {
         let Write::Update { columns } = &one.write else { continue };

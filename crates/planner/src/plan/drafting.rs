@@ -8,7 +8,7 @@ use crate::draft::{Draft, Drafted, Drafts};
 use crate::lost_writes::{self, Copies, Names};
 use crate::name;
 use crate::rules;
-use crate::script::{Directive, Line, Statement};
+use crate::script::{Directive, Line, ScriptStatement};
 use crate::tenant_schemas::{self, Boundary};
 use crate::wording::{Refused, hazard};
 use lockstep_core::Engine;
@@ -41,9 +41,9 @@ impl From<(Line, Refused)> for Refusals {
 /// Afterwards the catalog treats what the statements created as in use.
 pub(super) fn draft<'a>(
     target: Target,
-    statements: &'a [Statement],
+    statements: &'a [ScriptStatement],
     catalog: &mut Catalog,
-    mut after_each: impl FnMut(&[Statement], &Drafts, &Catalog),
+    mut after_each: impl FnMut(&[ScriptStatement], &Drafts, &Catalog),
 ) -> Result<Drafted<'a>, Refusals> {
     let mut drafted = Vec::with_capacity(statements.len());
     let mut names = names(catalog.schema.tables.iter());
@@ -108,7 +108,7 @@ pub(super) fn draft<'a>(
 }
 
 /// The refusals after a first one. An object that is missing or in the way may be due to that one, and is not reported.
-fn later_refusals(target: Target, mut rest: &[Statement], catalog: &mut Catalog) -> Vec<(Line, Refused)> {
+fn later_refusals(target: Target, mut rest: &[ScriptStatement], catalog: &mut Catalog) -> Vec<(Line, Refused)> {
     let mut refusals = Vec::new();
     while let Some(statement) = rest.first().filter(|_| refusals.len() < REFUSALS_MAX - 1) {
         let (taken, drafts) = rules::plan(target, rest, catalog);
@@ -129,7 +129,7 @@ fn names<'a>(tables: impl Iterator<Item = (&'a String, &'a Table)>) -> Names {
 }
 
 /// A step without a revert needs approval. A Contract step has that anyway, and dropping what the change itself created loses nothing.
-fn guard_irreversible_steps(statement: &Statement, drafts: &mut Drafts) {
+fn guard_irreversible_steps(statement: &ScriptStatement, drafts: &mut Drafts) {
     for draft in drafts.steps.iter_mut().filter(|draft| draft.is_of_own) {
         (draft.step.needs_approval, draft.step.is_housekeeping) = (false, false);
     }
@@ -147,7 +147,7 @@ fn guard_irreversible_steps(statement: &Statement, drafts: &mut Drafts) {
 }
 
 /// On PostgreSQL, the drop of an index that is not unique fails no request. On MariaDB and MySQL, an index hint fails without it.
-fn judge_plain_index_drops(engine: Engine, statement: &Statement, drafts: &mut Drafts) {
+fn judge_plain_index_drops(engine: Engine, statement: &ScriptStatement, drafts: &mut Drafts) {
     let is_plain = |draft: &Draft| {
         draft.step.revert.is_some() && draft.index.as_ref().is_some_and(|work| work.is_drop && !work.is_unique)
     };
@@ -163,7 +163,7 @@ fn judge_plain_index_drops(engine: Engine, statement: &Statement, drafts: &mut D
 }
 
 /// Later statements must not count on the size that a table had before these statements added rows to it.
-fn note_inserts(engine: Engine, statements: &[Statement], drafts: &Drafts, catalog: &mut Catalog) {
+fn note_inserts(engine: Engine, statements: &[ScriptStatement], drafts: &Drafts, catalog: &mut Catalog) {
     for words in statements.iter().map(|statement| plain_words(engine, &statement.sql)) {
         let says = |word: &str| words.iter().any(|said| said == word);
         let is_insert = match words.first().map(String::as_str) {

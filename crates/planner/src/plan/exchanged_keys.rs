@@ -1,14 +1,14 @@
 //! A foreign key that is replaced by the same key accepts the same rows. Only a new `ON DELETE` action is a hazard.
 
 use crate::draft::{Draft, Drafts, Effect, Object};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::hazard;
 
 /// A step, with the position of its statement.
 type NumberedStep = (usize, Draft);
 
 /// Corrects the hazards of the steps of one exchange.
-pub(super) fn excuse(drafted: &mut [(&Statement, Drafts)], exchange: &[NumberedStep]) {
+pub(super) fn excuse(drafted: &mut [(&ScriptStatement, Drafts)], exchange: &[NumberedStep]) {
     for (at, drop) in exchange.iter().enumerate() {
         let Some(object) = dropped(drop) else { continue };
         if let Some(add) = exchange[at..].iter().find(|(_, draft)| draft.made() == Some(object)) {
@@ -18,7 +18,7 @@ pub(super) fn excuse(drafted: &mut [(&Statement, Drafts)], exchange: &[NumberedS
 }
 
 /// Corrects the hazards of each key that is dropped right after its successor of another name has been added.
-pub(super) fn excuse_successors(drafted: &mut [(&Statement, Drafts)], steps: &[NumberedStep]) {
+pub(super) fn excuse_successors(drafted: &mut [(&ScriptStatement, Drafts)], steps: &[NumberedStep]) {
     for (at, drop) in steps.iter().enumerate() {
         let Some(old) = dropped(drop) else { continue };
         let mut previous = steps[..at].iter().rev().take_while(|(statement, _)| statement + 1 >= drop.0);
@@ -32,7 +32,7 @@ fn dropped((_, draft): &NumberedStep) -> Option<&Object> {
     if let Some(Effect::Drops(object)) = &draft.effect { Some(object) } else { None }
 }
 
-fn excuse_pair(drafted: &mut [(&Statement, Drafts)], drop: &NumberedStep, (adding, add): &NumberedStep) {
+fn excuse_pair(drafted: &mut [(&ScriptStatement, Drafts)], drop: &NumberedStep, (adding, add): &NumberedStep) {
     let (Some(former), Some(old)) = (dropped(drop), &drop.1.key_rules) else { return };
     let (Some(object), Some(new)) = (add.made(), add.key_rules.as_ref().filter(|new| new.rest == old.rest)) else {
         return;

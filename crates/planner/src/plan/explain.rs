@@ -3,7 +3,7 @@
 use super::replace_index::is_built_first;
 use super::{Explained, Message, MessageKind, arrange};
 use crate::draft::{Draft, Drafted, Drafts, Effect, add_missing};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::{Hazard, Notice, hazard, notice};
 use lockstep_core::step::Phase;
 use lockstep_sql::sqlite;
@@ -13,7 +13,7 @@ use lockstep_sql::token::beginning;
 ///
 /// Applications learn the phase of the change, not of each statement, so a table or column that is only created after the first
 /// switch is a hazard. So is one that gets its rights only then.
-pub(super) fn explain(written: &[Statement], drafted: Drafted<'_>, steps: &[Draft]) -> Vec<Explained> {
+pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: &[Draft]) -> Vec<Explained> {
     let first_switch = steps.iter().position(arrange::is_switch).unwrap_or(steps.len());
     let is_late = |at: usize| steps.iter().position(|draft| draft.statements.contains(&at)) > Some(first_switch);
     let lines = Vec::from_iter(drafted.iter().map(|(statement, _)| &statement.line));
@@ -62,7 +62,7 @@ pub(super) fn explain(written: &[Statement], drafted: Drafted<'_>, steps: &[Draf
 }
 
 impl Explained {
-    pub(crate) fn of(statement: &Statement, drafts: Drafts) -> Self {
+    pub(crate) fn of(statement: &ScriptStatement, drafts: Drafts) -> Self {
         let Drafts { as_written, prevented, hazards, mut notices, follow_ups, touches, redefines, .. } = drafts;
         let is_recorded = statement.code.is_some() && !notices.contains(&Notice::ChangesNothing);
         notices.extend(is_recorded.then(|| notice!(Recorded { statement: beginning(&statement.sql) })));
@@ -91,7 +91,7 @@ impl Explained {
     }
 }
 
-fn drops(statement: &Statement, name: &str) -> bool {
+fn drops(statement: &ScriptStatement, name: &str) -> bool {
     matches!(statement.sqlite(), Some(sqlite::Statement::Drop(object)) if object.name.eq_ignore_ascii_case(name))
 }
 

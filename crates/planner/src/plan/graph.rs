@@ -9,7 +9,7 @@ use super::schedule::Schedule;
 use crate::catalog::{Catalog, Known};
 use crate::draft::{Drafted, EVERYTHING};
 use crate::footprint::Created;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use std::collections::BTreeSet;
 use std::iter::repeat_n;
 
@@ -26,7 +26,11 @@ pub(super) struct Graph<'a> {
 }
 
 impl<'a> Graph<'a> {
-    pub(super) fn of(target: Target, statements: &'a [Statement], before: &Catalog) -> Result<Self, Refusals> {
+    pub(super) fn of(
+        target: Target,
+        statements: &'a [ScriptStatement],
+        before: &Catalog,
+    ) -> Result<Self, Refusals> {
         let (mut after, mut created) = (before.clone(), Created::default());
         let drafted =
             drafting::draft(target, statements, &mut after, |_, drafts, now| created.note(before, now, drafts))?;
@@ -62,7 +66,7 @@ impl<'a> Graph<'a> {
 
 fn accesses_by_object(
     target: Target,
-    statements: &[Statement],
+    statements: &[ScriptStatement],
     before: &Catalog,
 ) -> Result<Vec<Access>, Refusals> {
     let bystanders = Bystanders::of(target.engine, statements, before);

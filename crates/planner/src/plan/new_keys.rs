@@ -5,7 +5,7 @@ use crate::catalog::Catalog;
 use crate::draft::{Drafted, Drafts, EVERYTHING, NewKey, Role};
 use crate::name::{has_word, is_listed, is_same};
 use crate::rules::outline::{KeyOutline, Outline, TableWrite, is_table};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Constraint};
@@ -123,7 +123,13 @@ fn is_optional(column: &Column) -> bool {
 }
 
 /// True when a statement may give values to these columns of the table.
-fn may_write(engine: Engine, statement: &Statement, drafts: &Drafts, table: &str, columns: &[String]) -> bool {
+fn may_write(
+    engine: Engine,
+    statement: &ScriptStatement,
+    drafts: &Drafts,
+    table: &str,
+    columns: &[String],
+) -> bool {
     let is_named = columns.iter().any(|column| has_word(&statement.sql, column));
     let fills = drafts.steps.iter().any(|draft| {
         (matches!(draft.step.forward, Action::Backfill(_)) && is_named && !drafts.is_rebuild())

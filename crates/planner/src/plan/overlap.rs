@@ -13,7 +13,7 @@ use super::{Gap, Target, arrange, compatible};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Effect};
 use crate::rules::rewrite;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::{
     DROP_KEY_EARLY, GapCause, Hazard, ONE_PRIMARY_KEY, REPEAT_FILL, message, one_label, refusal, split_after,
 };
@@ -24,7 +24,11 @@ use std::ops::RangeInclusive;
 const ATTEMPTS_MAX: usize = 24;
 
 /// The plan with the fewest gaps.
-pub(super) fn search(target: Target, written: &[Statement], catalog: &Catalog) -> Result<Candidate, Refusals> {
+pub(super) fn search(
+    target: Target,
+    written: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Result<Candidate, Refusals> {
     if written.len() > STATEMENTS_MAX {
         return attempt(target, written, written, catalog).map(|(candidate, _)| candidate);
     }
@@ -38,7 +42,7 @@ pub(super) fn search(target: Target, written: &[Statement], catalog: &Catalog) -
 
     // A file by itself is simplified only to close a gap or to avoid a refusal. An upgrade always is: its written statements may
     // seem to have no gap, and yet leave the new release with old keys or values.
-    let unchanged = match (!written.iter().any(Statement::is_of_upgrade)).then(as_written) {
+    let unchanged = match (!written.iter().any(ScriptStatement::is_of_upgrade)).then(as_written) {
         Some(Ok(candidate)) if candidate.gaps.is_empty() => return Ok(candidate),
         unchanged => unchanged,
     };
@@ -53,8 +57,8 @@ pub(super) fn search(target: Target, written: &[Statement], catalog: &Catalog) -
 /// Rewrites `statements`, which have the same effect as the `written` ones, for as long as that may close a gap.
 fn close_gaps(
     target: Target,
-    written: &[Statement],
-    statements: Vec<Statement>,
+    written: &[ScriptStatement],
+    statements: Vec<ScriptStatement>,
     catalog: &Catalog,
 ) -> Result<Candidate, Refusals> {
     let (mut best, mut next) = attempt(target, written, &statements, catalog)?;
@@ -72,10 +76,10 @@ fn close_gaps(
 /// The plan of these statements, and the statements to try next.
 fn attempt(
     target: Target,
-    written: &[Statement],
-    statements: &[Statement],
+    written: &[ScriptStatement],
+    statements: &[ScriptStatement],
     before: &Catalog,
-) -> Result<(Candidate, Vec<Statement>), Refusals> {
+) -> Result<(Candidate, Vec<ScriptStatement>), Refusals> {
     let graph = Graph::of(target, statements, before)?;
     let schedule = graph.schedule();
     if let Some((function, Wait { blocker, blocked })) = schedule.function_replaced_too_late() {
@@ -105,7 +109,7 @@ fn start_of_jobs(drafted: &Drafted<'_>, steps: &[Draft]) -> Option<usize> {
 }
 
 /// The statements with all rewrites that may close a gap, as far as these do not get in each other's way.
-fn rewritten(target: Target, statements: &[Statement], schedule: &Schedule<'_>) -> Vec<Statement> {
+fn rewritten(target: Target, statements: &[ScriptStatement], schedule: &Schedule<'_>) -> Vec<ScriptStatement> {
     let needed_deletes = schedule.needed_deletes();
     if !needed_deletes.is_empty() {
         let mut rewritten = statements.to_vec();
@@ -113,7 +117,7 @@ fn rewritten(target: Target, statements: &[Statement], schedule: &Schedule<'_>) 
         return rewritten;
     }
 
-    let mut rewrites: Vec<(RangeInclusive<usize>, Vec<Statement>)> = Vec::new();
+    let mut rewrites: Vec<(RangeInclusive<usize>, Vec<ScriptStatement>)> = Vec::new();
     for (needed, wait) in schedule.needed_too_late() {
         let Some(Wait { blocker, blocked }) = wait else { continue };
         if rewrites.iter().any(|(range, _)| blocker <= *range.end()) {
@@ -134,7 +138,11 @@ fn rewritten(target: Target, statements: &[Statement], schedule: &Schedule<'_>) 
 }
 
 /// Statements with the same effect, in which the last of these need not wait for the first.
-fn unblocked(target: Target, statements: &[Statement], operations: &[Operation<'_>]) -> Option<Vec<Statement>> {
+fn unblocked(
+    target: Target,
+    statements: &[ScriptStatement],
+    operations: &[Operation<'_>],
+) -> Option<Vec<ScriptStatement>> {
     let [first, between @ .., last] = operations else { return None };
     let passes = |moved: &Operation<'_>| !between.iter().any(|other| moved.meets(other));
 

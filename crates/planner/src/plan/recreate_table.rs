@@ -1,11 +1,11 @@
 //! When a change creates a table and drops it again, the statements that built the table revert the drop.
 
 use crate::draft::{Draft, Drafts, EVERYTHING, statements_of};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::step::Action;
 
 /// Gives a revert to the steps that drop a table of the same change, if earlier steps can rebuild it exactly.
-pub(super) fn bring_back(before: &[(&Statement, Drafts)], drafts: &mut Drafts) {
+pub(super) fn bring_back(before: &[(&ScriptStatement, Drafts)], drafts: &mut Drafts) {
     for draft in drafts.steps.iter_mut().filter(|draft| draft.step.revert.is_none()) {
         let Some(history) = draft.drops.as_ref().and_then(|table| history(before, table)) else { continue };
         let Action::Statements { transactional, .. } = draft.step.forward else { continue };
@@ -17,7 +17,7 @@ pub(super) fn bring_back(before: &[(&Statement, Drafts)], drafts: &mut Drafts) {
 }
 
 /// All steps on the table since it was created. `None` if they involve other tables that remain, or fill it in batches.
-fn history<'a>(before: &'a [(&Statement, Drafts)], table: &str) -> Option<Vec<&'a Draft>> {
+fn history<'a>(before: &'a [(&ScriptStatement, Drafts)], table: &str) -> Option<Vec<&'a Draft>> {
     let from = before.iter().rposition(|(_, drafts)| drops(drafts, table)).map_or(0, |at| at + 1);
     let later = &before[from..];
     let (_, first) = later.iter().find(|(_, drafts)| concerns(drafts, table))?;

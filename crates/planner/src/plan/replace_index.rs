@@ -2,12 +2,12 @@
 //! fail, so the new one is built first.
 
 use crate::draft::{Draft, Drafts, IndexWork};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::hazard;
 use std::mem::take;
 
 /// Moves each such build before the drops, if only indexes of other names are built or dropped in between. Otherwise names the gap.
-pub(super) fn build_first(drafted: &mut [(&Statement, Drafts)]) {
+pub(super) fn build_first(drafted: &mut [(&ScriptStatement, Drafts)]) {
     for at in 0..drafted.len() {
         let (before, [(_, build), ..]) = drafted.split_at_mut(at) else { continue };
         let Some(new) = unique(build, false).map(|work| work.name.clone()) else { continue };

@@ -8,7 +8,7 @@ use crate::plan::arrange::merge;
 use crate::plan::drafting::Refusals;
 use crate::plan::exchanged_keys;
 use crate::plan::narrowed_view::Narrowing;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::{hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
@@ -19,7 +19,7 @@ use std::mem::take;
 /// Refuses, with the line of the drop, to leave a table without a policy or trigger for as long as a Contract step waits.
 pub(super) fn join(
     engine: Engine,
-    drafted: &mut [(&Statement, Drafts)],
+    drafted: &mut [(&ScriptStatement, Drafts)],
     narrowing: impl Fn(&Draft) -> Option<Narrowing>,
 ) -> Result<(), Refusals> {
     let mut steps: Vec<(usize, Draft)> = Vec::new();
@@ -97,7 +97,7 @@ pub(super) fn join(
 }
 
 /// For a step that protects a new object: the positions of the steps that create or change the object.
-fn steps_about(drafted: &[(&Statement, Drafts)], steps: &[(usize, Draft)], draft: &Draft) -> Vec<usize> {
+fn steps_about(drafted: &[(&ScriptStatement, Drafts)], steps: &[(usize, Draft)], draft: &Draft) -> Vec<usize> {
     let Some(Effect::Protects(name)) = &draft.effect else { return Vec::new() };
     let is_about = |(number, earlier): &(usize, Draft)| {
         drafted[*number].1.touches.contains(name) || earlier.made().is_some_and(|made| made.name == *name)

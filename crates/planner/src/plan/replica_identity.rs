@@ -5,7 +5,7 @@ use crate::catalog::Catalog;
 use crate::catalog::table::{Identity, Options};
 use crate::draft::{Draft, Drafted, add_missing};
 use crate::rules::has_replica_identity;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::{Action, RowWrite};
 use lockstep_sql::postgres::{self, ConstraintRule, Key, TableAction};
@@ -31,7 +31,7 @@ pub(super) fn check_first(steps: &mut [Draft], drafted: &Drafted<'_>, before: &C
     }
 }
 
-fn gives_identity(statement: &Statement) -> bool {
+fn gives_identity(statement: &ScriptStatement) -> bool {
     let Some(postgres::Statement::AlterTable(alter)) = statement.parsed() else { return false };
     alter.actions.iter().any(|action| match action {
         TableAction::ReplicaIdentity(_) => true,

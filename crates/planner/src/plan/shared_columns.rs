@@ -10,7 +10,7 @@ use crate::name::{bare, first_word, has_word, is_same};
 use crate::rules::placeholder;
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
 use crate::rules::sqlite;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
@@ -67,7 +67,7 @@ struct SharedTable<'a> {
     table: &'a str,
     last_name: &'a str,
     /// Those that touch it.
-    statements: Vec<(&'a Statement, &'a mut Drafts)>,
+    statements: Vec<(&'a ScriptStatement, &'a mut Drafts)>,
 }
 
 impl SharedTable<'_> {

@@ -4,7 +4,7 @@ use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafts};
 use crate::name::is_listed;
 use crate::rules::usage::own_name;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::hazard;
 use lockstep_core::Engine;
 use lockstep_sql::postgres::{self, ObjectKind};
@@ -24,7 +24,7 @@ const OF_THE_SERVER: &str = "connectby crosstab dblink dblink_exec dblink_open d
 const STORED: &str = "event function procedure trigger view";
 
 /// Adds a hazard and an approval if the statements or their directives call a function that may write.
-pub(super) fn ask_before(engine: Engine, catalog: &Catalog, statements: &[Statement], drafts: &mut Drafts) {
+pub(super) fn ask_before(engine: Engine, catalog: &Catalog, statements: &[ScriptStatement], drafts: &mut Drafts) {
     let Some(first) = drafts.steps.first_mut() else { return };
     let executed = statements.iter().flat_map(|statement| executed(engine, statement)).collect();
     let Some(function) = writer(engine, catalog, executed) else { return };
@@ -34,7 +34,7 @@ pub(super) fn ask_before(engine: Engine, catalog: &Catalog, statements: &[Statem
 }
 
 /// The words of a statement and its directives, unless it evaluates nothing. An opaque one has its own hazard.
-fn executed(engine: Engine, statement: &Statement) -> Vec<String> {
+fn executed(engine: Engine, statement: &ScriptStatement) -> Vec<String> {
     let mut all = words(engine, &statement.sql);
     let is_inert = statement.parsed().map_or_else(|| begins_as_inert(&all), is_inert);
     if is_inert || statement.says(&Directive::Opaque) {

@@ -27,7 +27,7 @@ use crate::name;
 use crate::plan::Target;
 use crate::rules::outline::Outline;
 use crate::rules::rule::Planned;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::{Notice, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
@@ -37,7 +37,7 @@ use std::collections::BTreeSet;
 
 /// What to do for the first of the statements that are left, and how many it takes together: some engines write one thing in
 /// several statements. The catalog is moved on to after them.
-pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
+pub(crate) fn plan(target: Target, rest: &[ScriptStatement], catalog: &mut Catalog) -> (usize, Planned) {
     if let Some((name, tables)) = rest[0].job() {
         return (1, job::plan(target.engine, name, tables, catalog));
     }
@@ -56,7 +56,7 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
     };
     let (taken, mut planned) =
         if outline.writes.is_empty() { by_engine(catalog) } else { catalog.while_writing(by_engine) };
-    if let Some((name, _)) = rest[..taken].iter().find_map(Statement::job) {
+    if let Some((name, _)) = rest[..taken].iter().find_map(ScriptStatement::job) {
         return (taken, Err(refusal!(JobInsideGroup { name })));
     }
     if outline.writes.is_empty() || outline.is_block {
@@ -80,7 +80,11 @@ pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) ->
 }
 
 /// True for code that executes the same statements on a copy of the schema as on every node, and has no other effect.
-pub(crate) fn is_self_contained(statement: &Statement, earlier: &[Statement], catalog: &Catalog) -> bool {
+pub(crate) fn is_self_contained(
+    statement: &ScriptStatement,
+    earlier: &[ScriptStatement],
+    catalog: &Catalog,
+) -> bool {
     postgres::is_self_contained(statement, earlier, catalog)
         || mysql::dynamic::is_self_contained(statement, earlier)
 }
@@ -96,7 +100,7 @@ pub(crate) fn placeholder(engine: Engine, column: &Column) -> Option<String> {
 }
 
 /// `SELECT 1`, `SELECT 'done' AS note` or `DO 0`, which tools write where there is nothing to do.
-fn selects_constant(engine: Engine, statement: &Statement) -> bool {
+fn selects_constant(engine: Engine, statement: &ScriptStatement) -> bool {
     let is = |piece: &Piece<'_>, word: &str| piece.text.eq_ignore_ascii_case(word);
     let first = Vec::from_iter(lockstep_sql::tokens(engine, &statement.sql).take(5));
     let [verb, value, alias @ ..] = &first[..] else { return false };
@@ -106,7 +110,7 @@ fn selects_constant(engine: Engine, statement: &Statement) -> bool {
 }
 
 /// True when a written INSERT, UPDATE or DELETE may look at rows of other tables: by a query, a join or a function of the application.
-fn reads_more(engine: Engine, catalog: &Catalog, outline: &Outline, statement: &Statement) -> bool {
+fn reads_more(engine: Engine, catalog: &Catalog, outline: &Outline, statement: &ScriptStatement) -> bool {
     let tokens = usage::code(engine, &statement.sql);
     let joins = |(at, token): (usize, &Token)| {
         // The FROM of a DELETE names the table itself.

@@ -1,7 +1,7 @@
 //! What a statement and a foreign key do, in terms that all engines share. Each engine derives it from its own types.
 
 use crate::rules::{mysql, postgres, sqlite};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_sql::Write;
@@ -49,7 +49,7 @@ pub(crate) enum Alteration {
 }
 
 impl Outline {
-    pub(crate) fn of(engine: Engine, statement: &Statement) -> Self {
+    pub(crate) fn of(engine: Engine, statement: &ScriptStatement) -> Self {
         match engine {
             Engine::Postgres => postgres::outline::of(statement),
             Engine::Mariadb | Engine::Mysql => mysql::outline::of(statement),

@@ -6,7 +6,7 @@ use crate::draft::{Draft, Drafts, Finish, Role, switch, together};
 use crate::name::{bare, has_word};
 use crate::rules::outline::Outline;
 use crate::rules::sqlite;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::hazard;
 use lockstep_core::Engine;
 use lockstep_core::step::Phase;
@@ -16,7 +16,7 @@ use lockstep_sql::{Write, is_mysql};
 /// Adds the second run to the steps of the first of the statements, if it is such an UPDATE and its rule has not seen to later rows.
 pub(super) fn add(
     engine: Engine,
-    statements: &[Statement],
+    statements: &[ScriptStatement],
     outline: &Outline,
     catalog: &Catalog,
     drafts: &mut Drafts,
@@ -40,7 +40,7 @@ pub(super) fn add(
         _ => has_word(&later[*at].sql, bare(table)) && forbids_null(engine, &later[*at], column),
     };
     let required = &later[(0..later.len()).find(requires)?];
-    let is_set_again = |statement: &Statement| {
+    let is_set_again = |statement: &ScriptStatement| {
         let mut writes =
             Outline::of(engine, statement).writes.into_iter().filter(|written| written.is_of(engine, table));
         writes.any(|written| matches!(written.write, Write::Update { columns } if columns.iter().any(|one| one.eq_ignore_ascii_case(column))))
@@ -75,7 +75,7 @@ pub(super) fn add(
 }
 
 /// True when a clause of an ALTER TABLE begins with the column, and says NOT NULL.
-fn forbids_null(engine: Engine, statement: &Statement, column: &str) -> bool {
+fn forbids_null(engine: Engine, statement: &ScriptStatement, column: &str) -> bool {
     let tokens = tokens(engine, &statement.sql);
     Reader::new(&tokens).after("alter table").into_iter().flat_map(Reader::items).any(|mut clause| {
         clause.take_until(&["alter", "modify", "change"]);

@@ -5,7 +5,7 @@ use crate::draft::{Draft, Drafts, EVERYTHING, IndexWork, Revert, Role, Sql, asse
 use crate::name::has_word;
 use crate::plan::Target;
 use crate::rules::dialect::Dialect;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::{Notice, Refused, refusal};
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
@@ -18,9 +18,9 @@ pub(crate) type Planned = Result<Drafts, Refused>;
 /// The context of a rule.
 pub(crate) struct RuleContext<'a, D> {
     pub(crate) target: Target,
-    pub(crate) statement: &'a Statement,
+    pub(crate) statement: &'a ScriptStatement,
     /// The statements that follow it in the change.
-    pub(crate) later: &'a [Statement],
+    pub(crate) later: &'a [ScriptStatement],
     pub(crate) catalog: &'a mut Catalog,
     /// The engine's dispatch: it plans a statement of any kind.
     pub(crate) plan: fn(&mut RuleContext<'_, D>) -> Planned,
@@ -28,7 +28,7 @@ pub(crate) struct RuleContext<'a, D> {
 
 impl<D: Dialect> RuleContext<'_, D> {
     /// Plans a statement that this one consists of.
-    pub(crate) fn plan_another(&mut self, statement: &Statement) -> Planned {
+    pub(crate) fn plan_another(&mut self, statement: &ScriptStatement) -> Planned {
         (self.plan)(&mut RuleContext { statement, catalog: self.catalog, ..*self })
     }
 

@@ -18,7 +18,7 @@ pub(crate) use header::has_directive as asks_to_run_as_written;
 pub use line::Line;
 pub use session::LeftOut;
 pub(crate) use session::search_path;
-pub use statement::{Kind, Statement};
+pub use statement::{Kind, ScriptStatement};
 
 use header::Header;
 use lockstep_core::Engine;
@@ -42,7 +42,7 @@ pub struct Error {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Script {
     /// What is to be done, in order.
-    pub statements: Vec<Statement>,
+    pub statements: Vec<ScriptStatement>,
     /// What is not run: the transaction around the whole, settings that nothing depends on.
     pub left_out: Vec<LeftOut>,
     /// Each `-- lockstep: skip`, as a sentence. Only known for a file of a folder.
@@ -102,10 +102,10 @@ fn read(engine: Engine, text: &str, as_written: Option<AsWritten>) -> Result<Scr
         None => session::leave_out(engine, pieces)?,
     };
     let statement = |kept: &session::Kept<'_>| {
-        Ok(Statement {
+        Ok(ScriptStatement {
             time_zone: time_zone.clone(),
             has_public_path: kept.has_public_path,
-            ..Statement::of(engine, &kept.piece)?
+            ..ScriptStatement::of(engine, &kept.piece)?
         })
     };
     let statements = pieces.iter().map(statement).collect::<Result<_, Error>>()?;

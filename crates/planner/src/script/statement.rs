@@ -17,7 +17,7 @@ pub(crate) type Conversion<'a> = (&'a str, &'a str, &'a str);
 
 /// A statement of a file.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Statement {
+pub struct ScriptStatement {
     /// As written, without the semicolon.
     pub sql: String,
     /// Of its first word.
@@ -56,7 +56,7 @@ pub enum Kind {
     Opaque(String),
 }
 
-impl Statement {
+impl ScriptStatement {
     pub(super) fn of(engine: Engine, piece: &Piece<'_>) -> Result<Self, Error> {
         let (mut directives, mut allowed) = (Vec::new(), Vec::new());
         for (line, text) in &piece.comments {

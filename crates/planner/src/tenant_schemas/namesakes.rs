@@ -2,7 +2,7 @@
 
 use crate::draft::Drafts;
 use crate::name::bare;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::{Refused, refusal};
 use lockstep_core::Schema;
 use lockstep_core::tenant_schema::is_in;
@@ -29,7 +29,12 @@ impl Namesakes {
     }
 
     /// Refuses an ambiguous string, and a step in which the template's name qualifies none of its objects.
-    pub(super) fn check(&self, statements: &[Statement], drafts: &Drafts, after: &Schema) -> Result<(), Refused> {
+    pub(super) fn check(
+        &self,
+        statements: &[ScriptStatement],
+        drafts: &Drafts,
+        after: &Schema,
+    ) -> Result<(), Refused> {
         let template = &self.template;
         let mut known = &self.objects_before | &objects(template, after);
         for sql in statements.iter().flat_map(written_texts) {
@@ -59,7 +64,7 @@ impl Namesakes {
 }
 
 /// The statement, and the SQL in its directives.
-fn written_texts(statement: &Statement) -> impl Iterator<Item = &String> {
+fn written_texts(statement: &ScriptStatement) -> impl Iterator<Item = &String> {
     let of_directives = statement.directives.iter().flat_map(|directive| match directive {
         Directive::Revert { statement: sql } | Directive::Backfill { expression: sql, .. } => vec![sql],
         Directive::As { using, back, .. } => vec![using, back],

@@ -3,7 +3,7 @@
 use super::mutation::Mutation;
 use Place::{After, Anywhere, Before, In};
 use lockstep_core::Engine;
-use lockstep_planner::script::{Directive, Statement};
+use lockstep_planner::script::{Directive, ScriptStatement};
 use lockstep_sql::postgres::{self, ColumnChange, Expression, ExpressionKind, TableAction};
 
 /// Stands for any one name.
@@ -76,7 +76,7 @@ const POSTGRES: &[Entry] = &[
 ];
 
 /// True when the variant means the same as its golden.
-pub(super) fn covers(engine: Engine, statement: &Statement, mutation: &Mutation) -> bool {
+pub(super) fn covers(engine: Engine, statement: &ScriptStatement, mutation: &Mutation) -> bool {
     let Mutation { before, removed, added, after, .. } = mutation;
     // The directive says in full what a mere cast leaves open. Any other expression after USING is refused.
     if statement.directives.iter().any(|one| matches!(one, Directive::As { .. }))

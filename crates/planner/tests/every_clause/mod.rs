@@ -13,7 +13,7 @@ use lockstep_cases::{Case, Kind};
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};
 use lockstep_planner::plan::Message;
-use lockstep_planner::script::{self, LeftOut, Statement};
+use lockstep_planner::script::{self, LeftOut, ScriptStatement};
 use lockstep_planner::{Catalog, Plan, Target, plan};
 use mutation::Mutation;
 use std::cell::LazyCell;
@@ -100,14 +100,14 @@ fn steps_of(plan: &Plan, line: usize) -> impl Iterator<Item = &Step> {
 }
 
 /// True for a statement that does nothing because of its `IF EXISTS` or `IF NOT EXISTS`: its other clauses do not matter.
-fn is_skipped(plan: &Plan, statement: &Statement) -> bool {
+fn is_skipped(plan: &Plan, statement: &ScriptStatement) -> bool {
     statement.sql.to_uppercase().contains(" EXISTS ")
         && steps_of(plan, statement.line.number).all(|step| step.forward == Action::Nothing)
 }
 
 /// The variants of a statement, each with its situation. One variant of each situation is planned, to keep the test short: each clause
 /// with each sequence of steps, and each token in each place.
-fn variants(plan: &Plan, statement: &Statement) -> Vec<(String, Mutation)> {
+fn variants(plan: &Plan, statement: &ScriptStatement) -> Vec<(String, Mutation)> {
     let (engine, sql) = (plan.change.engine, &statement.sql);
     let steps = Vec::from_iter(steps_of(plan, statement.line.number));
     let first_word = |step: &&Step| format!("{} {},", step.phase, step.name.split(' ').next().unwrap_or_default());

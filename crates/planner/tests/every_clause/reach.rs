@@ -5,7 +5,7 @@ use lockstep_core::Engine;
 use lockstep_core::footprint::Object;
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_planner::Catalog;
-use lockstep_planner::script::{self, Kind};
+use lockstep_planner::script::{Kind, ScriptStatement};
 use lockstep_sql::postgres::{ConstraintRule, ObjectKind, ObjectName, QualifiedName, Statement, TableAction};
 
 /// Heirs and dependents, which few goldens have.
@@ -69,7 +69,7 @@ impl Word {
     pub(super) fn counts(
         self,
         golden: &str,
-        statement: &script::Statement,
+        statement: &ScriptStatement,
         mutation: &Mutation,
         catalog: &Catalog,
     ) -> bool {

@@ -19,7 +19,7 @@ pub(crate) mod types;
 use crate::catalog::Catalog;
 use crate::name::is_listed;
 use crate::plan::Target;
-use crate::script::{self, Directive, Kind};
+use crate::script::{Directive, Kind, ScriptStatement};
 use crate::wording::Refused;
 use lockstep_sql::mysql::object::ObjectKind;
 use lockstep_sql::mysql::{Statement, UnsupportedStatement, text};
@@ -33,7 +33,7 @@ const VERBS_WITHOUT_EFFECT: &str = "analyze begin check checksum commit delete d
 const SERVER_OBJECTS: &str = "logfile role server tablespace user";
 
 /// A statement that fails leaves the catalog unchanged.
-pub(super) fn apply(target: Target, statement: &script::Statement, catalog: &mut Catalog) -> Result<(), Refused> {
+pub(super) fn apply(target: Target, statement: &ScriptStatement, catalog: &mut Catalog) -> Result<(), Refused> {
     let outcome = match typed(target, statement) {
         Ok(typed) => apply_typed(target, &typed, &statement.sql, catalog),
         Err(_) if begins_without_effect(&statement.sql) => Ok(()),
@@ -44,7 +44,7 @@ pub(super) fn apply(target: Target, statement: &script::Statement, catalog: &mut
 }
 
 /// The statement as this version of the server understands it.
-pub(crate) fn typed(target: Target, statement: &script::Statement) -> Result<Statement, Refused> {
+pub(crate) fn typed(target: Target, statement: &ScriptStatement) -> Result<Statement, Refused> {
     let Kind::Mysql(parsed) = &statement.kind else { return Err(Refused::Unreadable) };
     let parsed = (**parsed).clone().map_err(|error| refused::syntax_error(error, &statement.sql))?;
     Ok(inline_references::as_foreign_keys(target, &statement.sql, parsed))

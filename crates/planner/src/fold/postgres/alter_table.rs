@@ -6,7 +6,7 @@ use crate::fold::postgres::lookup::{Reach, column_of, constraint_of, display_nam
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::{alter_column, column, constraint, drop, new_column, not_null, table, trigger};
 use crate::plan::Target;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::{Refused, refusal};
 use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, TableAction};
 
@@ -14,7 +14,7 @@ use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, TableAction}
 pub(super) fn apply(
     target: Target,
     catalog: &mut Catalog,
-    statement: &Statement,
+    statement: &ScriptStatement,
     alter: &AlterTable,
 ) -> Result<(), Refused> {
     if let Some(sql) = of_other_kind(catalog, alter) {
@@ -68,7 +68,7 @@ fn new_name(table: &Name, action: &TableAction) -> Option<Name> {
 }
 
 /// In a table that is in use, a column with a new type keeps the name that its `as` directive gives it.
-fn rename_converted(catalog: &mut Catalog, statement: &Statement, table: &Name, actions: &[TableAction]) {
+fn rename_converted(catalog: &mut Catalog, statement: &ScriptStatement, table: &Name, actions: &[TableAction]) {
     for action in actions {
         if let TableAction::AlterColumn { column: from, change: ColumnChange::SetType { .. } } = action
             && let Some(to) = statement.conversion_of(from).map(|(name, ..)| sql::fold(name))

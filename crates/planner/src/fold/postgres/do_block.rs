@@ -9,7 +9,7 @@ use crate::fold::postgres::name::Name;
 use crate::fold::postgres::syntax::{self, lex};
 use crate::name::{self, joined};
 use crate::plan::{Finding, Target};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::Refused::{self, Unreadable};
 use lockstep_core::footprint::Object;
 use lockstep_sql::postgres::{self as sql, ObjectKind};
@@ -51,7 +51,12 @@ impl Guard {
     }
 }
 
-pub(super) fn apply(target: Target, catalog: &mut Catalog, block: &Statement, body: &str) -> Result<(), Refused> {
+pub(super) fn apply(
+    target: Target,
+    catalog: &mut Catalog,
+    block: &ScriptStatement,
+    body: &str,
+) -> Result<(), Refused> {
     for (group, guard) in opened(block, body).ok_or(Unreadable)? {
         let before = catalog.clone();
         match group
@@ -72,7 +77,7 @@ pub(super) fn apply(target: Target, catalog: &mut Catalog, block: &Statement, bo
 }
 
 /// As [`statements`]. A tenant's block stays closed: the names in it would be taken for those of `public`.
-pub(crate) fn opened(block: &Statement, body: &str) -> Option<Vec<(Vec<String>, Guard)>> {
+pub(crate) fn opened(block: &ScriptStatement, body: &str) -> Option<Vec<(Vec<String>, Guard)>> {
     statements(body).filter(|_| block.part.as_ref().is_none_or(|part| part.template().is_none()))
 }
 
@@ -156,7 +161,7 @@ fn asked(mut condition: Reader<'_>, statement: &str) -> Option<Guard> {
 }
 
 /// True for what means in a block what it means in a file.
-fn is_plain(statement: &Statement) -> bool {
+fn is_plain(statement: &ScriptStatement) -> bool {
     match statement.parsed() {
         Some(sql::Statement::AlterObject(alter)) => {
             matches!(alter.object.kind, ObjectKind::Index | ObjectKind::Type)

@@ -31,7 +31,7 @@ use crate::fold::postgres::lookup::find;
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::syntax::lex;
 use crate::plan::Target;
-use crate::script::{Directive, Kind, Statement};
+use crate::script::{Directive, Kind, ScriptStatement};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{refusal, statements};
 use lockstep_sql::postgres::{self as sql, TableObject};
@@ -53,7 +53,7 @@ const UNTRACKED: [&str; 12] = [
     "TYPE",
 ];
 
-pub(super) fn apply(target: Target, written: &Statement, catalog: &mut Catalog) -> Result<(), Refused> {
+pub(super) fn apply(target: Target, written: &ScriptStatement, catalog: &mut Catalog) -> Result<(), Refused> {
     match statement(target, catalog, written) {
         // The directive accepts that the effect is not known.
         Err(Unreadable) if written.says(&Directive::Opaque) => Ok(()),
@@ -63,7 +63,7 @@ pub(super) fn apply(target: Target, written: &Statement, catalog: &mut Catalog) 
 }
 
 /// Fails with [`Unreadable`] if the effect is not known.
-fn statement(target: Target, catalog: &mut Catalog, statement: &Statement) -> Result<(), Refused> {
+fn statement(target: Target, catalog: &mut Catalog, statement: &ScriptStatement) -> Result<(), Refused> {
     match statement.parsed().unwrap_or(&sql::Statement::Other) {
         sql::Statement::CreateTable(create) => create_table::apply(target, catalog, create),
         sql::Statement::CreateTableAs(create) => create_table::from_query(catalog, create),
@@ -150,7 +150,7 @@ fn has_no_effect(sql: &str) -> bool {
 }
 
 /// The refusal of a statement that has no rule or no known effect. Its first words only choose the advice.
-pub(crate) fn not_understood(statement: &Statement) -> Refused {
+pub(crate) fn not_understood(statement: &ScriptStatement) -> Refused {
     let tokens = lex(&statement.sql);
     statements::refusal(statements::POSTGRES, |head| Reader::new(&tokens).is_word(head)).unwrap_or(
         match &statement.kind {

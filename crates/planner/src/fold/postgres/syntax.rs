@@ -1,7 +1,7 @@
 //! Reads and writes text that is no statement of the file: definitions as the server prints them, bodies of functions, and directives.
 
 use crate::fold::postgres::name::Name;
-use crate::script::{self, Statement};
+use crate::script::{self, ScriptStatement};
 use lockstep_core::Engine;
 use lockstep_sql::postgres::{self as sql, Expression};
 use lockstep_sql::token::{Reader, Token, tokens};
@@ -13,7 +13,7 @@ pub(crate) fn lex(text: &str) -> Vec<Token> {
 }
 
 /// The one statement that a text is.
-pub(crate) fn statement(text: &str) -> Option<Statement> {
+pub(crate) fn statement(text: &str) -> Option<ScriptStatement> {
     let mut statements = script::parse(Engine::Postgres, text).ok()?.statements;
     statements.pop().filter(|_| statements.is_empty())
 }

@@ -6,7 +6,7 @@ pub(crate) mod object;
 pub(crate) mod rename;
 
 use crate::catalog::Catalog;
-use crate::script::{self, Directive};
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::{Notice, Refused, refusal, statements};
 use lockstep_sql::sqlite::Statement;
 use lockstep_sql::sqlite::table::{AlterTable, Alteration};
@@ -16,7 +16,7 @@ use lockstep_sql::token::{Reader, Token, beginning};
 pub(crate) type Folded = Result<Option<Notice>, Refused>;
 
 /// Moves the catalog on by one statement. The catalog does not follow an opaque one.
-pub(crate) fn statement(catalog: &mut Catalog, statement: &script::Statement) -> Folded {
+pub(crate) fn statement(catalog: &mut Catalog, statement: &ScriptStatement) -> Folded {
     if statement.says(&Directive::Opaque) {
         return Ok(None);
     }

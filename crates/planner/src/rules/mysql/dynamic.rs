@@ -1,7 +1,7 @@
 //! Which dynamic SQL executes the same statement on a copy of the schema as on every node.
 
 use crate::name::is_listed;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_sql::Kind;
 use lockstep_sql::mysql::dynamic::is_variable;
 use lockstep_sql::mysql::{self, text};
@@ -24,8 +24,8 @@ const BEFORE_BRACKET: &str = "and case coalesce concat count database else exist
     schema select then upper when where";
 
 /// True for dynamic SQL that reads nothing but the definitions of its own database. `earlier` statements may set its variables.
-pub(crate) fn is_self_contained(statement: &Statement, earlier: &[Statement]) -> bool {
-    let assignments = |statement: &Statement| match statement.mysql()? {
+pub(crate) fn is_self_contained(statement: &ScriptStatement, earlier: &[ScriptStatement]) -> bool {
+    let assignments = |statement: &ScriptStatement| match statement.mysql()? {
         mysql::Statement::Dynamic(dynamic) => {
             Some(Vec::from_iter(dynamic.assignments.iter().map(|sql| text::tokens(sql))))
         }

@@ -30,13 +30,13 @@ use crate::rules::mysql::dialect::RuleContext;
 use crate::rules::mysql::table::{alter_table, create_table, drop_table, rename_table};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
-use crate::script::{self, Directive};
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::Refused;
 use lockstep_core::step::Action;
 use lockstep_sql::mysql::Statement;
 
 /// What to do for the first of the statements that are left, and how many that covers.
-pub(crate) fn plan(target: Target, rest: &[script::Statement], catalog: &mut Catalog) -> (usize, Planned) {
+pub(crate) fn plan(target: Target, rest: &[ScriptStatement], catalog: &mut Catalog) -> (usize, Planned) {
     let mut rule = RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
     match table::consecutive::plan(&mut rule) {
         Some((taken, drafts)) => (taken, Ok(drafts)),

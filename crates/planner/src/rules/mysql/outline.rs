@@ -1,7 +1,7 @@
 //! The outline of a statement of MariaDB or MySQL, and of a foreign key.
 
 use crate::rules::outline::{Alteration, KeyOutline, Outline};
-use crate::script;
+use crate::script::ScriptStatement;
 use lockstep_core::schema::Constraint;
 use lockstep_sql::Write;
 use lockstep_sql::mysql::Statement;
@@ -11,7 +11,7 @@ use lockstep_sql::mysql::key::ForeignKey;
 use lockstep_sql::mysql::table::TableBody;
 use std::slice::from_ref;
 
-pub(crate) fn of(statement: &script::Statement) -> Outline {
+pub(crate) fn of(statement: &ScriptStatement) -> Outline {
     match statement.mysql() {
         Some(Statement::CreateTable(create)) => Outline {
             copies_columns: matches!(create.body, TableBody::Like(_)),

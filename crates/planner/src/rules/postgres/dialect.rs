@@ -9,7 +9,7 @@ use crate::fold::postgres::syntax::{self, literal};
 use crate::plan::Target;
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{self, Planned};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::refusal;
 use lockstep_core::Engine;
@@ -103,8 +103,8 @@ impl RuleContext<'_> {
 
     /// Plans a statement that this one consists of, under its directives.
     pub(crate) fn plan_text(&mut self, sql: &str) -> Planned {
-        let Statement { sql, kind, .. } = syntax::statement(sql).ok_or(Unreadable)?;
-        self.plan_another(&Statement { sql, kind, ..self.statement.clone() })
+        let ScriptStatement { sql, kind, .. } = syntax::statement(sql).ok_or(Unreadable)?;
+        self.plan_another(&ScriptStatement { sql, kind, ..self.statement.clone() })
     }
 
     /// A table of which facts are needed.

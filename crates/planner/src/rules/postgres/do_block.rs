@@ -7,7 +7,7 @@ use crate::rules::postgres::constraint::not_null_constraint;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::procedural;
 use crate::rules::rule::{Planned, nothing_at_all};
-use crate::script::{Kind, Statement};
+use crate::script::{Kind, ScriptStatement};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::notice;
 use lockstep_sql::postgres::{self as sql, TableAction};
@@ -39,21 +39,21 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, body: &str) -> Planned {
 }
 
 /// The statements that a block wraps; none if it is more than a wrapping.
-pub(super) fn wrapped(body: &str) -> Vec<Statement> {
+pub(super) fn wrapped(body: &str) -> Vec<ScriptStatement> {
     let texts = statements(body).into_iter().flatten().flat_map(|(group, _)| group);
     texts.filter_map(|text| syntax::statement(&text)).collect()
 }
 
 /// Plans a statement behind the guard. To ask whether a constraint exists before dropping it is to say IF EXISTS.
 fn plan_behind(guard: &Guard, rule: &mut RuleContext<'_>, text: &str) -> Planned {
-    let Statement { sql, mut kind, .. } = syntax::statement(text).ok_or(Unreadable)?;
+    let ScriptStatement { sql, mut kind, .. } = syntax::statement(text).ok_or(Unreadable)?;
     if let (Guard::Asked(names, false), Kind::Postgres(parsed)) = (guard, &mut kind)
         && let sql::Statement::AlterTable(alter) = &mut **parsed
         && let [TableAction::DropConstraint { name, if_exists, .. }] = alter.actions.as_mut_slice()
     {
         *if_exists |= rule.target.version >= fold::not_null::SINCE && names.contains(name);
     }
-    rule.plan_another(&Statement { sql, kind, ..rule.statement.clone() })
+    rule.plan_another(&ScriptStatement { sql, kind, ..rule.statement.clone() })
 }
 
 #[cfg(test)]

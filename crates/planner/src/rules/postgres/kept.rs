@@ -11,7 +11,7 @@ use crate::fold::postgres::{self as fold, new_constraint, references};
 use crate::rules::postgres::column::alter_type;
 use crate::rules::postgres::dialect::{NOTED_REACH, RuleContext, SHARE_UPDATE_EXCLUSIVE, TableInfo};
 use crate::rules::rule::{nothing_at_all, on};
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::notice;
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, CreateIndex, ObjectKind, TableAction};
@@ -136,7 +136,7 @@ fn keep_key(
     old: &str,
     creates_it: impl Fn(&Catalog, &sql::Statement) -> bool,
 ) -> Option<Drafts> {
-    let has_one_action = |statement: &Statement| {
+    let has_one_action = |statement: &ScriptStatement| {
         let is_single =
             matches!(statement.parsed(), Some(sql::Statement::AlterTable(alter)) if alter.actions.len() == 1);
         is_single && statement.directives.is_empty()
@@ -152,7 +152,7 @@ fn keep_key(
 /// `None` if that is not known. Renames are applied to `catalog`.
 fn needs_it_gone(
     catalog: &mut Cow<'_, Catalog>,
-    statement: &Statement,
+    statement: &ScriptStatement,
     old: &str,
     [own, target]: [&Name; 2],
 ) -> Option<bool> {

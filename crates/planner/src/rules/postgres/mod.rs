@@ -50,13 +50,13 @@ use crate::rules::postgres::object::{
 use crate::rules::postgres::table::{alter_table, create_table};
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::Refused::Unreadable;
 use crate::wording::refusal;
 use lockstep_sql::postgres as sql;
 
 /// What to do for the first of the statements that are left, and how many it takes together.
-pub(crate) fn plan(target: Target, rest: &[Statement], catalog: &mut Catalog) -> (usize, Planned) {
+pub(crate) fn plan(target: Target, rest: &[ScriptStatement], catalog: &mut Catalog) -> (usize, Planned) {
     let mut rule = RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
     let together = views_around::plan(&mut rule, rest, plan_next)
         .or_else(|| trigger_functions::plan(&mut rule, rest, plan_next))
@@ -76,7 +76,7 @@ pub(super) fn table_key(written: &str) -> Option<String> {
     }
 }
 
-fn plan_next(rule: &mut RuleContext<'_>, rest: &[Statement]) -> (usize, Planned) {
+fn plan_next(rule: &mut RuleContext<'_>, rest: &[ScriptStatement]) -> (usize, Planned) {
     let rule = &mut RuleContext { statement: &rest[0], later: &rest[1..], catalog: rule.catalog, ..*rule };
     identity::from_serial(rule, rest).unwrap_or_else(|| match alter_type::merged(rest) {
         Some((count, statement)) => (count, plan_one(rule, &statement)),
@@ -84,7 +84,7 @@ fn plan_next(rule: &mut RuleContext<'_>, rest: &[Statement]) -> (usize, Planned)
     })
 }
 
-fn plan_one(rule: &mut RuleContext<'_>, statement: &Statement) -> Planned {
+fn plan_one(rule: &mut RuleContext<'_>, statement: &ScriptStatement) -> Planned {
     let mut drafts = rule.plan_another(statement)?;
     dependents::guard(rule, &mut drafts);
     for draft in &mut drafts.steps {

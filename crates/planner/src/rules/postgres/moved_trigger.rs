@@ -7,7 +7,7 @@ use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::swap;
 use crate::rules::postgres::trigger_functions::replaces_trigger_function;
 use crate::rules::postgres::views_around::{PlanNext, planned, run_of};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::hazard;
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres as sql;
@@ -15,11 +15,13 @@ use lockstep_sql::postgres as sql;
 /// How many statements belong together, and their step. `None`, with the catalog unchanged, if they are planned one by one.
 pub(super) fn plan(
     rule: &mut RuleContext<'_>,
-    rest: &[Statement],
+    rest: &[ScriptStatement],
     plan_next: PlanNext,
 ) -> Option<(usize, Drafts)> {
-    let drops = |statement: &Statement| matches!(statement.parsed(), Some(sql::Statement::DropTrigger { .. }));
-    let creates = |statement: &Statement| matches!(statement.parsed(), Some(sql::Statement::CreateTrigger(_)));
+    let drops =
+        |statement: &ScriptStatement| matches!(statement.parsed(), Some(sql::Statement::DropTrigger { .. }));
+    let creates =
+        |statement: &ScriptStatement| matches!(statement.parsed(), Some(sql::Statement::CreateTrigger(_)));
     let (group, _) =
         run_of(rest, |statement| drops(statement) || creates(statement) || replaces_trigger_function(statement));
     if !drops(group.first()?) || !group.iter().any(replaces_trigger_function) {

@@ -2,20 +2,20 @@
 
 use crate::rules::outline::{Alteration, KeyOutline, Outline, Rights, TableWrite};
 use crate::rules::postgres::do_block;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::schema::Constraint;
 use lockstep_sql::postgres::{
     self as sql, AlterObject, ColumnDefinition, ConstraintRule, ObjectChange, ObjectKind, PrivilegeScope,
     TableAction,
 };
 
-pub(crate) fn of(statement: &Statement) -> Outline {
+pub(crate) fn of(statement: &ScriptStatement) -> Outline {
     let mut outline = Outline::default();
     add(&mut outline, statement);
     outline
 }
 
-fn add(outline: &mut Outline, statement: &Statement) {
+fn add(outline: &mut Outline, statement: &ScriptStatement) {
     let Some(parsed) = statement.parsed() else { return };
     let write = |sql::TableWrite { table, write }| TableWrite { table: table.printed(), write };
     outline.writes.extend(parsed.writes().into_iter().map(write));

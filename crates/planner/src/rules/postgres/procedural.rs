@@ -9,7 +9,7 @@ use crate::name;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::rule::Planned;
 use crate::rules::strategy::opaque;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{refusal, statements};
 use lockstep_core::Engine;
@@ -29,7 +29,11 @@ const BEYOND_THE_SCHEMA: &str = "current_catalog current_database current_role c
     pg_sequences pg_settings pg_total_relation_size pg_user relpages reltuples search_path session_user set_config setval truncate";
 
 /// True for code that holds DDL, depends only on the schema and rows, and has no other effect. `earlier` statements may define functions.
-pub(crate) fn is_self_contained(statement: &Statement, earlier: &[Statement], catalog: &Catalog) -> bool {
+pub(crate) fn is_self_contained(
+    statement: &ScriptStatement,
+    earlier: &[ScriptStatement],
+    catalog: &Catalog,
+) -> bool {
     let is_code = matches!(
         statement.parsed(),
         Some(sql::Statement::Do { .. } | sql::Statement::Query(Query::Value(_) | Query::Select))

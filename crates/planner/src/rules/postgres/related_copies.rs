@@ -10,7 +10,7 @@ use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::views_around::{PlanNext, planned, run_of};
 use crate::rules::postgres::{swap, table_key};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres as sql;
 use lockstep_sql::token::Reader;
@@ -18,7 +18,7 @@ use lockstep_sql::token::Reader;
 /// How many statements belong together, and their step. `None` unless one of the new tables refers to another.
 pub(super) fn plan(
     rule: &mut RuleContext<'_>,
-    rest: &[Statement],
+    rest: &[ScriptStatement],
     plan_next: PlanNext,
 ) -> Option<(usize, Drafts)> {
     let (copies, _) = run_of(rest, |one| one.line.file == rest[0].line.file && destination(rule, one).is_some());
@@ -49,7 +49,7 @@ pub(super) fn plan(
 
 /// The new table that a statement fills from one table in use. The parts of a statement do not see each other's rows, so `None` if it
 /// could read any: through a join, subquery, view, function or trigger.
-fn destination(rule: &RuleContext<'_>, statement: &Statement) -> Option<Name> {
+fn destination(rule: &RuleContext<'_>, statement: &ScriptStatement) -> Option<Name> {
     let Some(sql::Statement::Insert(insert @ sql::Insert { rows: None, .. })) = statement.parsed() else {
         return None;
     };

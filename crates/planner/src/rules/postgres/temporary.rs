@@ -7,16 +7,16 @@ use crate::rules::dialect::Dialect as _;
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{Postgres, RuleContext};
 use crate::rules::rule::on_all;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::hazard;
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, ObjectKind, Persistence, QualifiedName};
 
 /// How many statements belong together, and their step. `None` unless the first creates a temporary table that only serves to write rows.
-pub(super) fn plan(rule: &RuleContext<'_>, rest: &[Statement]) -> Option<(usize, Drafts)> {
+pub(super) fn plan(rule: &RuleContext<'_>, rest: &[ScriptStatement]) -> Option<(usize, Drafts)> {
     let first = rest.first()?;
     let (mut tables, mut count) = (vec![created(first)?], 1);
-    let uses = |statement: &Statement, tables: &[&QualifiedName]| {
+    let uses = |statement: &ScriptStatement, tables: &[&QualifiedName]| {
         lex(&statement.sql).iter().any(|token| tables.iter().any(|table| token.names(&table.name)))
     };
     while let Some(last) = rest
@@ -30,7 +30,7 @@ pub(super) fn plan(rule: &RuleContext<'_>, rest: &[Statement]) -> Option<(usize,
 
     let is_temporary =
         |name: &QualifiedName| name.schema.is_none() && tables.iter().any(|table| table.name == name.name);
-    let belongs = |statement: &Statement| match statement.parsed() {
+    let belongs = |statement: &ScriptStatement| match statement.parsed() {
         Some(
             sql::Statement::Insert(_)
             | sql::Statement::Update(_)
@@ -43,7 +43,7 @@ pub(super) fn plan(rule: &RuleContext<'_>, rest: &[Statement]) -> Option<(usize,
         }
         _ => created(statement).is_some(),
     };
-    let writes = rest[..count].iter().filter_map(Statement::parsed).flat_map(sql::Statement::writes);
+    let writes = rest[..count].iter().filter_map(ScriptStatement::parsed).flat_map(sql::Statement::writes);
     let written =
         Vec::from_iter(writes.filter(|write| !is_temporary(&write.table)).map(|write| Name::of(&write.table)));
     let is_plain = rest[1..count].iter().all(|later| belongs(later) && later.directives.is_empty());
@@ -74,7 +74,7 @@ pub(super) fn plan(rule: &RuleContext<'_>, rest: &[Statement]) -> Option<(usize,
     Some((count, drafts))
 }
 
-pub(super) fn created(statement: &Statement) -> Option<&QualifiedName> {
+pub(super) fn created(statement: &ScriptStatement) -> Option<&QualifiedName> {
     match statement.parsed()? {
         sql::Statement::CreateTable(create) if create.persistence == Persistence::Temporary => Some(&create.name),
         sql::Statement::CreateTableAs(create)

@@ -7,7 +7,7 @@ use crate::fold::postgres::syntax::lex;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::swap;
 use crate::rules::postgres::views_around::{PlanNext, planned, run_of};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::hazard;
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, TableAction};
@@ -16,7 +16,7 @@ use lockstep_sql::token::Reader;
 /// How many statements belong together, and their steps. `None`, with the catalog unchanged, if they are planned one by one.
 pub(super) fn plan(
     rule: &mut RuleContext<'_>,
-    rest: &[Statement],
+    rest: &[ScriptStatement],
     plan_next: PlanNext,
 ) -> Option<(usize, Drafts)> {
     let (column, later) = rest.split_at(1);
@@ -51,7 +51,7 @@ pub(super) fn plan(
     Some((1 + functions.len(), [replacing, altering].into_iter().collect()))
 }
 
-pub(super) fn replaces_trigger_function(statement: &Statement) -> bool {
+pub(super) fn replaces_trigger_function(statement: &ScriptStatement) -> bool {
     let is_replacement =
         matches!(statement.parsed(), Some(sql::Statement::CreateObject(create)) if create.or_replace);
     is_replacement && Reader::new(&lex(&statement.sql)).find(&["RETURNS trigger"]).is_some()

@@ -7,18 +7,18 @@ use crate::rules::postgres::column::altered;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::swap::{self, AroundSwap};
 use crate::rules::rule::Planned;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::postgres::{self as sql, ColumnChange, ObjectChange, ObjectKind};
 use lockstep_sql::token::Token;
 
 /// Plans the first of some statements, and returns how many it has taken together.
-pub(super) type PlanNext = fn(&mut RuleContext<'_>, &[Statement]) -> (usize, Planned);
+pub(super) type PlanNext = fn(&mut RuleContext<'_>, &[ScriptStatement]) -> (usize, Planned);
 
 /// How many statements belong together, and their steps. `None`, with the catalog unchanged, if they are planned one by one.
 pub(super) fn plan(
     rule: &mut RuleContext<'_>,
-    rest: &[Statement],
+    rest: &[ScriptStatement],
     plan_next: PlanNext,
 ) -> Option<(usize, Drafts)> {
     let (drops, rest) = run_of(rest, drops_views);
@@ -49,22 +49,22 @@ pub(super) fn plan(
 }
 
 pub(super) fn run_of(
-    statements: &[Statement],
-    belongs: impl Fn(&Statement) -> bool,
-) -> (&[Statement], &[Statement]) {
+    statements: &[ScriptStatement],
+    belongs: impl Fn(&ScriptStatement) -> bool,
+) -> (&[ScriptStatement], &[ScriptStatement]) {
     statements.split_at(statements.iter().take_while(|statement| belongs(statement)).count())
 }
 
-fn drops_views(statement: &Statement) -> bool {
+fn drops_views(statement: &ScriptStatement) -> bool {
     matches!(statement.parsed(), Some(sql::Statement::DropObjects(drop)) if drop.kind == ObjectKind::View)
 }
 
-fn changes_type(statement: &Statement) -> bool {
+fn changes_type(statement: &ScriptStatement) -> bool {
     let Some(sql::Statement::AlterTable(alter)) = statement.parsed() else { return false };
     alter.actions.iter().filter_map(altered).any(|(_, change)| matches!(change, ColumnChange::SetType { .. }))
 }
 
-fn takes_all_columns(statement: &Statement) -> bool {
+fn takes_all_columns(statement: &ScriptStatement) -> bool {
     let may_precede_columns = |token: &Token| {
         ["select", "distinct", "all"].iter().any(|word| token.is_word(word))
             || [",", ".", ")"].iter().any(|one| token.is_symbol(one))
@@ -73,7 +73,7 @@ fn takes_all_columns(statement: &Statement) -> bool {
 }
 
 /// True for CREATE VIEW, and for what gives a view its owner, rights and comments.
-fn defines_view(statement: &Statement) -> bool {
+fn defines_view(statement: &ScriptStatement) -> bool {
     match statement.parsed() {
         Some(sql::Statement::CreateObject(create)) => create.object.kind == ObjectKind::View,
         Some(sql::Statement::AlterObject(alter)) => {
@@ -86,7 +86,7 @@ fn defines_view(statement: &Statement) -> bool {
 
 pub(super) fn planned(
     rule: &mut RuleContext<'_>,
-    mut rest: &[Statement],
+    mut rest: &[ScriptStatement],
     plan_next: PlanNext,
 ) -> Option<Vec<Drafts>> {
     let mut all = Vec::new();

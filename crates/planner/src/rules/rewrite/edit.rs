@@ -1,6 +1,6 @@
 //! An ALTER TABLE that adds, drops or renames one column, in terms that all engines share.
 
-use crate::script::{Kind, Statement};
+use crate::script::{Kind, ScriptStatement};
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::postgres::TableAction;
 use lockstep_sql::sqlite::table::{Alteration, ColumnRename};
@@ -22,7 +22,7 @@ pub(crate) enum ColumnEdit<'a> {
 
 impl<'a> Edit<'a> {
     /// `None` for a statement that does anything else, or has a directive.
-    pub(crate) fn of(statement: &'a Statement) -> Option<Self> {
+    pub(crate) fn of(statement: &'a ScriptStatement) -> Option<Self> {
         match &statement.kind {
             _ if !statement.directives.is_empty() => None,
             Kind::Postgres(typed) => Self::of_postgres(typed),
@@ -33,7 +33,7 @@ impl<'a> Edit<'a> {
     }
 
     /// The renames of columns among all that a statement does.
-    pub(crate) fn renames(statement: &'a Statement) -> Vec<Self> {
+    pub(crate) fn renames(statement: &'a ScriptStatement) -> Vec<Self> {
         let Some(mysql::Statement::AlterTable(alter)) = statement.mysql() else {
             return Vec::from_iter(
                 Self::of(statement).filter(|edit| matches!(edit.change, ColumnEdit::Rename { .. })),

@@ -10,13 +10,17 @@ mod truncate;
 use crate::catalog::Catalog;
 use crate::plan::Target;
 use crate::rules::{mysql, postgres, sqlite};
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_core::Engine;
 
 /// One action a statement, and without what a later statement takes back.
-pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
+pub(crate) fn simplified(
+    target: Target,
+    statements: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Vec<ScriptStatement> {
     let engine = target.engine;
-    let delete = |statement: &Statement| {
+    let delete = |statement: &ScriptStatement| {
         truncate::as_delete(engine, statement, catalog).unwrap_or_else(|| statement.clone())
     };
     let statements = &Vec::from_iter(statements.iter().map(delete));
@@ -38,7 +42,11 @@ pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Cat
 }
 
 /// Statements that are further from the written ones, for when the [`simplified`] ones leave a gap. `None`: there are no others.
-pub(crate) fn rearranged(target: Target, statements: &[Statement], catalog: &Catalog) -> Option<Vec<Statement>> {
+pub(crate) fn rearranged(
+    target: Target,
+    statements: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Option<Vec<ScriptStatement>> {
     let rearranged = match target.engine {
         Engine::Sqlite => sqlite::rewrite::rearranged(target, statements, catalog),
         Engine::Postgres | Engine::Mariadb | Engine::Mysql => return None,
@@ -48,12 +56,16 @@ pub(crate) fn rearranged(target: Target, statements: &[Statement], catalog: &Cat
 }
 
 /// True when `later` does the same before a statement that only widens columns.
-pub(crate) fn can_precede_widening(engine: Engine, widening: &Statement, later: &Statement) -> bool {
+pub(crate) fn can_precede_widening(engine: Engine, widening: &ScriptStatement, later: &ScriptStatement) -> bool {
     matches!(engine, Engine::Mariadb | Engine::Mysql) && mysql::rewrite::can_precede_widening(widening, later)
 }
 
 /// Statements in which the last of these need not wait for the first. `passes_others`: it depends on none of those between.
-pub(crate) fn unblocked(engine: Engine, statements: &[Statement], passes_others: bool) -> Option<Vec<Statement>> {
+pub(crate) fn unblocked(
+    engine: Engine,
+    statements: &[ScriptStatement],
+    passes_others: bool,
+) -> Option<Vec<ScriptStatement>> {
     match engine {
         Engine::Postgres => postgres::rewrite::unblocked(statements, passes_others),
         Engine::Mariadb | Engine::Mysql => mysql::rewrite::table_renamed_last(engine, statements),

@@ -4,12 +4,16 @@ use super::edit::{ColumnEdit, Edit};
 use crate::catalog::Catalog;
 use crate::name::{has_word, is_same};
 use crate::rules::outline::Outline;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_sql::token::{Reader, tokens, verbatim};
 
 /// For MariaDB, MySQL and SQLite.
-pub(super) fn in_last_form(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn in_last_form(
+    engine: Engine,
+    statements: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Vec<ScriptStatement> {
     let mut kept = Vec::new();
     for statement in statements {
         match merged(engine, statement, &kept, catalog) {
@@ -23,10 +27,10 @@ pub(super) fn in_last_form(engine: Engine, statements: &[Statement], catalog: &C
 /// The position of the statement that adds the column, and what takes its place.
 fn merged(
     engine: Engine,
-    last: &Statement,
-    earlier: &[Statement],
+    last: &ScriptStatement,
+    earlier: &[ScriptStatement],
     catalog: &Catalog,
-) -> Option<(usize, Option<Statement>)> {
+) -> Option<(usize, Option<ScriptStatement>)> {
     let Edit { table, change } = Edit::of(last)?;
     let (column, new_name) = match change {
         ColumnEdit::Add(_) => return None,
@@ -36,7 +40,7 @@ fn merged(
     let names = Vec::from_iter(new_name.into_iter().chain([column]));
     let known = catalog.schema.tables.get(table)?;
     let may_use_column =
-        |one: &Statement| has_word(&one.sql, table) && names.iter().any(|name| has_word(&one.sql, name));
+        |one: &ScriptStatement| has_word(&one.sql, table) && names.iter().any(|name| has_word(&one.sql, name));
     let at = earlier.iter().position(may_use_column)?;
     let (add, between) = earlier[at..].split_first()?;
 
@@ -61,20 +65,20 @@ fn merged(
 /// True for a statement that sees only those columns and indexes of the table that it names. `all` may create views and triggers.
 pub(crate) fn is_blind(
     engine: Engine,
-    statement: &Statement,
+    statement: &ScriptStatement,
     table: &str,
-    all: &[Statement],
+    all: &[ScriptStatement],
     catalog: &Catalog,
 ) -> bool {
     let begins =
-        |one: &Statement, phrases: &[&str]| Reader::new(&tokens(engine, &one.sql)).one_of(phrases).is_some();
+        |one: &ScriptStatement, phrases: &[&str]| Reader::new(&tokens(engine, &one.sql)).one_of(phrases).is_some();
     let is_plain =
-        |one: &Statement| Edit::of(one).is_some() || begins(one, &["create index", "create unique index"]);
+        |one: &ScriptStatement| Edit::of(one).is_some() || begins(one, &["create index", "create unique index"]);
     let is_reached_by_code = || {
         let triggers = catalog.schema.tables.values().map(|table| &table.triggers);
         let mut code = catalog.schema.objects.values().chain(triggers).flat_map(|objects| objects.values());
         let creates_code =
-            |one: &&Statement| begins(one, &["create"]) && !begins(one, &["create table"]) && !is_plain(one);
+            |one: &&ScriptStatement| begins(one, &["create"]) && !begins(one, &["create table"]) && !is_plain(one);
         code.any(|text| has_word(text, table))
             || all.iter().filter(creates_code).any(|one| has_word(&one.sql, table))
     };

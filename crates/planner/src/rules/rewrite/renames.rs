@@ -2,7 +2,7 @@
 
 use super::edit::{ColumnEdit, Edit};
 use crate::name::is_same;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_sql::token::{Reader, Token, tokens, verbatim};
 
@@ -20,7 +20,7 @@ fn table_name(reader: &mut Reader<'_>) -> Option<String> {
 }
 
 impl Rename {
-    fn of(statement: &Statement) -> Option<Self> {
+    fn of(statement: &ScriptStatement) -> Option<Self> {
         let Edit { table, change: ColumnEdit::Rename { from, to } } = Edit::of(statement)? else { return None };
         Some(Self { table: table.to_owned(), from: from.to_owned(), to: to.to_owned() })
     }
@@ -81,13 +81,17 @@ impl Rename {
 }
 
 /// See [`super::unblocked`].
-pub(super) fn unblocked(engine: Engine, statements: &[Statement], passes_others: bool) -> Option<Vec<Statement>> {
+pub(super) fn unblocked(
+    engine: Engine,
+    statements: &[ScriptStatement],
+    passes_others: bool,
+) -> Option<Vec<ScriptStatement>> {
     let [first, between @ .., last] = statements else { return None };
     let mut last_tokens = tokens(engine, &last.sql);
     let rename = Rename::of(first).filter(|_| last.directives.is_empty())?;
 
     if let Some(second) = Rename::of(last).filter(|second| is_same(engine, &second.table, &rename.table)) {
-        let involves = |statement: &Statement| {
+        let involves = |statement: &ScriptStatement| {
             let uses_any =
                 |token: &Token| token.names(&second.from) || token.names(&second.to) || token.is_symbol("*");
             !statement.directives.is_empty() || tokens(engine, &statement.sql).iter().any(uses_any)
@@ -123,7 +127,7 @@ pub(super) fn unblocked(engine: Engine, statements: &[Statement], passes_others:
 }
 
 /// When the first statement drops a column, and the last one renames another: the rename comes first.
-pub(super) fn before_drop(engine: Engine, statements: &[Statement]) -> Option<Vec<Statement>> {
+pub(super) fn before_drop(engine: Engine, statements: &[ScriptStatement]) -> Option<Vec<ScriptStatement>> {
     let (last, passed) = statements.split_last()?;
     let (ColumnEdit::Drop(dropped), rename) = (Edit::of(passed.first()?)?.change, Rename::of(last)?) else {
         return None;

@@ -1,7 +1,7 @@
 //! To change foreign keys, tools drop them at the top of a file, and add them again at its end. In between, orphans would get in and
 //! deletes would not cascade. So the drop and the addition of each key are brought together.
 
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 
 /// The positions of the two statements that replace a key. No statement between them needs the key gone.
 pub(crate) struct ReplacedKey {
@@ -15,9 +15,9 @@ pub(crate) struct ReplacedKey {
 
 /// `find` gets the statements up to one that may add a key.
 pub(crate) fn brought_together(
-    mut statements: Vec<Statement>,
-    find: impl Fn(&[Statement]) -> Option<ReplacedKey>,
-) -> Vec<Statement> {
+    mut statements: Vec<ScriptStatement>,
+    find: impl Fn(&[ScriptStatement]) -> Option<ReplacedKey>,
+) -> Vec<ScriptStatement> {
     for last in 0..statements.len() {
         let Some(ReplacedKey { drop, add, prerequisite, can_overlap }) = find(&statements[..=last]) else {
             continue;

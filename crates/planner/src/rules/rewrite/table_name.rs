@@ -1,13 +1,18 @@
 //! A statement of MariaDB, MySQL or SQLite, as it would read if one of its tables had another name.
 
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_sql::token::{tokens, verbatim};
 
 const BEFORE_TABLE: [&str; 6] = ["from", "into", "join", "references", "table", "update"];
 
 /// `None` if the statement has the name `to`, or has `from` where it may mean a column, an alias or a key.
-pub(crate) fn replaced(engine: Engine, statement: &Statement, from: &str, to: &str) -> Option<Statement> {
+pub(crate) fn replaced(
+    engine: Engine,
+    statement: &ScriptStatement,
+    from: &str,
+    to: &str,
+) -> Option<ScriptStatement> {
     let written = tokens(engine, &statement.sql);
     let mut renamed = written.clone();
     for (at, token) in written.iter().enumerate().skip(1) {

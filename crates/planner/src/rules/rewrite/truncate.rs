@@ -2,12 +2,16 @@
 
 use crate::catalog::Catalog;
 use crate::rules::outline::{KeyOutline, Outline, is_table};
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_core::Engine;
 use lockstep_sql::token::{Reader, tokens};
 
 /// `None` unless the statement empties one table, whose DELETE fires no trigger and reaches no other table.
-pub(super) fn as_delete(engine: Engine, statement: &Statement, catalog: &Catalog) -> Option<Statement> {
+pub(super) fn as_delete(
+    engine: Engine,
+    statement: &ScriptStatement,
+    catalog: &Catalog,
+) -> Option<ScriptStatement> {
     if !statement.is_of_upgrade()
         || statement.says(&Directive::Opaque)
         || crate::name::first_word(&statement.sql) != "truncate"

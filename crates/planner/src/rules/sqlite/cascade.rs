@@ -10,7 +10,7 @@ use crate::name::{own, quote, quoted_list};
 use crate::rules::sqlite::dialect::{RuleContext, TableInfo};
 use crate::rules::sqlite::table::copy::{identity, is_row};
 use crate::rules::sqlite::table::definition::primary_key;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, Assertion, RowWrite};
 use lockstep_sql::sqlite::dml::{Write, WriteRows};
@@ -25,7 +25,7 @@ const MATCHES: &str = "lockstep_matches";
 
 /// Marks the DELETEs that cascade: those of an upgrade, whose plan names the tables that they reach, unless the files have switched
 /// foreign keys off. A DROP TABLE is marked if it would cascade as written.
-pub(crate) fn mark(statements: &mut [Statement]) {
+pub(crate) fn mark(statements: &mut [ScriptStatement]) {
     let mut are_keys_on = true;
     for statement in statements {
         match statement.sqlite() {
@@ -150,7 +150,7 @@ impl Walk<'_, '_> {
 
     /// A table that the files later update, empty or drop is theirs to repair.
     fn is_repaired(&self, child: &str) -> bool {
-        let later = self.rule.later.iter().filter_map(Statement::sqlite);
+        let later = self.rule.later.iter().filter_map(ScriptStatement::sqlite);
         later
             .filter_map(|later| later.updated_or_emptied_table().or(later.dropped_table()))
             .any(|table| table.eq_ignore_ascii_case(child))
@@ -158,7 +158,7 @@ impl Walk<'_, '_> {
 
     /// Files that give the children another parent, or copy them, may count on them to stay.
     fn may_rescue(&self, parent: &str, child: &str, key: &[String]) -> bool {
-        let rescues = |later: &Statement| match later.sqlite() {
+        let rescues = |later: &ScriptStatement| match later.sqlite() {
             Some(sqlite::Statement::WriteRows(WriteRows { table, action, .. })) => match action {
                 Write::Delete(_) => false,
                 Write::Update(_) if table.eq_ignore_ascii_case(child) => {

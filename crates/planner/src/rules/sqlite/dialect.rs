@@ -6,7 +6,7 @@ use crate::name::{is_helper, quote};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule;
 use crate::rules::sqlite::table::definition::{implies_key, plain_columns};
-use crate::script::{self, Directive};
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::step::Phase;
@@ -92,6 +92,6 @@ impl RuleContext<'_> {
 }
 
 /// A later statement that may be planned together with an earlier one: `None` if it is opaque, or cannot be read.
-pub(crate) fn unless_opaque(later: &script::Statement) -> Option<Statement> {
+pub(crate) fn unless_opaque(later: &ScriptStatement) -> Option<Statement> {
     later.sqlite().filter(|_| !later.says(&Directive::Opaque)).cloned()
 }

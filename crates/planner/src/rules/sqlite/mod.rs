@@ -31,13 +31,13 @@ use crate::rules::sqlite::dialect::RuleContext;
 use crate::rules::sqlite::table::{create_table, drop_table, rebuild_script, rename_table};
 use crate::rules::sqlite::touched::touched;
 use crate::rules::strategy::opaque;
-use crate::script::{self, Directive};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_sql::sqlite::Statement;
 use lockstep_sql::sqlite::object::ObjectKind;
 use lockstep_sql::sqlite::table::{AlterTable, Alteration};
 
 /// What to do for the first of the statements that are left, and how many it takes together.
-pub(crate) fn plan(target: Target, rest: &[script::Statement], catalog: &mut Catalog) -> (usize, Planned) {
+pub(crate) fn plan(target: Target, rest: &[ScriptStatement], catalog: &mut Catalog) -> (usize, Planned) {
     let plan = |rule: &mut RuleContext<'_>| of_statements(rule).1;
     of_statements(&mut RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan })
 }

@@ -1,13 +1,13 @@
 //! The outline of a statement of SQLite, and of a foreign key.
 
 use crate::rules::outline::{Alteration, KeyOutline, Outline};
-use crate::script;
+use crate::script::ScriptStatement;
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_sql::sqlite::Statement;
 use lockstep_sql::sqlite::references::References;
 use lockstep_sql::sqlite::table::{self, AlterTable, CreateTable, TableBody};
 
-pub(crate) fn of(statement: &script::Statement) -> Outline {
+pub(crate) fn of(statement: &ScriptStatement) -> Outline {
     let is_foreign_key = |constraint: &Constraint| constraint.kind == ConstraintKind::ForeignKey;
     match statement.sqlite() {
         Some(Statement::CreateTable(CreateTable { body: TableBody::Columns(definition), .. })) => Outline {

@@ -13,7 +13,7 @@ use crate::rules::mysql::table::charset;
 use crate::rules::mysql::{index, revert_clause};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::backfill;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{ClientRequirement, Phase};
@@ -202,7 +202,7 @@ fn stays_wider(change: &Redefinition<'_>) -> Option<Hazard> {
         }
         _ => return None,
     };
-    let alters_again = |later: &Statement| {
+    let alters_again = |later: &ScriptStatement| {
         matches!(later.mysql(), Some(mysql::Statement::AlterTable(alter)) if alter.name == found.name)
             && has_word(&later.sql, &there.name)
     };

@@ -8,14 +8,18 @@ use crate::fold::mysql::column::in_catalog;
 use crate::fold::mysql::schema;
 use crate::rules::mysql::column::shadow;
 use crate::rules::rewrite;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::text::{includes, quote, same, same_list};
 
 /// Writes each CHANGE that repeats its column's definition as RENAME COLUMN, which other rewrites can move.
-pub(super) fn spelled_out(engine: Engine, mut statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn spelled_out(
+    engine: Engine,
+    mut statements: Vec<ScriptStatement>,
+    catalog: &Catalog,
+) -> Vec<ScriptStatement> {
     for at in 0..statements.len() {
         if let Some(rename) = as_rename(engine, &statements[..=at], catalog) {
             statements[at] = rename;
@@ -25,7 +29,7 @@ pub(super) fn spelled_out(engine: Engine, mut statements: Vec<Statement>, catalo
 }
 
 /// For the last statement.
-fn as_rename(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Option<Statement> {
+fn as_rename(engine: Engine, statements: &[ScriptStatement], catalog: &Catalog) -> Option<ScriptStatement> {
     let (last, earlier) = statements.split_last().filter(|(last, _)| last.directives.is_empty())?;
     let (name, [Clause::Change { from, new, if_exists: false }]) = alteration(last)? else { return None };
     let table = catalog.schema.tables.get(name)?;
@@ -44,9 +48,9 @@ fn as_rename(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Opt
 /// finish, and a key that it replaces would be absent until then.
 pub(super) fn after_foreign_keys(
     engine: Engine,
-    mut statements: Vec<Statement>,
+    mut statements: Vec<ScriptStatement>,
     catalog: &Catalog,
-) -> Vec<Statement> {
+) -> Vec<ScriptStatement> {
     for at in 1..statements.len() {
         let pair = &statements[at - 1..=at];
         let is_index_of_key = at > 1 && is_index_for(&statements[at - 2], &pair[0], &pair[1]);
@@ -68,7 +72,7 @@ pub(super) fn after_foreign_keys(
 }
 
 /// True when the statements rename a column and give it a foreign key that the rename can carry along.
-fn is_key_of_renamed(rename: &Statement, add: &Statement, catalog: &Catalog) -> bool {
+fn is_key_of_renamed(rename: &ScriptStatement, add: &ScriptStatement, catalog: &Catalog) -> bool {
     let (Some((table, [Clause::RenameColumn { from, to }])), Some((other, [Clause::AddForeignKey(key)]))) =
         (alteration(rename), alteration(add))
     else {
@@ -80,7 +84,7 @@ fn is_key_of_renamed(rename: &Statement, add: &Statement, catalog: &Catalog) -> 
 }
 
 /// True when `index` indexes the renamed column, which the foreign key has under its old name.
-fn is_index_for(foreign_key: &Statement, rename: &Statement, index: &Statement) -> bool {
+fn is_index_for(foreign_key: &ScriptStatement, rename: &ScriptStatement, index: &ScriptStatement) -> bool {
     match [foreign_key, rename, index].map(alteration) {
         [
             Some((child, [Clause::AddForeignKey(key)])),
@@ -92,7 +96,7 @@ fn is_index_for(foreign_key: &Statement, rename: &Statement, index: &Statement) 
 }
 
 /// The position of the statement that drops the plain index which the last one replaces, if only keys change in between.
-fn drop_of_former_index(statements: &[Statement], catalog: &Catalog) -> Option<usize> {
+fn drop_of_former_index(statements: &[ScriptStatement], catalog: &Catalog) -> Option<usize> {
     let (last, earlier) = statements.split_last()?;
     let (table, [Clause::AddKey(new)]) = alteration(last)? else { return None };
     let is_former = |name: &str| {

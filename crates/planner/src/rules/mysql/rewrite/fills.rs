@@ -2,7 +2,7 @@
 //! fills the rows which the old release inserts later.
 
 use super::alteration;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_core::Engine;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::text::same;
@@ -15,7 +15,7 @@ struct Fill {
     expression: String,
 }
 
-pub(super) fn as_backfills(engine: Engine, statements: &[Statement]) -> Vec<Statement> {
+pub(super) fn as_backfills(engine: Engine, statements: &[ScriptStatement]) -> Vec<ScriptStatement> {
     let lexed = Vec::from_iter(statements.iter().map(|statement| tokens(engine, &statement.sql)));
     let mut simplified = statements.to_vec();
     for (at, fill) in lexed.iter().enumerate().filter_map(|(at, tokens)| Some((at, Fill::read(tokens)?))) {
@@ -68,7 +68,7 @@ impl Fill {
     }
 
     /// The clauses of a statement that alters its table.
-    fn clauses_of<'a>(&self, statement: &'a Statement) -> &'a [Clause] {
+    fn clauses_of<'a>(&self, statement: &'a ScriptStatement) -> &'a [Clause] {
         alteration(statement).filter(|(table, _)| **table == self.table).map_or(&[], |(_, clauses)| clauses)
     }
 }

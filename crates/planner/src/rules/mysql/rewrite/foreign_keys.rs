@@ -6,7 +6,7 @@ use crate::fold::mysql::column::in_catalog;
 use crate::fold::mysql::schema;
 use crate::name::has_word;
 use crate::rules::rewrite::replaced_key::ReplacedKey;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_sql::mysql as syntax;
 use lockstep_sql::mysql::clause::Clause;
@@ -19,9 +19,9 @@ use lockstep_sql::mysql::text::{includes, quote, same};
 /// A key also goes first if a later statement takes its name, which is unique in the whole database.
 pub(super) fn dropped_before_tables(
     engine: Engine,
-    statements: &[Statement],
+    statements: &[ScriptStatement],
     catalog: &Catalog,
-) -> Vec<Statement> {
+) -> Vec<ScriptStatement> {
     let altered = Vec::from_iter(statements.iter().filter_map(alteration).map(|(table, _)| table));
     let mut all = Vec::new();
     for (at, statement) in statements.iter().enumerate() {
@@ -49,7 +49,7 @@ pub(super) fn dropped_before_tables(
 }
 
 /// The key that the last statement replaces by one of the same name, or between the same columns.
-pub(super) fn replaced(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Option<ReplacedKey> {
+pub(super) fn replaced(engine: Engine, statements: &[ScriptStatement], catalog: &Catalog) -> Option<ReplacedKey> {
     let (last, earlier) = statements.split_last()?;
     let (table, [Clause::AddForeignKey(key)]) = alteration(last)? else { return None };
     let joins_same_columns = |name: &str| {
@@ -102,7 +102,7 @@ enum Effect {
 /// `None` if the statement may need the key gone, or the key may need its columns or tables.
 fn effect(
     engine: Engine,
-    statement: &Statement,
+    statement: &ScriptStatement,
     (table, key): (&str, &ForeignKey),
     catalog: &Catalog,
 ) -> Option<Effect> {

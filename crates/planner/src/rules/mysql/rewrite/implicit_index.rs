@@ -5,15 +5,15 @@ use super::alteration;
 use crate::catalog::Catalog;
 use crate::fold::mysql::names::renamed;
 use crate::fold::mysql::schema;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::key::{Key, KeyKind};
 use lockstep_sql::mysql::text::{includes, quote, same};
 
 /// The statements, after one for each index that a new key could replace before the rename of its column has finished.
-pub(super) fn kept(engine: Engine, statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
-    let mut all: Vec<Statement> = Vec::new();
+pub(super) fn kept(engine: Engine, statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
+    let mut all: Vec<ScriptStatement> = Vec::new();
     for statement in statements.iter().filter(|statement| statement.directives.is_empty()) {
         let Some((table, clauses)) = alteration(statement) else { continue };
         for (from, to) in clauses.iter().filter_map(renamed) {
@@ -32,7 +32,7 @@ pub(super) fn kept(engine: Engine, statements: Vec<Statement>, catalog: &Catalog
 }
 
 /// True when a new key begins with the columns of the index, under either name, before a statement drops the index.
-fn may_be_replaced(statements: &[Statement], table: &str, index: &Key, [from, to]: [&str; 2]) -> bool {
+fn may_be_replaced(statements: &[ScriptStatement], table: &str, index: &Key, [from, to]: [&str; 2]) -> bool {
     let indexed = index.columns();
     let begins_alike = |columns: &[String]| {
         let is_same = |(old, new): (&String, &String)| same(old, new) || (same(old, from) && same(new, to));

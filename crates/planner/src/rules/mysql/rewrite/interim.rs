@@ -9,7 +9,7 @@ use crate::name::has_word;
 use crate::rules::mysql::column::change_column::is_widening;
 use crate::rules::mysql::column::{as_written, charset_of, types};
 use crate::rules::outline::Outline;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::Table;
 use lockstep_sql::mysql;
@@ -19,7 +19,11 @@ use lockstep_sql::mysql::key::KeyKind;
 use lockstep_sql::mysql::text::{content, quote, same};
 
 /// The statements, with the interim definitions before each such one.
-pub(super) fn loosened_first(engine: Engine, mut statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn loosened_first(
+    engine: Engine,
+    mut statements: Vec<ScriptStatement>,
+    catalog: &Catalog,
+) -> Vec<ScriptStatement> {
     let mut at = 0;
     while at < statements.len() {
         if let Some(next) = allows_null_next(engine, &statements[at..]) {
@@ -35,14 +39,14 @@ pub(super) fn loosened_first(engine: Engine, mut statements: Vec<Statement>, cat
 }
 
 /// The position of a statement that repeats the first one without its NOT NULL.
-fn allows_null_next(engine: Engine, statements: &[Statement]) -> Option<usize> {
+fn allows_null_next(engine: Engine, statements: &[ScriptStatement]) -> Option<usize> {
     let (table, new) = modified(&statements[0]).filter(|(_, new)| new.not_null && new.position.is_none())?;
     let next = 1 + statements[1..].iter().position(|later| may_redefine(engine, later, table, &new.name))?;
     (modified(&statements[next])? == (table, &NewColumn { not_null: false, ..new.clone() })).then_some(next)
 }
 
 /// The statements that come before the last one.
-fn loosening(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Option<Vec<Statement>> {
+fn loosening(engine: Engine, statements: &[ScriptStatement], catalog: &Catalog) -> Option<Vec<ScriptStatement>> {
     let (last, earlier) = statements.split_last().filter(|(last, _)| last.directives.is_empty())?;
     let (name, clauses) = alteration(last)?;
     let table = catalog.schema.tables.get(name)?;
@@ -113,12 +117,12 @@ fn in_type(data_type: &str, default: &str) -> Option<String> {
 }
 
 /// The table and the new definition, if the statement is one plain MODIFY.
-fn modified(statement: &Statement) -> Option<(&String, &NewColumn)> {
+fn modified(statement: &ScriptStatement) -> Option<(&String, &NewColumn)> {
     let (table, [Clause::Change { from, new, .. }]) = alteration(statement)? else { return None };
     (*from == new.name && *new == new.without_keys() && statement.directives.is_empty()).then_some((table, new))
 }
 
-pub(super) fn may_redefine(engine: Engine, statement: &Statement, table: &str, column: &str) -> bool {
+pub(super) fn may_redefine(engine: Engine, statement: &ScriptStatement, table: &str, column: &str) -> bool {
     let is_of_other_column = |clause: &Clause| match clause {
         Clause::AddColumn { new, .. } => !same(&new.name, column),
         Clause::Change { from: other, .. } | Clause::Default { column: other, .. } => !same(other, column),

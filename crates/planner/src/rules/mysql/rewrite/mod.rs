@@ -15,13 +15,17 @@ pub(crate) use widening::can_precede_widening;
 
 use crate::catalog::Catalog;
 use crate::rules::rewrite::replaced_key::brought_together;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_sql::mysql;
 use lockstep_sql::mysql::clause::Clause;
 
 /// See [`crate::rules::rewrite::simplified`].
-pub(crate) fn simplified(engine: Engine, statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
+pub(crate) fn simplified(
+    engine: Engine,
+    statements: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Vec<ScriptStatement> {
     let statements = foreign_keys::dropped_before_tables(engine, statements, catalog);
     let statements = primary_key::replaced_at_once(engine, statements);
     let statements = reused_key_name::freed(engine, statements, catalog);
@@ -35,7 +39,7 @@ pub(crate) fn simplified(engine: Engine, statements: &[Statement], catalog: &Cat
 }
 
 /// The table and the clauses of an ALTER TABLE.
-fn alteration(statement: &Statement) -> Option<(&String, &[Clause])> {
+fn alteration(statement: &ScriptStatement) -> Option<(&String, &[Clause])> {
     match statement.mysql()? {
         mysql::Statement::AlterTable(alter) => Some((&alter.name, &alter.clauses)),
         _ => None,

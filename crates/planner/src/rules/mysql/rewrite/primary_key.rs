@@ -1,17 +1,17 @@
 //! One statement drops the primary key, and the next adds another: as one statement, the table is never without a key.
 
 use super::alteration;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::key::KeyKind;
 
-pub(super) fn replaced_at_once(engine: Engine, mut statements: Vec<Statement>) -> Vec<Statement> {
+pub(super) fn replaced_at_once(engine: Engine, mut statements: Vec<ScriptStatement>) -> Vec<ScriptStatement> {
     statements.dedup_by(|add, drop| joined(engine, drop, add).map(|both| *drop = both).is_some());
     statements
 }
 
-fn joined(engine: Engine, drop: &Statement, add: &Statement) -> Option<Statement> {
+fn joined(engine: Engine, drop: &ScriptStatement, add: &ScriptStatement) -> Option<ScriptStatement> {
     let ((table, [Clause::DropPrimaryKey]), (other, [Clause::AddKey(key)])) =
         (alteration(drop)?, alteration(add)?)
     else {

@@ -4,7 +4,7 @@ use super::alteration;
 use crate::catalog::Catalog;
 use crate::fold::mysql::schema;
 use crate::name::{has_word, own};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::key::{Key, KeyKind};
@@ -12,7 +12,11 @@ use lockstep_sql::mysql::text::{self, quote, same, same_list};
 use lockstep_sql::token::verbatim;
 
 /// The statements in which each such key stays in force: under a helper's name if the new key differs, and otherwise untouched.
-pub(super) fn freed(engine: Engine, mut statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn freed(
+    engine: Engine,
+    mut statements: Vec<ScriptStatement>,
+    catalog: &Catalog,
+) -> Vec<ScriptStatement> {
     let mut at = 0;
     while at < statements.len() {
         match Replacement::find(&statements, at, catalog) {
@@ -42,7 +46,7 @@ struct Replacement {
 
 impl Replacement {
     /// The first one whose old key the statement at `drop` drops.
-    fn find(statements: &[Statement], drop: usize, catalog: &Catalog) -> Option<Self> {
+    fn find(statements: &[ScriptStatement], drop: usize, catalog: &Catalog) -> Option<Self> {
         let (table, clauses) = alteration(&statements[drop]).filter(|_| statements[drop].directives.is_empty())?;
         clauses.iter().find_map(|clause| {
             let Clause::DropIndex { name, .. } = clause else { return None };
@@ -62,11 +66,11 @@ impl Replacement {
     }
 
     /// True when the same key returns, and the statements in between only redefine columns.
-    fn only_makes_way(&self, statements: &[Statement]) -> bool {
+    fn only_makes_way(&self, statements: &[ScriptStatement]) -> bool {
         let is_alone =
             |at: usize| clauses_of(&statements[at], &self.table).is_some_and(|clauses| clauses.len() == 1);
         let keeps_name = |clause: &Clause| matches!(clause, Clause::Change { from, new, .. } if *from == new.name);
-        let only_redefines = |statement: &Statement| match clauses_of(statement, &self.table) {
+        let only_redefines = |statement: &ScriptStatement| match clauses_of(statement, &self.table) {
             Some(clauses) => clauses.iter().all(keeps_name),
             None => alteration(statement).is_some() && !has_word(&statement.sql, &self.table),
         };
@@ -85,7 +89,7 @@ impl Replacement {
     }
 
     /// The rename of the old key, and the statement that drops it under that name.
-    fn set_aside(&self, engine: Engine, drop: &Statement) -> Option<[Statement; 2]> {
+    fn set_aside(&self, engine: Engine, drop: &ScriptStatement) -> Option<[ScriptStatement; 2]> {
         // One statement exchanges two keys of the same columns atomically.
         if self.drop == self.add && same_list(&self.old.columns(), &self.new.columns()) {
             return None;
@@ -110,6 +114,6 @@ impl Replacement {
     }
 }
 
-fn clauses_of<'a>(statement: &'a Statement, table: &str) -> Option<&'a [Clause]> {
+fn clauses_of<'a>(statement: &'a ScriptStatement, table: &str) -> Option<&'a [Clause]> {
     alteration(statement).filter(|(name, _)| *name == table).map(|(_, clauses)| clauses)
 }

@@ -3,14 +3,14 @@
 use super::alteration;
 use crate::name::has_word;
 use crate::rules::rewrite::table_name;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_core::Engine;
 use lockstep_sql::mysql;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::table::{Rename, RenameTables};
 
 /// When the first statement renames a table: it comes last, or joins a second rename there.
-pub(crate) fn table_renamed_last(engine: Engine, statements: &[Statement]) -> Option<Vec<Statement>> {
+pub(crate) fn table_renamed_last(engine: Engine, statements: &[ScriptStatement]) -> Option<Vec<ScriptStatement>> {
     let (rename, passed) = statements.split_first()?;
     let (from, to) = names(rename)?;
     let mut moved = Vec::new();
@@ -25,7 +25,7 @@ pub(crate) fn table_renamed_last(engine: Engine, statements: &[Statement]) -> Op
 }
 
 /// The old and the new name, if the statement only renames one table.
-fn names(statement: &Statement) -> Option<(&String, &String)> {
+fn names(statement: &ScriptStatement) -> Option<(&String, &String)> {
     match (statement.mysql().filter(|_| statement.directives.is_empty())?, alteration(statement)) {
         (mysql::Statement::RenameTables(RenameTables { renames, .. }), _) => match &renames[..] {
             [Rename { from, to }] => Some((from, to)),
@@ -36,7 +36,7 @@ fn names(statement: &Statement) -> Option<(&String, &String)> {
     }
 }
 
-fn with_old_name(engine: Engine, statement: &Statement, old: &str, new: &str) -> Option<Statement> {
+fn with_old_name(engine: Engine, statement: &ScriptStatement, old: &str, new: &str) -> Option<ScriptStatement> {
     let is_movable = match statement.mysql()? {
         // The server derives these names from that of the table.
         mysql::Statement::AlterTable(_) => {

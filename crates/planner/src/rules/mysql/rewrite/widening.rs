@@ -2,14 +2,14 @@
 
 use super::alteration;
 use crate::rules::usage;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_sql::mysql;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::text::{self, includes, mentions};
 
 /// True when `later` can run before `widening`, which changes only the types of columns.
-pub(crate) fn can_precede_widening(widening: &Statement, later: &Statement) -> bool {
+pub(crate) fn can_precede_widening(widening: &ScriptStatement, later: &ScriptStatement) -> bool {
     let Some(columns) = widened_columns(widening) else { return false };
     let names = Vec::from_iter(columns.iter().map(|column| column.name.clone()));
     let names_none = |sql: &str| !names.iter().any(|name| mentions(sql, name));
@@ -41,7 +41,7 @@ pub(crate) fn can_precede_widening(widening: &Statement, later: &Statement) -> b
 }
 
 /// `None` unless every clause is a MODIFY that leaves its column in its place.
-fn widened_columns<'a>(statement: &'a Statement) -> Option<Vec<&'a NewColumn>> {
+fn widened_columns<'a>(statement: &'a ScriptStatement) -> Option<Vec<&'a NewColumn>> {
     let (_, clauses) = alteration(statement).filter(|_| statement.directives.is_empty())?;
     let modified = |clause: &'a Clause| match clause {
         Clause::Change { from, new, .. } if *from == new.name && new.position.is_none() => Some(new),

@@ -4,7 +4,7 @@ use crate::draft::Drafts;
 use crate::rules::mysql::dialect::RuleContext;
 use crate::rules::mysql::table::alter_table;
 use crate::rules::mysql::table::one_copy::copies_by_log;
-use crate::script;
+use crate::script::ScriptStatement;
 use lockstep_sql::mysql::Statement;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::key::KeyKind;
@@ -16,7 +16,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>) -> Option<(usize, Drafts)> {
     if !rule.catalog.mysql.copies_by_log {
         return None;
     }
-    let read = |statement: &script::Statement| match statement.mysql() {
+    let read = |statement: &ScriptStatement| match statement.mysql() {
         Some(Statement::AlterTable(alter))
             if statement.directives.is_empty() && alter.clauses.iter().all(can_be_merged) =>
         {

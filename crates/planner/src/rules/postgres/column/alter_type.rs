@@ -15,7 +15,7 @@ use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, TableInfo};
 use crate::rules::rule::{nothing, on};
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::{Hazard, Refused, hazard, notice, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{ClientRequirement, Phase};
@@ -55,8 +55,8 @@ pub(crate) fn takes_along(action: &TableAction, all: &[TableAction]) -> bool {
 }
 
 /// The statements that follow each other and change the type and the default of one column, as one statement; and how many they are.
-pub(crate) fn merged(rest: &[Statement]) -> Option<(usize, Statement)> {
-    fn read(statement: &Statement) -> Option<&AlterTable> {
+pub(crate) fn merged(rest: &[ScriptStatement]) -> Option<(usize, ScriptStatement)> {
+    fn read(statement: &ScriptStatement) -> Option<&AlterTable> {
         if let sql::Statement::AlterTable(alter) = statement.parsed()? { Some(alter) } else { None }
     }
     let first = read(rest.first()?)?;
@@ -78,7 +78,10 @@ pub(crate) fn merged(rest: &[Statement]) -> Option<(usize, Statement)> {
     let more = joined(&group[1..], "", |alter| format!("\n, {}", alter.actions_sql));
     let directives = rest[..group.len()].iter().flat_map(|statement| statement.directives.clone()).collect();
     let statement = syntax::statement(&format!("{}{more}", rest[0].sql))?;
-    Some((group.len(), Statement { sql: statement.sql, kind: statement.kind, directives, ..rest[0].clone() }))
+    Some((
+        group.len(),
+        ScriptStatement { sql: statement.sql, kind: statement.kind, directives, ..rest[0].clone() },
+    ))
 }
 
 /// A column and the type that it gets.

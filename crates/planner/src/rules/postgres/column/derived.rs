@@ -14,7 +14,7 @@ use crate::rules::postgres::column::fill_trigger::FillTrigger;
 use crate::rules::postgres::column::move_sequence;
 use crate::rules::postgres::dialect::{RuleContext, SHARE_ROW_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::volatility::{can_be_on_both, is_constant};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::hazard;
 use lockstep_core::schema::Column;
 use lockstep_core::step::{Action, Backfill, Phase};
@@ -95,13 +95,13 @@ pub(crate) fn keep_filled(
 
 /// What the rest of the change does to the table.
 struct Later<'a> {
-    statements: &'a [Statement],
+    statements: &'a [ScriptStatement],
     found: &'a TableInfo,
 }
 
 impl Later<'_> {
     fn actions(&self) -> impl Iterator<Item = &TableAction> {
-        self.statements.iter().filter_map(Statement::parsed).flat_map(|statement| match statement {
+        self.statements.iter().filter_map(ScriptStatement::parsed).flat_map(|statement| match statement {
             sql::Statement::AlterTable(alter) if Name::of(&alter.table) == self.found.name => &alter.actions[..],
             _ => &[],
         })
@@ -132,10 +132,10 @@ impl Later<'_> {
     }
 
     /// True when a column or a table goes that the statement may read, in any table.
-    fn drops_source_of(&self, statement: &Statement) -> bool {
+    fn drops_source_of(&self, statement: &ScriptStatement) -> bool {
         let tokens = lex(&statement.sql);
         let is_read = |name: &str| tokens.iter().any(|token| token.names(name));
-        self.statements.iter().filter_map(Statement::parsed).any(|later| match later {
+        self.statements.iter().filter_map(ScriptStatement::parsed).any(|later| match later {
             sql::Statement::AlterTable(alter) if is_read(&alter.table.name) => {
                 let mut actions = alter.actions.iter();
                 actions.any(|action| matches!(action, TableAction::DropColumn { column, .. } if is_read(column)))
@@ -148,7 +148,7 @@ impl Later<'_> {
     }
 }
 
-fn updates_any(statement: &Statement, found: &TableInfo, columns: &[String]) -> bool {
+fn updates_any(statement: &ScriptStatement, found: &TableInfo, columns: &[String]) -> bool {
     let Some(sql::Statement::Update(update)) = statement.parsed() else { return false };
     Name::of(&update.table.name) == found.name && update.columns().iter().any(|column| columns.contains(column))
 }

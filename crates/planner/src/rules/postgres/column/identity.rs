@@ -12,7 +12,7 @@ use crate::rules::postgres::column::{self, Numbering, move_sequence};
 use crate::rules::postgres::dialect::{NOTED_REACH, RuleContext, TableInfo};
 use crate::rules::postgres::{sync, undo_log};
 use crate::rules::rule::{Planned, nothing, on};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
@@ -106,7 +106,7 @@ fn made_again(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Res
 }
 
 /// The table, the column, its identity and the sequence, if the statements say no more than that, in whatever order.
-fn said(statements: &[Statement]) -> Option<(Name, String, Identity, Name)> {
+fn said(statements: &[ScriptStatement]) -> Option<(Name, String, Identity, Name)> {
     let (mut dropped, mut changes) = (Vec::new(), Vec::new());
     for statement in statements {
         match statement.parsed()? {
@@ -132,7 +132,7 @@ fn said(statements: &[Statement]) -> Option<(Name, String, Identity, Name)> {
 
 /// A `serial` becomes an identity: DROP DEFAULT, DROP SEQUENCE and ADD GENERATED run in one transaction. Between them, an INSERT
 /// without the column would fail, and a new sequence would repeat numbers. Also returns how many statements it takes.
-pub(crate) fn from_serial(rule: &mut RuleContext<'_>, rest: &[Statement]) -> Option<(usize, Planned)> {
+pub(crate) fn from_serial(rule: &mut RuleContext<'_>, rest: &[ScriptStatement]) -> Option<(usize, Planned)> {
     let complete = |length| Some((length, said(rest.get(..length)?)?));
     let (length, (table, column, identity, sequence)) = (2..=3).find_map(complete)?;
     let found = &rule.found(table).ok().filter(|found| !found.is_new)?;

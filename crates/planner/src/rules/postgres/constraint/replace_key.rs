@@ -10,7 +10,7 @@ use crate::name;
 use crate::rules::postgres::constraint;
 use crate::rules::postgres::dialect::{RuleContext, TableInfo, regclass};
 use crate::rules::postgres::sync::unless;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, TableAction};
@@ -52,7 +52,7 @@ pub(crate) fn rejects_more(rule: &RuleContext<'_>, found: &TableInfo, old: &Cons
 }
 
 /// True: the statement replaces the key. False: it may need the key gone. `None`: neither.
-fn fate(found: &TableInfo, old: &Key, statement: &Statement) -> Option<bool> {
+fn fate(found: &TableInfo, old: &Key, statement: &ScriptStatement) -> Option<bool> {
     let is_of_key = |column: &String| old.1.columns.contains(column);
     let actions = match statement.parsed().filter(|_| !statement.says(&Directive::Opaque)) {
         Some(sql::Statement::AlterTable(alter)) if Name::of(&alter.table) == found.name => &alter.actions,

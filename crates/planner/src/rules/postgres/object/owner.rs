@@ -11,7 +11,7 @@ use crate::name::quote;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext};
 use crate::rules::postgres::{body, sync, undo_log};
 use crate::rules::rule::{anywhere, on};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::postgres::{
     self as sql, AlterObject, Definition, ObjectChange, ObjectKind, ObjectName, RowSecurity, TableAction,
@@ -173,7 +173,7 @@ fn without_data(statement: &sql::Statement) -> Option<String> {
 }
 
 /// True when the statement may enable or force row security. A block, or one that could not be read, is judged by its tokens.
-fn sets_row_security(statement: &Statement, mode: RowSecurity) -> bool {
+fn sets_row_security(statement: &ScriptStatement, mode: RowSecurity) -> bool {
     match statement.parsed() {
         Some(sql::Statement::AlterTable(alter)) => alter.actions.contains(&TableAction::RowSecurity(mode)),
         Some(sql::Statement::Do { .. }) | None => {

@@ -8,7 +8,7 @@ use crate::fold::postgres::name::Name;
 use crate::fold::postgres::syntax::lex;
 use crate::fold::postgres::types;
 use crate::rules::postgres::column::alter_type;
-use crate::script::{Kind, Statement};
+use crate::script::{Kind, ScriptStatement};
 use lockstep_sql::postgres::{self as sql, ColumnChange, Definition, ObjectChange, ObjectKind, TableAction};
 use lockstep_sql::token::{Token, verbatim};
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,7 +19,7 @@ struct Enum {
     /// As the rewritten statements leave them so far.
     present: Vec<String>,
     /// As the written statements do, and the statement that has set them.
-    wanted: Option<(Vec<String>, Statement)>,
+    wanted: Option<(Vec<String>, ScriptStatement)>,
 }
 
 /// Statements that together replace an enum.
@@ -29,11 +29,11 @@ struct Replacement {
     /// How many statements it takes.
     length: usize,
     /// Those that write rows before the conversion, and the last one about the default of each column.
-    kept: Vec<Statement>,
+    kept: Vec<ScriptStatement>,
 }
 
 /// The statements without replacements of enums. An enum that any other statement renames, drops or reorders is left alone from there on.
-pub(super) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn simplified(statements: &[ScriptStatement], catalog: &Catalog) -> Vec<ScriptStatement> {
     let known = |(key, _): (&String, _)| {
         let present = Vec::from_iter(catalog.labels(key)?.into_iter().map(str::to_owned));
         let is_readable =
@@ -74,7 +74,7 @@ pub(super) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Sta
     simplified
 }
 
-fn altered_types(statement: &Statement) -> Vec<String> {
+fn altered_types(statement: &ScriptStatement) -> Vec<String> {
     let objects = match statement.parsed() {
         Some(sql::Statement::AlterObject(alter)) => std::slice::from_ref(&alter.object),
         Some(sql::Statement::DropObjects(drop)) => &drop.objects[..],
@@ -89,7 +89,7 @@ fn altered_types(statement: &Statement) -> Vec<String> {
 
 impl Enum {
     /// Statements that add the labels which it lacks, each in front of the next one that it has.
-    fn add_labels(&mut self, labels: &[String], origin: &Statement) -> Vec<Statement> {
+    fn add_labels(&mut self, labels: &[String], origin: &ScriptStatement) -> Vec<ScriptStatement> {
         let mut statements = Vec::new();
         for (at, label) in labels.iter().enumerate() {
             if self.present.contains(label) {
@@ -105,7 +105,7 @@ impl Enum {
     }
 
     /// Follows an ADD VALUE that puts a new label last. False for any other statement.
-    fn append(&mut self, statement: &Statement) -> bool {
+    fn append(&mut self, statement: &ScriptStatement) -> bool {
         let Some(sql::Statement::AlterObject(alter)) = statement.parsed() else { return false };
         let ObjectChange::AddValue { value, .. } = &alter.change else { return false };
         let is_placed =
@@ -119,7 +119,7 @@ impl Enum {
     }
 
     /// A CREATE OR REPLACE TYPE, which no file can have. `None` if the labels are as wanted.
-    fn replacement(self) -> Option<Statement> {
+    fn replacement(self) -> Option<ScriptStatement> {
         let (labels, origin) = self.wanted.filter(|(labels, _)| *labels != self.present)?;
         let mut statement =
             replaced(&origin, &format!("CREATE TYPE {} AS ENUM ({})", self.name.sql(), labels.join(", ")))?;
@@ -132,7 +132,7 @@ impl Enum {
 
 impl Replacement {
     /// The replacement that begins with the first statement. Columns may go to the new type by way of text, as Drizzle's do.
-    fn read(statements: &[Statement], catalog: &Catalog) -> Option<Self> {
+    fn read(statements: &[ScriptStatement], catalog: &Catalog) -> Option<Self> {
         // The first and the present name of the old type, and the present name of the new one.
         let (mut old, mut new): (Option<[Name; 2]>, Option<Name>) = (None, None);
         let (mut labels, mut defaults, mut is_dropped) = (Vec::new(), BTreeMap::new(), false);
@@ -208,7 +208,7 @@ impl Replacement {
                 length += 1;
             }
             // Until the end, the type has only its first name.
-            let names_other_type = |statement: &Statement| {
+            let names_other_type = |statement: &ScriptStatement| {
                 let tokens = lex(&statement.sql);
                 tokens.iter().any(|token| token.is_symbol(":"))
                     && !tokens.iter().any(|token| token.names(&name.name))
@@ -222,7 +222,7 @@ impl Replacement {
 
     /// If earlier statements create the type and use none of the labels that it loses: the position of its CREATE TYPE, and that
     /// statement with the last labels.
-    fn of_new_type(&self, earlier: &[Statement]) -> Option<(usize, Statement)> {
+    fn of_new_type(&self, earlier: &[ScriptStatement]) -> Option<(usize, ScriptStatement)> {
         let (at, first) =
             earlier.iter().enumerate().rev().find_map(|(at, statement)| match statement.parsed()? {
                 sql::Statement::CreateObject(create) if Name::of(&create.object.name) == self.name => {
@@ -236,7 +236,7 @@ impl Replacement {
                 _ => None,
             })?;
         let lost = Vec::from_iter(first.iter().filter(|label| !self.labels.contains(label)));
-        let may_depend = |statement: &Statement| {
+        let may_depend = |statement: &ScriptStatement| {
             altered_types(statement).contains(&self.name.key())
                 || lost.iter().any(|label| statement.sql.contains(label.trim_matches('\'')))
         };
@@ -248,7 +248,7 @@ impl Replacement {
 }
 
 /// The table, the column and the new type, if a statement only casts a column.
-fn cast_of(statement: &Statement, catalog: &Catalog) -> Option<((String, String), String)> {
+fn cast_of(statement: &ScriptStatement, catalog: &Catalog) -> Option<((String, String), String)> {
     let (table, TableAction::AlterColumn { column, change: ColumnChange::SetType { data_type, using } }) =
         single_action(statement)?
     else {
@@ -265,7 +265,7 @@ fn may_have_type((table, column): &(String, String), name: &Name, catalog: &Cata
 }
 
 /// The table and the column whose default a statement sets or drops.
-fn default_of(statement: &Statement) -> Option<(String, String)> {
+fn default_of(statement: &ScriptStatement) -> Option<(String, String)> {
     match single_action(statement)? {
         (
             table,
@@ -276,7 +276,7 @@ fn default_of(statement: &Statement) -> Option<(String, String)> {
 }
 
 /// True when a statement only casts a column to this type, or to its array.
-fn converts_to(statement: &Statement, to: &Name) -> bool {
+fn converts_to(statement: &ScriptStatement, to: &Name) -> bool {
     let Some((_, TableAction::AlterColumn { column, change: ColumnChange::SetType { using: Some(using), .. } })) =
         single_action(statement)
     else {
@@ -289,7 +289,7 @@ fn converts_to(statement: &Statement, to: &Name) -> bool {
 }
 
 /// A column may have the type's name.
-fn may_cast_to(statement: &Statement, to: &Name) -> bool {
+fn may_cast_to(statement: &ScriptStatement, to: &Name) -> bool {
     let is_cast = |pair: &[Token]| {
         pair[1].names(&to.name) && (pair[0].is_symbol(":") || pair[0].is_word("as") || pair[0].is_symbol("."))
     };
@@ -297,7 +297,7 @@ fn may_cast_to(statement: &Statement, to: &Name) -> bool {
 }
 
 /// `SET DEFAULT 'label'` for `SET DEFAULT 'label'::new_type`.
-fn without_cast(statement: Statement, new_type: Option<&Name>) -> Statement {
+fn without_cast(statement: ScriptStatement, new_type: Option<&Name>) -> ScriptStatement {
     let tokens = lex(&statement.sql);
     match &tokens[..] {
         [.., keyword, _, colon, _, name]

@@ -9,7 +9,7 @@ use crate::fold::postgres::syntax::{clause, lex, tests_for_null};
 use crate::fold::postgres::types;
 use crate::name::quote;
 use crate::rules::postgres::computed_update::has_slow_join;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_sql::postgres::{self as sql, Assignment, ColumnChange, ExpressionKind, TableAction};
 use lockstep_sql::token::Token;
 
@@ -23,8 +23,8 @@ struct Fill<'a> {
 }
 
 /// The statements, with each merged UPDATE in the place of its first part.
-pub(super) fn merged(statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
-    let mut merged: Vec<Statement> = Vec::new();
+pub(super) fn merged(statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
+    let mut merged: Vec<ScriptStatement> = Vec::new();
     for statement in statements {
         match Fill::of(&statement, catalog)
             .filter(Fill::is_of_own_row)
@@ -38,7 +38,7 @@ pub(super) fn merged(statements: Vec<Statement>, catalog: &Catalog) -> Vec<State
 }
 
 impl<'a> Fill<'a> {
-    fn of(statement: &'a Statement, catalog: &Catalog) -> Option<Self> {
+    fn of(statement: &'a ScriptStatement, catalog: &Catalog) -> Option<Self> {
         let sql::Statement::Update(update) = statement.parsed()? else { return None };
         let [Assignment { columns, value: Some(value), .. }] = &update.assignments[..] else { return None };
         let is_plain = !has_slow_join(catalog, update)
@@ -66,7 +66,7 @@ impl<'a> Fill<'a> {
     }
 
     /// The position of an earlier UPDATE of the same column, and the statement that does both.
-    fn merge_into(&self, earlier: &[Statement], catalog: &Catalog) -> Option<(usize, Statement)> {
+    fn merge_into(&self, earlier: &[ScriptStatement], catalog: &Catalog) -> Option<(usize, ScriptStatement)> {
         // A trigger would fire once instead of twice.
         let creates_trigger =
             earlier.iter().any(|statement| matches!(statement.parsed(), Some(sql::Statement::CreateTrigger(_))));
@@ -106,14 +106,14 @@ impl<'a> Fill<'a> {
             .map_or(value.clone(), |condition| format!("CASE WHEN {condition} THEN {value} ELSE {otherwise} END"))
     }
 
-    fn actions_of<'s>(&self, statement: &'s Statement) -> &'s [TableAction] {
+    fn actions_of<'s>(&self, statement: &'s ScriptStatement) -> &'s [TableAction] {
         alter_table(statement)
             .filter(|alter| Name::of(&alter.table) == self.table)
             .map_or(&[], |alter| &alter.actions)
     }
 
     /// True for a statement that changes nothing which this one reads.
-    fn can_precede(&self, statement: &Statement) -> bool {
+    fn can_precede(&self, statement: &ScriptStatement) -> bool {
         let is_harmless = |action: &TableAction| {
             matches!(
                 action,
@@ -128,7 +128,7 @@ impl<'a> Fill<'a> {
     }
 
     /// Text has no length here: a cast would cut a value that the assignment rejects.
-    fn type_of_new_column(&self, earlier: &[Statement], catalog: &Catalog) -> Option<String> {
+    fn type_of_new_column(&self, earlier: &[ScriptStatement], catalog: &Catalog) -> Option<String> {
         let mut naming = earlier
             .iter()
             .filter(|statement| mentions(&statement.sql, self.column))

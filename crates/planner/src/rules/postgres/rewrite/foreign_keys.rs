@@ -7,7 +7,7 @@ use crate::fold::postgres::syntax::lex;
 use crate::name::has_word;
 use crate::rules::outline::KeyOutline;
 use crate::rules::postgres::constraint::foreign_key;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_sql::postgres::{self as sql, ObjectKind, TableAction, quote_if_needed};
@@ -15,7 +15,11 @@ use lockstep_sql::token::Reader;
 
 /// For a DROP TABLE of an upgrade: drops the foreign keys that would make the new release's deletes fail, since that release does not
 /// know the table. A table that may have other keys by then keeps them.
-pub(super) fn key_drops(statement: &Statement, all: &[Statement], catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn key_drops(
+    statement: &ScriptStatement,
+    all: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Vec<ScriptStatement> {
     let Some(sql::Statement::DropObjects(drop)) = statement.parsed() else { return Vec::new() };
     if drop.kind != ObjectKind::Table || !statement.is_of_upgrade() || !statement.directives.is_empty() {
         return Vec::new();
@@ -43,10 +47,10 @@ pub(super) fn key_drops(statement: &Statement, all: &[Statement], catalog: &Cata
 /// The same for a DROP COLUMN: the new release does not clear that column before it deletes a parent, so the key would reject its DELETE,
 /// or delete rows that stay.
 pub(super) fn key_drops_of_column(
-    statement: &Statement,
-    all: &[Statement],
+    statement: &ScriptStatement,
+    all: &[ScriptStatement],
     catalog: &Catalog,
-) -> Option<Vec<Statement>> {
+) -> Option<Vec<ScriptStatement>> {
     let (table, TableAction::DropColumn { column, .. }) =
         single_action(statement).filter(|_| statement.is_of_upgrade())?
     else {
@@ -66,7 +70,11 @@ pub(super) fn key_drops_of_column(
 
 /// For a DROP TABLE ... CASCADE of an upgrade: drops the foreign keys that point at the table, as the server would. A key that an
 /// earlier statement names may be another one by then.
-pub(super) fn cascaded_key_drops(statement: &Statement, all: &[Statement], catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn cascaded_key_drops(
+    statement: &ScriptStatement,
+    all: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Vec<ScriptStatement> {
     let Some(sql::Statement::DropObjects(drop)) = statement.parsed() else { return Vec::new() };
     if drop.kind != ObjectKind::Table
         || !drop.cascade
@@ -93,7 +101,7 @@ pub(super) fn cascaded_key_drops(statement: &Statement, all: &[Statement], catal
 
 /// Tools drop a foreign key before its table or column. A key that rejects nothing of the new release stays until then instead, because
 /// the old release relies on its action.
-pub(super) fn kept_until_drop(statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn kept_until_drop(statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
     let is_needed =
         Vec::from_iter((0..statements.len()).map(|at| can_stay(&statements, at, catalog) != Some(true)));
     statements
@@ -103,13 +111,13 @@ pub(super) fn kept_until_drop(statements: Vec<Statement>, catalog: &Catalog) -> 
         .collect()
 }
 
-fn can_stay(statements: &[Statement], at: usize, catalog: &Catalog) -> Option<bool> {
+fn can_stay(statements: &[ScriptStatement], at: usize, catalog: &Catalog) -> Option<bool> {
     let (table, TableAction::DropConstraint { name, .. }) = single_action(&statements[at])? else { return None };
     let constraint = catalog.schema.tables.get(&table.key())?.constraints.get(name)?;
     let key = KeyOutline::of(Engine::Postgres, constraint).filter(|key| key.follows_deletes)?;
     let parent = Name::from_key(&key.parent).filter(|_| statements[at].is_of_upgrade())?;
 
-    let takes_it_along = |statement: &Statement| match (statement.parsed(), single_action(statement)) {
+    let takes_it_along = |statement: &ScriptStatement| match (statement.parsed(), single_action(statement)) {
         (Some(sql::Statement::DropObjects(drop)), _) => {
             drop.kind == ObjectKind::Table && matches!(&drop.objects[..], [only] if Name::of(&only.name) == table)
         }
@@ -119,7 +127,7 @@ fn can_stay(statements: &[Statement], at: usize, catalog: &Catalog) -> Option<bo
         _ => false,
     };
     let is_of_key = |column: &String| constraint.columns.contains(column) || key.parent_columns.contains(column);
-    let is_indifferent = |statement: &Statement| match (statement.parsed(), single_action(statement)) {
+    let is_indifferent = |statement: &ScriptStatement| match (statement.parsed(), single_action(statement)) {
         _ if has_word(&statement.sql, name) => false,
         (Some(sql::Statement::CreateTable(_) | sql::Statement::CreateIndex(_)), _)
         | (_, Some((_, TableAction::AddColumn { .. } | TableAction::AddConstraint(_)))) => true,
@@ -150,7 +158,7 @@ fn only_clears(key: &Constraint) -> bool {
     Reader::new(&lex(&key.definition)).find(&["on delete set"]).is_some()
 }
 
-fn dropping_key(origin: &Statement, table: &Name, key: &str) -> Option<Statement> {
+fn dropping_key(origin: &ScriptStatement, table: &Name, key: &str) -> Option<ScriptStatement> {
     replaced(
         origin,
         &format!("ALTER TABLE IF EXISTS {} DROP CONSTRAINT IF EXISTS {}", table.sql(), quote_if_needed(key)),

@@ -19,12 +19,12 @@ use crate::fold::postgres::syntax::{self, lex};
 use crate::rules::postgres::column::alter_type;
 use crate::rules::postgres::table::alter_table;
 use crate::rules::rewrite::replaced_key::brought_together;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_sql::postgres::{self as sql, AlterTable, ConstraintRule, ObjectKind, TableAction};
 use lockstep_sql::token::Reader;
 
 /// See [`crate::rules::rewrite::simplified`].
-pub(crate) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
+pub(crate) fn simplified(statements: &[ScriptStatement], catalog: &Catalog) -> Vec<ScriptStatement> {
     let mut simplified = Vec::new();
     for statement in statements {
         simplified.extend(cascaded_key_drops(statement, statements, catalog));
@@ -42,7 +42,7 @@ pub(crate) fn simplified(statements: &[Statement], catalog: &Catalog) -> Vec<Sta
 }
 
 /// See [`crate::rules::rewrite::unblocked`].
-pub(crate) fn unblocked(statements: &[Statement], passes_others: bool) -> Option<Vec<Statement>> {
+pub(crate) fn unblocked(statements: &[ScriptStatement], passes_others: bool) -> Option<Vec<ScriptStatement>> {
     with_name_freed(statements)
         .or_else(|| renames::table_first(statements))
         .or_else(|| renames::column_first(statements))
@@ -51,13 +51,13 @@ pub(crate) fn unblocked(statements: &[Statement], passes_others: bool) -> Option
 }
 
 /// Another text in the place of a statement.
-fn replaced(statement: &Statement, text: &str) -> Option<Statement> {
-    let Statement { sql, kind, .. } = syntax::statement(text).filter(|new| new.parsed().is_some())?;
-    Some(Statement { sql, kind, ..statement.clone() })
+fn replaced(statement: &ScriptStatement, text: &str) -> Option<ScriptStatement> {
+    let ScriptStatement { sql, kind, .. } = syntax::statement(text).filter(|new| new.parsed().is_some())?;
+    Some(ScriptStatement { sql, kind, ..statement.clone() })
 }
 
 /// An ALTER TABLE that is planned by the rules.
-fn alter_table(statement: &Statement) -> Option<&AlterTable> {
+fn alter_table(statement: &ScriptStatement) -> Option<&AlterTable> {
     match statement.parsed()? {
         sql::Statement::AlterTable(alter) if !statement.says(&Directive::Opaque) => Some(alter),
         _ => None,
@@ -65,14 +65,14 @@ fn alter_table(statement: &Statement) -> Option<&AlterTable> {
 }
 
 /// The table and the action of an ALTER TABLE that has one action and no directive.
-fn single_action(statement: &Statement) -> Option<(Name, &TableAction)> {
+fn single_action(statement: &ScriptStatement) -> Option<(Name, &TableAction)> {
     let alter = alter_table(statement).filter(|alter| statement.directives.is_empty() && !alter.is_only)?;
     let [action] = &alter.actions[..] else { return None };
     Some((Name::of(&alter.table), action))
 }
 
 /// The index that a DROP INDEX without a directive drops alone.
-fn dropped_index(statement: &Statement) -> Option<(Name, bool)> {
+fn dropped_index(statement: &ScriptStatement) -> Option<(Name, bool)> {
     let sql::Statement::DropObjects(drop) = statement.parsed()? else { return None };
     let [index] = &drop.objects[..] else { return None };
     let is_plain = drop.kind == ObjectKind::Index && !drop.cascade && statement.directives.is_empty();
@@ -80,13 +80,13 @@ fn dropped_index(statement: &Statement) -> Option<(Name, bool)> {
 }
 
 /// As [`by_action`], unless a default belongs together with another action.
-fn split(statement: &Statement) -> Option<Vec<Statement>> {
+fn split(statement: &ScriptStatement) -> Option<Vec<ScriptStatement>> {
     let actions = &alter_table(statement)?.actions;
     by_action(statement).filter(|_| !actions.iter().any(|action| alter_type::takes_along(action, actions)))
 }
 
 /// A statement for each action, in the order in which the server takes them.
-fn by_action(statement: &Statement) -> Option<Vec<Statement>> {
+fn by_action(statement: &ScriptStatement) -> Option<Vec<ScriptStatement>> {
     let alter = alter_table(statement).filter(|alter| alter.actions.len() > 1)?;
     let tokens = lex(&alter.actions_sql);
     let texts = Reader::new(&tokens).items();
@@ -107,7 +107,7 @@ fn by_action(statement: &Statement) -> Option<Vec<Statement>> {
 }
 
 /// When the last statement takes the name of an index or a key that the first one drops: the old one is renamed, and stays in force.
-fn with_name_freed(statements: &[Statement]) -> Option<Vec<Statement>> {
+fn with_name_freed(statements: &[ScriptStatement]) -> Option<Vec<ScriptStatement>> {
     let [first, rest @ ..] = statements else { return None };
     let taken = match rest.last()?.parsed()? {
         sql::Statement::CreateIndex(create) => create.name.as_ref()?,
@@ -132,6 +132,6 @@ fn with_name_freed(statements: &[Statement]) -> Option<Vec<Statement>> {
         let aside = Some(table.own("old", name)).filter(|_| name == taken)?;
         [table.rename_constraint(name, &aside), table.drop_constraint(&aside)]
     };
-    let freed: Option<Vec<Statement>> = texts.iter().map(|text| replaced(first, text)).collect();
+    let freed: Option<Vec<ScriptStatement>> = texts.iter().map(|text| replaced(first, text)).collect();
     Some([&freed?, rest].concat())
 }

@@ -5,7 +5,7 @@ use crate::catalog::Catalog;
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::syntax::lex;
 use crate::fold::postgres::types;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, ObjectKind, TableAction};
 use lockstep_sql::token::{Reader, verbatim};
 
@@ -21,7 +21,7 @@ enum Passing<'a> {
 }
 
 /// The statements that are left.
-pub(super) fn of(mut statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn of(mut statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
     let mut is_kept = vec![true; statements.len()];
     for at in 0..statements.len() {
         passing_column(&statements[at..]).into_iter().flatten().for_each(|offset| is_kept[at + offset] = false);
@@ -58,14 +58,14 @@ fn is_always_written(catalog: &Catalog, table: &Name, column: &str) -> bool {
     columns.any(|known| known.name == column && !known.nullable && known.default.is_none())
 }
 
-fn is_update_without_defaults(statement: &Statement) -> bool {
+fn is_update_without_defaults(statement: &ScriptStatement) -> bool {
     matches!(statement.parsed(), Some(sql::Statement::Update(_)))
         && !lex(&statement.sql).iter().any(|token| token.is_word("default"))
 }
 
 /// When the first statement adds a column that a later file drops: the positions of these two, and of those that alter the column.
 /// `None` if any other statement may use it.
-fn passing_column(statements: &[Statement]) -> Option<Vec<usize>> {
+fn passing_column(statements: &[ScriptStatement]) -> Option<Vec<usize>> {
     let (table, TableAction::AddColumn { column, if_not_exists: false, .. }) = single_action(&statements[0])?
     else {
         return None;
@@ -92,12 +92,13 @@ fn passing_column(statements: &[Statement]) -> Option<Vec<usize>> {
 
 /// When the first statement adds a NOT NULL column with a default, and a later one allows NULL: the first without NOT NULL, and the position
 /// of the other.
-fn optional_at_once(statements: &[Statement]) -> Option<(Statement, usize)> {
+fn optional_at_once(statements: &[ScriptStatement]) -> Option<(ScriptStatement, usize)> {
     let (table, TableAction::AddColumn { column, if_not_exists: false, .. }) = single_action(&statements[0])?
     else {
         return None;
     };
-    let may_tell = |later: &Statement| !is_plain_definition(later) || may_use_column(later, &table, &column.name);
+    let may_tell =
+        |later: &ScriptStatement| !is_plain_definition(later) || may_use_column(later, &table, &column.name);
     let at = 1 + statements[1..].iter().position(may_tell)?;
     let (other, TableAction::AlterColumn { column: name, change: ColumnChange::DropNotNull }) =
         single_action(&statements[at])?
@@ -112,7 +113,7 @@ fn optional_at_once(statements: &[Statement]) -> Option<(Statement, usize)> {
 }
 
 /// True for DDL that runs no code, and after which tables have the names that they had.
-pub(super) fn is_plain_definition(statement: &Statement) -> bool {
+pub(super) fn is_plain_definition(statement: &ScriptStatement) -> bool {
     let moves = |action: &TableAction| matches!(action, TableAction::Rename(_) | TableAction::SetSchema(_));
     let is_plain = match statement.parsed() {
         Some(sql::Statement::AlterTable(alter)) => !alter.actions.iter().any(moves),
@@ -128,7 +129,7 @@ pub(super) fn is_plain_definition(statement: &Statement) -> bool {
     is_plain && statement.directives.is_empty()
 }
 
-pub(super) fn may_use_column(statement: &Statement, table: &Name, column: &str) -> bool {
+pub(super) fn may_use_column(statement: &ScriptStatement, table: &Name, column: &str) -> bool {
     let tokens = lex(&statement.sql);
     let names = |name: &str| tokens.iter().any(|token| token.names(name));
     names(&table.name) && (names(column) || matches!(statement.parsed(), Some(sql::Statement::CreateTable(_))))
@@ -136,7 +137,7 @@ pub(super) fn may_use_column(statement: &Statement, table: &Name, column: &str) 
 
 impl<'a> Passing<'a> {
     /// With its table.
-    fn of(statement: &'a Statement) -> Option<(Name, Self)> {
+    fn of(statement: &'a ScriptStatement) -> Option<(Name, Self)> {
         if let sql::Statement::CreateIndex(create) = statement.parsed()? {
             let name =
                 create.name.as_ref().filter(|_| !create.if_not_exists && statement.directives.is_empty())?;
@@ -154,7 +155,7 @@ impl<'a> Passing<'a> {
         Some((table, passing))
     }
 
-    fn is_ended_by(self, table: &Name, later: &Statement) -> bool {
+    fn is_ended_by(self, table: &Name, later: &ScriptStatement) -> bool {
         if let Self::Index(name) = self {
             return dropped_index(later).is_some_and(|(index, _)| index == table.beside(name));
         }
@@ -170,7 +171,7 @@ impl<'a> Passing<'a> {
         }
     }
 
-    fn may_matter_to(self, table: &Name, later: &Statement) -> bool {
+    fn may_matter_to(self, table: &Name, later: &ScriptStatement) -> bool {
         let tokens = lex(&later.sql);
         let names = |name: &str| tokens.iter().any(|token| token.names(name));
         if later.says(&Directive::Opaque)

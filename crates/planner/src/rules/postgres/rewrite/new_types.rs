@@ -6,12 +6,12 @@ use crate::catalog::Catalog;
 use crate::fold::postgres::types;
 use crate::name::quote;
 use crate::rules::postgres::column::alter_type;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_sql::postgres::{BaseType, ColumnChange, ColumnDefinition, DataType, TableAction};
 
 /// The statements, without the type changes that an ADD COLUMN has taken over.
-pub(super) fn merged(statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
-    let mut merged: Vec<Statement> = Vec::new();
+pub(super) fn merged(statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
+    let mut merged: Vec<ScriptStatement> = Vec::new();
     for statement in statements {
         match merge_into(&statement, &merged, catalog) {
             Some((at, add)) => merged[at] = add,
@@ -22,7 +22,11 @@ pub(super) fn merged(statements: Vec<Statement>, catalog: &Catalog) -> Vec<State
 }
 
 /// The position of the ADD COLUMN, and that statement with the new type.
-fn merge_into(retype: &Statement, earlier: &[Statement], catalog: &Catalog) -> Option<(usize, Statement)> {
+fn merge_into(
+    retype: &ScriptStatement,
+    earlier: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Option<(usize, ScriptStatement)> {
     let (table, TableAction::AlterColumn { column, change: ColumnChange::SetType { data_type, using } }) =
         single_action(retype)?
     else {

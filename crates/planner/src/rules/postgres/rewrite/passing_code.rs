@@ -5,7 +5,7 @@ use crate::catalog::Catalog;
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::object::Object;
 use crate::name::has_word;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_sql::postgres::{self as sql, Definition, ObjectKind, ObjectName, TableObject};
 
 /// A function or a trigger.
@@ -17,7 +17,7 @@ struct Code<'a> {
 }
 
 /// Leaves out both statements, if nothing else names or runs the code before its drop.
-pub(super) fn left_out(statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn left_out(statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
     let mut kept = Vec::new();
     for statement in statements {
         match Code::dropped(&statement, catalog).and_then(|code| code.unused_creation(&kept, catalog)) {
@@ -38,7 +38,7 @@ impl<'a> Code<'a> {
         Self { name: &written.name, key: Name::of(&written.table).key() }
     }
 
-    fn created(statement: &'a Statement, catalog: &Catalog) -> Option<Self> {
+    fn created(statement: &'a ScriptStatement, catalog: &Catalog) -> Option<Self> {
         match statement.parsed().filter(|_| statement.directives.is_empty())? {
             sql::Statement::CreateObject(create) => Self::function(&create.object, catalog),
             sql::Statement::CreateTrigger(create) => Some(Self::trigger(&create.trigger)),
@@ -46,7 +46,7 @@ impl<'a> Code<'a> {
         }
     }
 
-    fn dropped(statement: &'a Statement, catalog: &Catalog) -> Option<Self> {
+    fn dropped(statement: &'a ScriptStatement, catalog: &Catalog) -> Option<Self> {
         match statement.parsed().filter(|_| statement.directives.is_empty())? {
             sql::Statement::DropObjects(drop) if drop.objects.len() == 1 => {
                 Self::function(&drop.objects[0], catalog)
@@ -56,7 +56,7 @@ impl<'a> Code<'a> {
         }
     }
 
-    fn unused_creation(&self, earlier: &[Statement], catalog: &Catalog) -> Option<usize> {
+    fn unused_creation(&self, earlier: &[ScriptStatement], catalog: &Catalog) -> Option<usize> {
         let mut naming = (0..earlier.len()).filter(|at| has_word(&earlier[*at].sql, self.name));
         let (Some(creation), None) = (naming.next(), naming.next()) else { return None };
         let may_be_known = !catalog.is_complete
@@ -68,7 +68,7 @@ impl<'a> Code<'a> {
     }
 }
 
-fn runs_no_code(statement: &Statement) -> bool {
+fn runs_no_code(statement: &ScriptStatement) -> bool {
     is_plain_definition(statement)
         || match statement.parsed() {
             Some(sql::Statement::CreateObject(create)) => matches!(create.definition, Definition::Routine { .. }),

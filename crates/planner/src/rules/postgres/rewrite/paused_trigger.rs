@@ -3,10 +3,10 @@
 use super::replaced;
 use crate::catalog::Catalog;
 use crate::fold::postgres::name::Name;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_sql::postgres as sql;
 
-pub(super) fn disabled(mut statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn disabled(mut statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
     for at in (0..statements.len()).rev() {
         if let Some((writes, disable, enable)) = pause(&statements[at..], catalog) {
             let drop = std::mem::replace(&mut statements[at], disable);
@@ -17,7 +17,7 @@ pub(super) fn disabled(mut statements: Vec<Statement>, catalog: &Catalog) -> Vec
 }
 
 /// The number of writes between the first statement and the CREATE TRIGGER, and the statements that go around them.
-fn pause(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Statement, Statement)> {
+fn pause(statements: &[ScriptStatement], catalog: &Catalog) -> Option<(usize, ScriptStatement, ScriptStatement)> {
     let (drop, later) = statements.split_first().filter(|(drop, _)| drop.directives.is_empty())?;
     let sql::Statement::DropTrigger { trigger, .. } = drop.parsed()? else { return None };
     let table = Name::of(&trigger.table);

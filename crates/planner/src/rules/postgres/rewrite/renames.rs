@@ -7,13 +7,13 @@ use crate::fold::postgres::name::Name;
 use crate::fold::postgres::syntax::lex;
 use crate::fold::postgres::{references, types};
 use crate::name::quote;
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_core::Engine;
 use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, TableAction};
 use lockstep_sql::token::{Reader, Token, opened};
 
 /// When the last statement renames a table: it comes first, or joins a rename there.
-pub(super) fn table_first(statements: &[Statement]) -> Option<Vec<Statement>> {
+pub(super) fn table_first(statements: &[ScriptStatement]) -> Option<Vec<ScriptStatement>> {
     let (rename, passed) = statements.split_last()?;
     let (table, TableAction::Rename(to)) = single_action(rename)? else { return None };
     let (rename, passed) = match single_action(passed.first()?) {
@@ -27,7 +27,7 @@ pub(super) fn table_first(statements: &[Statement]) -> Option<Vec<Statement>> {
 }
 
 /// When the last statement renames a column: it comes first, joins a rename there, or the column is added under its new name.
-pub(super) fn column_first(statements: &[Statement]) -> Option<Vec<Statement>> {
+pub(super) fn column_first(statements: &[ScriptStatement]) -> Option<Vec<ScriptStatement>> {
     let (rename, passed) = statements.split_last()?;
     let (table, TableAction::RenameColumn { from, to }) = single_action(rename)? else { return None };
     if let Some((other, TableAction::RenameColumn { from: first, to: between })) = single_action(passed.first()?)
@@ -39,7 +39,7 @@ pub(super) fn column_first(statements: &[Statement]) -> Option<Vec<Statement>> {
             .chain(passed[1..].iter().map(|statement| with_column(statement, &table, from, to)))
             .collect();
     }
-    let adds_it = |statement: &Statement| {
+    let adds_it = |statement: &ScriptStatement| {
         let alter = alter_table(statement).filter(|alter| Name::of(&alter.table) == table);
         let is_it =
             |action: &TableAction| matches!(action, TableAction::AddColumn { column, .. } if column.name == *from);
@@ -52,7 +52,7 @@ pub(super) fn column_first(statements: &[Statement]) -> Option<Vec<Statement>> {
 }
 
 /// When the first statement renames a column, and the last one uses it: that comes first, and the rename carries its index along.
-pub(super) fn before_column_rename(statements: &[Statement]) -> Option<Vec<Statement>> {
+pub(super) fn before_column_rename(statements: &[ScriptStatement]) -> Option<Vec<ScriptStatement>> {
     let (user, passed) = statements.split_last()?;
     let (table, TableAction::RenameColumn { from, to }) = single_action(passed.first()?)? else { return None };
     let user = with_column(user, &table, to, from).filter(|moved| moved.sql != user.sql)?;
@@ -60,7 +60,7 @@ pub(super) fn before_column_rename(statements: &[Statement]) -> Option<Vec<State
 }
 
 /// When the first statement renames a column that several others use: the rename comes last.
-pub(super) fn column_last(statements: &[Statement]) -> Option<Vec<Statement>> {
+pub(super) fn column_last(statements: &[ScriptStatement]) -> Option<Vec<ScriptStatement>> {
     let (rename, passed) = statements.split_first()?;
     let (table, TableAction::RenameColumn { from, to }) = single_action(rename)? else { return None };
     passed.last().filter(|last| names(last, to))?;
@@ -68,17 +68,17 @@ pub(super) fn column_last(statements: &[Statement]) -> Option<Vec<Statement>> {
 }
 
 /// Also in strings and bodies.
-fn names(statement: &Statement, name: &str) -> bool {
+fn names(statement: &ScriptStatement, name: &str) -> bool {
     opened(Engine::Postgres, &statement.sql).iter().any(|token| token.names(name))
 }
 
 /// True when it may use a name that does not stand in it.
-fn may_use_any_name(statement: &Statement) -> bool {
+fn may_use_any_name(statement: &ScriptStatement) -> bool {
     statement.parsed().is_none() || statement.says(&Directive::Opaque) || names(statement, "execute")
 }
 
 /// True for a statement about this table from which the server derives no name.
-fn has_own_names(statement: &Statement, table: &Name) -> bool {
+fn has_own_names(statement: &ScriptStatement, table: &Name) -> bool {
     let is_named = |action: &TableAction| match action {
         TableAction::AddColumn { column, if_not_exists, .. } => {
             let is_numbered = column.identity.is_some() || column.data_type.as_ref().is_some_and(types::is_serial);
@@ -105,7 +105,7 @@ fn has_own_names(statement: &Statement, table: &Name) -> bool {
 }
 
 /// True for an UPDATE or DELETE with these items behind FROM or USING that reads no other table.
-fn reads_only(table: &Name, statement: &Statement, sources: &[String]) -> bool {
+fn reads_only(table: &Name, statement: &ScriptStatement, sources: &[String]) -> bool {
     let is_table = |source: &String| match sql::parse(&format!("DELETE FROM {source}")) {
         Ok(sql::Statement::Delete(delete)) => Name::of(&delete.table.name) == *table,
         _ => false,
@@ -114,7 +114,7 @@ fn reads_only(table: &Name, statement: &Statement, sources: &[String]) -> bool {
 }
 
 /// The statement as it would read if the table were called `to`.
-fn with_table(statement: &Statement, table: &Name, to: &str) -> Option<Statement> {
+fn with_table(statement: &ScriptStatement, table: &Name, to: &str) -> Option<ScriptStatement> {
     if may_use_any_name(statement) || names(statement, to) {
         return None;
     }
@@ -151,7 +151,7 @@ fn is_table_position(before: &[Token], table: &Name) -> bool {
 }
 
 /// The statement as it would read if the table's column `from` were called `to`.
-fn with_column(statement: &Statement, table: &Name, from: &str, to: &str) -> Option<Statement> {
+fn with_column(statement: &ScriptStatement, table: &Name, from: &str, to: &str) -> Option<ScriptStatement> {
     if may_use_any_name(statement) {
         return None;
     }

@@ -9,7 +9,7 @@ use crate::fold::postgres::name::Name;
 use crate::fold::postgres::new_constraint::{self, NewConstraint};
 use crate::name::has_word;
 use crate::rules::rewrite::replaced_key::ReplacedKey;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, ObjectKind, TableAction};
 
@@ -22,7 +22,7 @@ struct Side<'a> {
 }
 
 /// The key that the last statement replaces by one between the same columns.
-pub(super) fn find(statements: &[Statement], catalog: &Catalog) -> Option<ReplacedKey> {
+pub(super) fn find(statements: &[ScriptStatement], catalog: &Catalog) -> Option<ReplacedKey> {
     let (last, earlier) = statements.split_last()?;
     let (name, TableAction::AddConstraint(added @ sql::Constraint { name: Some(_), .. })) = single_action(last)?
     else {
@@ -46,7 +46,7 @@ pub(super) fn find(statements: &[Statement], catalog: &Catalog) -> Option<Replac
         Side { name: &name, table, columns: &new.columns, is_parent: false },
         Side { name: parent, table: unpartitioned(parent)?, columns: parent_columns, is_parent: true },
     ];
-    let is_passed = |statement: &Statement| {
+    let is_passed = |statement: &ScriptStatement| {
         let names_a_key = [old_name, &new.name].iter().any(|key| has_word(&statement.sql, key));
         !names_a_key && sides.iter().all(|side| side.is_spared_by(statement))
     };
@@ -66,7 +66,7 @@ fn joins_same_columns(old: ForeignKey<'_>, new: &NewConstraint) -> bool {
 
 impl Side<'_> {
     /// The actions of an ALTER TABLE of this table.
-    fn actions<'s>(&self, statement: &'s Statement) -> &'s [TableAction] {
+    fn actions<'s>(&self, statement: &'s ScriptStatement) -> &'s [TableAction] {
         match statement.parsed() {
             Some(sql::Statement::AlterTable(alter)) if Name::of(&alter.table) == *self.name => &alter.actions,
             _ => &[],
@@ -74,7 +74,7 @@ impl Side<'_> {
     }
 
     /// True when the statement writes no rows, and leaves the key's columns and their unique index in place.
-    fn is_spared_by(&self, statement: &Statement) -> bool {
+    fn is_spared_by(&self, statement: &ScriptStatement) -> bool {
         let may_be_needed =
             |index: &String| self.is_parent && self.table.indexes.get(index).is_some_and(|index| index.unique);
         match statement.parsed().filter(|_| statement.directives.is_empty()) {
@@ -121,7 +121,7 @@ impl Side<'_> {
     }
 
     /// True when the statement prepares a column of the key for `SET NULL` or `SET DEFAULT`.
-    fn gets_value_for_action(&self, statement: &Statement) -> bool {
+    fn gets_value_for_action(&self, statement: &ScriptStatement) -> bool {
         self.actions(statement).iter().any(|action| match action {
             TableAction::AlterColumn {
                 column,

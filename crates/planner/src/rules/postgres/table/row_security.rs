@@ -7,7 +7,7 @@ use crate::fold::postgres as fold;
 use crate::fold::postgres::name::Name;
 use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::rule::{Planned, on};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::RowSecurity::{self, Disable, Enable, Force, NoForce};
@@ -38,7 +38,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, change: RowSec
 }
 
 /// Without a policy, row security hides every row. So a table in use gets it only after the file's policies for that table.
-pub(crate) fn move_behind_policies(statements: &mut [Statement], catalog: &Catalog) {
+pub(crate) fn move_behind_policies(statements: &mut [ScriptStatement], catalog: &Catalog) {
     for at in (0..statements.len()).rev() {
         let Some(sql::Statement::AlterTable(alter)) = statements[at].parsed() else { continue };
         let table = Name::of(&alter.table);
@@ -55,7 +55,7 @@ pub(crate) fn move_behind_policies(statements: &mut [Statement], catalog: &Catal
 }
 
 /// True when the statement takes the table's name away, or lifts its row security.
-fn is_barrier(statement: &Statement, table: &Name) -> bool {
+fn is_barrier(statement: &ScriptStatement, table: &Name) -> bool {
     let lifts = |action: &TableAction| {
         matches!(
             action,
@@ -79,7 +79,7 @@ fn is_barrier(statement: &Statement, table: &Name) -> bool {
     }
 }
 
-fn is_policy_of(statement: &Statement, table: &Name) -> bool {
+fn is_policy_of(statement: &ScriptStatement, table: &Name) -> bool {
     let policy = match statement.parsed() {
         Some(sql::Statement::CreatePolicy(create)) => &create.policy,
         Some(sql::Statement::AlterPolicy(alter)) => &alter.policy,
@@ -93,7 +93,7 @@ fn is_policy_of(statement: &Statement, table: &Name) -> bool {
 }
 
 /// For code that has no typed form: true when it names the table and has one of the phrases, also in a string that it may execute.
-fn code_says(statement: &Statement, table: &Name, phrases: &[&str]) -> bool {
+fn code_says(statement: &ScriptStatement, table: &Name, phrases: &[&str]) -> bool {
     let tokens = opened(Engine::Postgres, &statement.sql);
     let has_phrase = (0..tokens.len()).any(|at| Reader::new(&tokens[at..]).one_of(phrases).is_some());
     has_phrase && tokens.iter().any(|token| token.names(&table.name))

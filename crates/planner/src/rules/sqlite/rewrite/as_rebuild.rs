@@ -11,7 +11,7 @@ use crate::rules::sqlite::table::copy::plain_values;
 use crate::rules::sqlite::table::definition::{Affinity, default_of, has_key, is_mandatory};
 use crate::rules::sqlite::table::interim::only_clears;
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, rebuilt_table, table_rename};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_sql::sqlite::dml::Write;
@@ -21,7 +21,7 @@ use lockstep_sql::sqlite::{self, text};
 use lockstep_sql::token::{Reader, Token};
 
 /// How many of the first statements are replaced, and by which.
-pub(super) fn of(rewriter: &Rewriter, statements: &[Statement]) -> Option<(usize, Vec<Statement>)> {
+pub(super) fn of(rewriter: &Rewriter, statements: &[ScriptStatement]) -> Option<(usize, Vec<ScriptStatement>)> {
     let (target, catalog) = (rewriter.target, &rewriter.plain);
     let Some(Edit { table, change }) = Edit::of(statements.first()?) else {
         return filter_as_delete(statements, catalog)
@@ -97,7 +97,7 @@ pub(super) fn of(rewriter: &Rewriter, statements: &[Statement]) -> Option<(usize
 }
 
 /// The table after a statement of an upgrade that adds a column which SQLite adds only to an empty table.
-fn with_required_column(statement: &Statement, table: &Table) -> Option<Table> {
+fn with_required_column(statement: &ScriptStatement, table: &Table) -> Option<Table> {
     let sqlite::Statement::AlterTable(AlterTable { action: Alteration::AddColumn(new), .. }) =
         statement.sqlite()?
     else {
@@ -114,7 +114,7 @@ fn with_required_column(statement: &Statement, table: &Table) -> Option<Table> {
 }
 
 /// A later rebuild would have to wait for the drop of a unique index, so the index goes with the table's last rebuild.
-fn without_key(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Vec<Statement>)> {
+fn without_key(statements: &[ScriptStatement], catalog: &Catalog) -> Option<(usize, Vec<ScriptStatement>)> {
     let (drop, later) = statements.split_first().filter(|(drop, _)| drop.directives.is_empty())?;
     let sqlite::Statement::Drop(Object { kind: ObjectKind::Index, name: index, .. }) = drop.sqlite()? else {
         return None;
@@ -123,7 +123,7 @@ fn without_key(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Ve
     let mut new = table.clone();
     let key = new.indexes.remove(index).filter(|key| key.unique && !catalog.is_created_here(name))?;
 
-    let needs_it_gone = |statement: &Statement| match statement.sqlite() {
+    let needs_it_gone = |statement: &ScriptStatement| match statement.sqlite() {
         Some(sqlite::Statement::WriteRows(write)) if write.table.eq_ignore_ascii_case(name) => match &write.action
         {
             Write::Update(Some(update)) => update.columns.iter().any(|column| text::uses(&key.definition, column)),
@@ -139,7 +139,7 @@ fn without_key(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Ve
 }
 
 /// The new release's upserts need a new primary key at once, so a unique index stands in for it until the rebuild.
-fn with_next_key(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Vec<Statement>)> {
+fn with_next_key(statements: &[ScriptStatement], catalog: &Catalog) -> Option<(usize, Vec<ScriptStatement>)> {
     let Rebuild { table, values, primary_key: key, .. } = Rebuild::read(statements, catalog)?;
     let is_copied = |column: &String| {
         values
@@ -158,7 +158,7 @@ fn has_binding_key(table: &Table, column: &str) -> bool {
 }
 
 /// A rebuild that copies only some rows deletes the others first.
-fn filter_as_delete(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Vec<Statement>)> {
+fn filter_as_delete(statements: &[ScriptStatement], catalog: &Catalog) -> Option<(usize, Vec<ScriptStatement>)> {
     let mut rebuild = statements.first_chunk::<4>()?.clone();
     // The old table may be renamed first.
     let set_aside = table_rename(rebuild[0].sqlite()?).map(|(_, aside)| aside);

@@ -2,7 +2,7 @@
 
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
 use crate::rules::sqlite::table::definition::is_constant;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_sql::sqlite::dml::{Update, Write, WriteRows};
 use lockstep_sql::sqlite::object::{Object, ObjectKind};
 use lockstep_sql::sqlite::{self, text};
@@ -23,9 +23,9 @@ pub(super) enum Nulls {
 }
 
 /// The swap that begins with the first statement.
-pub(super) fn read<'a>(table: &str, statements: &'a [Statement]) -> Option<Swap<'a>> {
+pub(super) fn read<'a>(table: &str, statements: &'a [ScriptStatement]) -> Option<Swap<'a>> {
     use ColumnEdit::{Add, Drop, Rename};
-    let drops_index = |statement: &Statement| {
+    let drops_index = |statement: &ScriptStatement| {
         statement.directives.is_empty()
             && matches!(statement.sqlite(), Some(sqlite::Statement::Drop(Object { kind: ObjectKind::Index, .. })))
     };
@@ -45,7 +45,7 @@ pub(super) fn read<'a>(table: &str, statements: &'a [Statement]) -> Option<Swap<
 }
 
 /// Reads `UPDATE table SET to = from [WHERE from IS NOT NULL]` or `UPDATE table SET to = coalesce(from, constant)`.
-fn copy(statement: &Statement, table: &str, from: &str, to: &str) -> Option<Nulls> {
+fn copy(statement: &ScriptStatement, table: &str, from: &str, to: &str) -> Option<Nulls> {
     let sqlite::Statement::WriteRows(WriteRows { table: written, action, .. }) = statement.sqlite()? else {
         return None;
     };

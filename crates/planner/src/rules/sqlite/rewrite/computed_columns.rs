@@ -8,7 +8,7 @@ use crate::name::{joined, quote};
 use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::definition::{Affinity, is_constant, keys, write_column};
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, new_table};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_sql::sqlite::text::{self, includes, is_column, is_qualifier, render, uses};
@@ -18,7 +18,10 @@ const OUTER_JOINS: &[&str] = &["left outer join", "left join"];
 const INNER_JOINS: &[&str] = &["inner join", "join"];
 
 /// The statements that replace the CREATE TABLE and the INSERT of a rebuild which reads a column that it drops.
-pub(super) fn from_dropped(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Vec<Statement>)> {
+pub(super) fn from_dropped(
+    statements: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Option<(usize, Vec<ScriptStatement>)> {
     let rebuild = Rebuild::read(statements, catalog)?;
     let (old, new) = (&catalog.schema.tables[&rebuild.table], new_table(statements[0].sqlite()?)?.1.table);
     let dropped = Vec::from_iter(old.columns.iter().filter(|column| column_of(&new, &column.name).is_none()));
@@ -36,7 +39,7 @@ pub(super) fn from_dropped(statements: &[Statement], catalog: &Catalog) -> Optio
 }
 
 /// Takes the joins out of the INSERT of a rebuild. Returns the statements that come first.
-pub(super) fn out_of_join(statements: &mut [Statement], catalog: &Catalog) -> Option<Vec<Statement>> {
+pub(super) fn out_of_join(statements: &mut [ScriptStatement], catalog: &Catalog) -> Option<Vec<ScriptStatement>> {
     let insert = statements.get(1)?.clone();
     let (table, tokens) = with_alias_resolved(&insert.sql)?;
     let mut joins = Reader::new(&tokens);
@@ -116,11 +119,11 @@ fn read_lookups(mut joins: Reader<'_>, table: &str, catalog: &Catalog) -> Option
 
 /// Makes the INSERT copy each `computed` column as it is. Returns the statements that add and fill those columns.
 fn filled_first(
-    statements: &mut [Statement],
+    statements: &mut [ScriptStatement],
     rebuild: &Rebuild,
     old: &Table,
     computed: impl Fn(&str) -> Option<String>,
-) -> Option<Vec<Statement>> {
+) -> Option<Vec<ScriptStatement>> {
     let [create, insert, ..] = statements else { return None };
     // An UPDATE would fire the triggers.
     let is_plain = old.triggers.is_empty() && create.directives.is_empty() && insert.directives.is_empty();

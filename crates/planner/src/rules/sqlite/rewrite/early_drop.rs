@@ -4,11 +4,11 @@ use crate::catalog::Catalog;
 use crate::fold::sqlite::lookup::{keys_to, named};
 use crate::rules::sqlite::table::drop_table::user;
 use crate::rules::sqlite::table::interim::acts_on_delete;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_sql::sqlite::text::uses;
 
 /// Moves the first statement to the end, if it is such a drop and no later statement can tell.
-pub(super) fn postpone(statements: &mut [Statement], catalog: &Catalog) -> bool {
+pub(super) fn postpone(statements: &mut [ScriptStatement], catalog: &Catalog) -> bool {
     let Some((drop, later)) = statements.split_first() else { return false };
     let Some(name) = table_in_use(drop, catalog) else { return false };
     let table = &catalog.schema.tables[name];
@@ -31,12 +31,12 @@ pub(super) fn postpone(statements: &mut [Statement], catalog: &Catalog) -> bool 
     can_wait
 }
 
-fn dropped(statement: &Statement) -> Option<&str> {
+fn dropped(statement: &ScriptStatement) -> Option<&str> {
     statement.sqlite()?.dropped_table()
 }
 
 /// The table of a DROP TABLE, if something still names it.
-fn table_in_use<'a>(statement: &Statement, catalog: &'a Catalog) -> Option<&'a String> {
+fn table_in_use<'a>(statement: &ScriptStatement, catalog: &'a Catalog) -> Option<&'a String> {
     let (name, _) = named(&catalog.schema.tables, dropped(statement)?)?;
     user(catalog, name, &[]).map(|_| name)
 }

@@ -2,13 +2,13 @@
 //! created again, and the two statements become one exchange.
 
 use crate::rules::sqlite::table::rebuild_script::table_rename;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_sql::sqlite;
 use lockstep_sql::sqlite::object::{Object, ObjectKind};
 use lockstep_sql::sqlite::text::uses;
 
 /// Moves each such drop down to its CREATE VIEW.
-pub(super) fn until_replaced(statements: &mut [Statement]) {
+pub(super) fn until_replaced(statements: &mut [ScriptStatement]) {
     for at in (0..statements.len()).rev() {
         if let Some(create) = replacement(&statements[at..]) {
             statements[at..at + create].rotate_left(1);
@@ -16,13 +16,13 @@ pub(super) fn until_replaced(statements: &mut [Statement]) {
     }
 }
 
-fn replacement(statements: &[Statement]) -> Option<usize> {
+fn replacement(statements: &[ScriptStatement]) -> Option<usize> {
     let sqlite::Statement::Drop(Object { kind: ObjectKind::View, name, .. }) = statements[0].sqlite()? else {
         return None;
     };
     let next = 1 + statements[1..].iter().position(|one| uses(&one.sql, name))?;
     let sqlite::Statement::CreateView(create) = statements[next].sqlite()? else { return None };
     let has_rebuild =
-        statements[..next].iter().filter_map(Statement::sqlite).any(|one| table_rename(one).is_some());
+        statements[..next].iter().filter_map(ScriptStatement::sqlite).any(|one| table_rename(one).is_some());
     (has_rebuild && create.object.name.eq_ignore_ascii_case(name)).then_some(next)
 }

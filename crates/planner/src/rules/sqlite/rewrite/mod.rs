@@ -26,7 +26,7 @@ use crate::rules::sqlite::table::drop_table::is_replaced;
 use crate::rules::sqlite::table::interim;
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, with_other_inserts_first};
 use crate::rules::sqlite::table::redefine::keeps_values;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{ConstraintKind, Index, Table};
 use lockstep_sql::sqlite::dml::{Insert, Source, Write, WriteRows};
@@ -40,7 +40,7 @@ use std::collections::BTreeMap;
 #[derive(Clone)]
 struct Pending {
     /// The rebuild that it stands for.
-    origin: Statement,
+    origin: ScriptStatement,
     /// What the last rebuild puts in the place of a NULL.
     fills: Vec<Value>,
     /// The table that the written rebuild gives, and its definition with comments and constraint names.
@@ -54,11 +54,15 @@ struct Rewriter {
     /// After the rewritten ones.
     actual: Catalog,
     pending: BTreeMap<String, Pending>,
-    statements: Vec<Statement>,
+    statements: Vec<ScriptStatement>,
 }
 
 /// See [`crate::rules::rewrite::simplified`]. `None`: the written statements or the others are refused.
-pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Catalog) -> Option<Vec<Statement>> {
+pub(crate) fn simplified(
+    target: Target,
+    statements: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Option<Vec<ScriptStatement>> {
     let mut rest = with_other_inserts_first(statements);
     let mut plain = catalog.clone();
     for (name, table) in &mut plain.schema.tables {
@@ -113,7 +117,7 @@ pub(crate) fn simplified(target: Target, statements: &[Statement], catalog: &Cat
 }
 
 /// Brings the statements from this position on into a form in which the first one has a rule.
-fn normalize(statements: &mut Vec<Statement>, at: usize, catalog: &Catalog) {
+fn normalize(statements: &mut Vec<ScriptStatement>, at: usize, catalog: &Catalog) {
     if let Some((count, rebuild)) = round_trip::as_rebuild(&statements[at..], catalog) {
         statements.splice(at..at + count, rebuild);
     }
@@ -124,7 +128,11 @@ fn normalize(statements: &mut Vec<Statement>, at: usize, catalog: &Catalog) {
 }
 
 /// See [`crate::rules::rewrite::rearranged`].
-pub(crate) fn rearranged(target: Target, statements: &[Statement], catalog: &Catalog) -> Vec<Statement> {
+pub(crate) fn rearranged(
+    target: Target,
+    statements: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Vec<ScriptStatement> {
     let mut statements = net_effect::of(with_other_inserts_first(statements), catalog);
     kept_view::until_replaced(&mut statements);
     super::cascade::mark(&mut statements);
@@ -133,13 +141,13 @@ pub(crate) fn rearranged(target: Target, statements: &[Statement], catalog: &Cat
 }
 
 /// True when the statements begin with a rebuild after which the column is NOT NULL.
-pub(crate) fn forbids_null(statements: &[Statement], catalog: &Catalog, table: &str, column: &str) -> bool {
+pub(crate) fn forbids_null(statements: &[ScriptStatement], catalog: &Catalog, table: &str, column: &str) -> bool {
     Rebuild::read(statements, catalog)
         .is_some_and(|rebuild| rebuild.table == table && text::includes(&rebuild.required, column))
 }
 
 /// False for a statement that does the same beside a table's interim definition.
-fn needs_last_definition(statement: &Statement, table: &str) -> bool {
+fn needs_last_definition(statement: &ScriptStatement, table: &str) -> bool {
     let tokens = text::tokens(&statement.sql);
     let begins_item = |token: &Token| {
         ["select", "distinct", "all", "returning", ",", "."].contains(&token.text.to_lowercase().as_str())
@@ -161,7 +169,7 @@ fn needs_last_definition(statement: &Statement, table: &str) -> bool {
 }
 
 /// True for a job, and for an UPDATE that names the column.
-fn may_set(statement: &Statement, table: &str, column: &str) -> bool {
+fn may_set(statement: &ScriptStatement, table: &str, column: &str) -> bool {
     let updated = statement.sqlite().and_then(syntax::Statement::updated_or_emptied_table);
     statement.job().is_some()
         || (updated.is_some_and(|updated| updated.eq_ignore_ascii_case(table))
@@ -169,7 +177,7 @@ fn may_set(statement: &Statement, table: &str, column: &str) -> bool {
 }
 
 /// The catalog after the statements. `None` if one is refused.
-fn catalog_after(target: Target, mut statements: &[Statement], mut catalog: Catalog) -> Option<Catalog> {
+fn catalog_after(target: Target, mut statements: &[ScriptStatement], mut catalog: Catalog) -> Option<Catalog> {
     while !statements.is_empty() {
         let (taken, planned) = plan(target, statements, &mut catalog);
         statements = planned.ok().map(|_| &statements[taken..])?;
@@ -178,7 +186,7 @@ fn catalog_after(target: Target, mut statements: &[Statement], mut catalog: Cata
 }
 
 impl Rewriter {
-    fn push(&mut self, statements: &[Statement]) -> Option<()> {
+    fn push(&mut self, statements: &[ScriptStatement]) -> Option<()> {
         self.statements.extend_from_slice(statements);
         self.actual = catalog_after(self.target, statements, std::mem::take(&mut self.actual))?;
         Some(())
@@ -189,9 +197,9 @@ impl Rewriter {
         &mut self,
         rebuild: &Rebuild,
         [before, after]: [&Table; 2],
-        written: &[Statement],
-        later: &[Statement],
-    ) -> Option<Vec<Statement>> {
+        written: &[ScriptStatement],
+        later: &[ScriptStatement],
+    ) -> Option<Vec<ScriptStatement>> {
         let (name, origin) = (&rebuild.table, &written[0]);
         let actual =
             self.actual.schema.tables.get(name).filter(|_| written.iter().all(|one| one.directives.is_empty()))?;
@@ -267,7 +275,7 @@ impl Rewriter {
     }
 
     /// Lets the last rebuild of a table follow these statements, if they only rename it or its columns. They lead to `after`.
-    fn rename_pending(&mut self, written: &[Statement], after: &Catalog) -> Option<()> {
+    fn rename_pending(&mut self, written: &[ScriptStatement], after: &Catalog) -> Option<()> {
         let renames: Vec<Rename> = written.iter().map(Rename::of).collect::<Option<_>>()?;
         let (old_name, pending) = named(&self.pending, renames[0].table_before())?;
         let (old_name, Pending { origin, mut fills, written: (mut then, mut text) }) =
@@ -325,19 +333,19 @@ fn has_same_definition(one: &Table, other: &Table) -> bool {
 }
 
 /// The new release and later statements must read what a rebuild puts in the place of a NULL.
-fn updating(origin: &Statement, table: &str, Value { column, expression }: &Value) -> Statement {
+fn updating(origin: &ScriptStatement, table: &str, Value { column, expression }: &Value) -> ScriptStatement {
     let (table, column) = (quote(table), quote(column));
     origin.with_sql(Engine::Sqlite, &format!("UPDATE {table} SET {column} = {expression} WHERE {column} IS NULL"))
 }
 
 /// The statements that give a table a definition, as tools write them. Without a `text`, it is written from the catalog.
 fn rebuilding(
-    origin: &Statement,
+    origin: &ScriptStatement,
     name: &str,
     table: &Table,
     text: Option<&String>,
     values: &[Value],
-) -> Option<Vec<Statement>> {
+) -> Option<Vec<ScriptStatement>> {
     let (interim, name) = (own("next", &[name]), quote(name));
     let columns = joined(values, ", ", |value| quote(&value.column));
     let expressions = joined(values, ", ", |value| value.expression.clone());

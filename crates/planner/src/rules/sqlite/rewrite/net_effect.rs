@@ -7,7 +7,7 @@ use crate::name::quote;
 use crate::rules::rewrite::new_columns::is_blind;
 use crate::rules::sqlite::table::copy::plain_values;
 use crate::rules::sqlite::table::interim;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_sql::sqlite;
 use lockstep_sql::sqlite::object::{Object, ObjectKind};
@@ -15,7 +15,7 @@ use lockstep_sql::sqlite::table::{CreateTable, TableBody};
 use lockstep_sql::sqlite::text::uses;
 
 /// The statements without such drops.
-pub(super) fn of(mut statements: Vec<Statement>, catalog: &Catalog) -> Vec<Statement> {
+pub(super) fn of(mut statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
     let mut at = 0;
     while at < statements.len() {
         if let Some(creation) = unused_creation(&statements[..=at], catalog) {
@@ -33,7 +33,7 @@ pub(super) fn of(mut statements: Vec<Statement>, catalog: &Catalog) -> Vec<State
 }
 
 /// The position of the statement that creates the index which the last one drops, if nothing in between can tell.
-fn unused_creation(statements: &[Statement], catalog: &Catalog) -> Option<usize> {
+fn unused_creation(statements: &[ScriptStatement], catalog: &Catalog) -> Option<usize> {
     let (drop, earlier) = statements.split_last()?;
     let sqlite::Statement::Drop(Object { kind: ObjectKind::Index, name, .. }) = drop.sqlite()? else {
         return None;
@@ -49,7 +49,11 @@ fn unused_creation(statements: &[Statement], catalog: &Catalog) -> Option<usize>
 
 /// `DROP TABLE` and `CREATE TABLE` of one name at this position, as a DELETE and a rebuild, if the new table takes the old release's rows.
 /// AUTOINCREMENT goes on counting, so no id that the old release remembers comes back.
-fn emptied_and_rebuilt(statements: &[Statement], at: usize, catalog: &Catalog) -> Option<Vec<Statement>> {
+fn emptied_and_rebuilt(
+    statements: &[ScriptStatement],
+    at: usize,
+    catalog: &Catalog,
+) -> Option<Vec<ScriptStatement>> {
     let (earlier, [drop, create, later @ ..]) = statements.split_at(at) else { return None };
     let (name, old) = named(&catalog.schema.tables, drop.sqlite()?.dropped_table()?)?;
     let sqlite::Statement::CreateTable(CreateTable { object, body: TableBody::Columns(new), .. }) =

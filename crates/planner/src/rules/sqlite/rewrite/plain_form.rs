@@ -6,7 +6,7 @@ use crate::fold::sqlite::lookup::{find_index as find, named};
 use crate::name::quote;
 use crate::rules::rewrite::table_name;
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, table_rename};
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_sql::sqlite;
 use lockstep_sql::sqlite::dml::{Insert, Source, Write, WriteRows};
@@ -25,12 +25,12 @@ const SPAN_MAX: usize = 200;
 #[derive(Default)]
 struct Parts<'a> {
     /// They put rows of the old table into other new tables.
-    earlier: Vec<Statement>,
-    core: Vec<Statement>,
+    earlier: Vec<ScriptStatement>,
+    core: Vec<ScriptStatement>,
     /// Of the new table.
-    indexes: Vec<(&'a Statement, &'a CreateIndex)>,
+    indexes: Vec<(&'a ScriptStatement, &'a CreateIndex)>,
     /// They do the same after the rebuild.
-    others: Vec<Statement>,
+    others: Vec<ScriptStatement>,
     /// The tables that those create.
     created: Vec<String>,
     count: usize,
@@ -38,7 +38,7 @@ struct Parts<'a> {
 
 /// Rewrites the rebuild that begins with the first statement: its four statements in a row, without an alias or a join, and then its
 /// indexes. Returns how many statements that replaces.
-pub(super) fn of(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Vec<Statement>)> {
+pub(super) fn of(statements: &[ScriptStatement], catalog: &Catalog) -> Option<(usize, Vec<ScriptStatement>)> {
     let statements = &statements[..statements.len().min(SPAN_MAX)];
     let (table, interim) = names(statements)?;
     let Parts { earlier, mut core, indexes, mut others, mut count, .. } =
@@ -74,7 +74,7 @@ pub(super) fn of(statements: &[Statement], catalog: &Catalog) -> Option<(usize, 
 }
 
 /// True for a statement that an index of the table can overtake.
-fn leaves_alone(statement: &Statement, table: &str) -> bool {
+fn leaves_alone(statement: &ScriptStatement, table: &str) -> bool {
     statement.directives.is_empty()
         && statement.sqlite().is_some_and(|typed| match typed {
             sqlite::Statement::CreateIndex(_) | sqlite::Statement::CreateTable(_) => true,
@@ -83,15 +83,15 @@ fn leaves_alone(statement: &Statement, table: &str) -> bool {
 }
 
 /// The name of the table, and its name while it is not in place.
-fn names(statements: &[Statement]) -> Option<(String, String)> {
+fn names(statements: &[ScriptStatement]) -> Option<(String, String)> {
     let first = statements.first()?.sqlite()?;
     let sqlite::Statement::CreateTable(create) = first else { return table_rename(first) };
-    let mut renames = statements.iter().filter_map(Statement::sqlite).filter_map(table_rename);
+    let mut renames = statements.iter().filter_map(ScriptStatement::sqlite).filter_map(table_rename);
     renames.find(|(from, _)| from.eq_ignore_ascii_case(&create.object.name)).map(|(from, to)| (to, from))
 }
 
 impl<'a> Parts<'a> {
-    fn of(statements: &'a [Statement], names: [String; 2], catalog: &Catalog) -> Option<Self> {
+    fn of(statements: &'a [ScriptStatement], names: [String; 2], catalog: &Catalog) -> Option<Self> {
         let (_, old) = named(&catalog.schema.tables, &names[0])?;
         let (mut parts, mut new_table, mut dropped) = (Self::default(), None, Vec::new());
         while parts.core.len() < CORE_STATEMENTS {
@@ -158,12 +158,13 @@ impl<'a> Parts<'a> {
     }
 
     /// Moves an INSERT that reads the old table before the rebuild, with the tables that were created so far.
-    fn bring_forward(&mut self, insert: &Statement, interim: &str) -> Option<()> {
-        let only_adds = |statement: &Statement| {
+    fn bring_forward(&mut self, insert: &ScriptStatement, interim: &str) -> Option<()> {
+        let only_adds = |statement: &ScriptStatement| {
             matches!(statement.sqlite(), Some(sqlite::Statement::CreateTable(_) | sqlite::Statement::WriteRows(_)))
         };
-        let is_of_other_table =
-            |one: &Statement| one.sqlite().and_then(subject).is_some_and(|table| includes(&self.created, table));
+        let is_of_other_table = |one: &ScriptStatement| {
+            one.sqlite().and_then(subject).is_some_and(|table| includes(&self.created, table))
+        };
         let can_lead =
             self.core.iter().chain(&self.others).all(only_adds) && self.others.iter().all(is_of_other_table);
         (can_lead && !uses(&insert.sql, interim)).then(|| {
@@ -173,7 +174,7 @@ impl<'a> Parts<'a> {
     }
 
     /// `None` unless the statement is independent of the rebuild, as those of another rebuild are.
-    fn postpone(&mut self, statement: &Statement, names: &[String; 2], catalog: &Catalog) -> Option<()> {
+    fn postpone(&mut self, statement: &ScriptStatement, names: &[String; 2], catalog: &Catalog) -> Option<()> {
         let is_independent = match without_alias(statement).as_ref().unwrap_or(statement).sqlite()? {
             sqlite::Statement::CreateTable(CreateTable { object, body: TableBody::Columns(_), .. }) => {
                 self.created.push(object.name.clone());
@@ -206,21 +207,21 @@ fn subject(statement: &sqlite::Statement) -> Option<&str> {
     }
 }
 
-fn index_of(statement: &Statement) -> Option<&CreateIndex> {
+fn index_of(statement: &ScriptStatement) -> Option<&CreateIndex> {
     if let sqlite::Statement::CreateIndex(index) = statement.sqlite()? { Some(index) } else { None }
 }
 
 fn on_table(
-    statement: &Statement,
+    statement: &ScriptStatement,
     CreateIndex { object, is_unique, key, .. }: &CreateIndex,
     table: &str,
-) -> Statement {
+) -> ScriptStatement {
     let (kind, key) = (if *is_unique { "UNIQUE INDEX" } else { "INDEX" }, text::for_table(&key.text, table));
     statement.with_sql(Engine::Sqlite, &format!("CREATE {kind} {} ON {}{key}", quote(&object.name), quote(table)))
 }
 
 /// `None` unless it ends in `FROM table [AS] alias`, and has no subquery.
-fn without_alias(insert: &Statement) -> Option<Statement> {
+fn without_alias(insert: &ScriptStatement) -> Option<ScriptStatement> {
     let tokens = text::tokens(&insert.sql);
     let mut rest = Reader::new(&tokens);
     let mut kept = [rest.take_until(&["from"]).rest, rest.take(2).rest].concat();

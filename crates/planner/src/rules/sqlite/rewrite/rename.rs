@@ -7,7 +7,7 @@ use crate::fold::sqlite::lookup::{column_of, named};
 use crate::name::quote;
 use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::rebuild_script::Rebuild;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::Table;
 use lockstep_sql::sqlite::dml::{Write, WriteRows};
@@ -34,7 +34,7 @@ pub(super) struct ColumnRename {
 
 impl Rename {
     /// `None` also for a statement with a directive.
-    pub(super) fn of(statement: &Statement) -> Option<Self> {
+    pub(super) fn of(statement: &ScriptStatement) -> Option<Self> {
         let sqlite::Statement::AlterTable(AlterTable { table, action }) = statement.sqlite()? else { return None };
         match action {
             _ if !statement.directives.is_empty() => None,
@@ -66,12 +66,12 @@ impl Rename {
     /// The statements of one rule with the old name. `after` is the catalog after them.
     pub(super) fn undo_in(
         &self,
-        statements: &[Statement],
+        statements: &[ScriptStatement],
         rebuild: Option<Rebuild>,
         after: &Catalog,
-    ) -> Option<Vec<Statement>> {
+    ) -> Option<Vec<ScriptStatement>> {
         let (name, table) = named(&after.schema.tables, self.table_after())?;
-        let each = |undo: &dyn Fn(&Statement) -> Option<String>| -> Option<Vec<Statement>> {
+        let each = |undo: &dyn Fn(&ScriptStatement) -> Option<String>| -> Option<Vec<ScriptStatement>> {
             statements.iter().map(|one| Some(one.with_sql(Engine::Sqlite, &undo(one)?))).collect()
         };
         match (self, rebuild.filter(|rebuild| rebuild.table == *name)) {
@@ -87,7 +87,7 @@ fn has_column(catalog: &Catalog, table: &str, column: &str) -> bool {
     named(&catalog.schema.tables, table).is_some_and(|(_, table)| column_of(table, column).is_some())
 }
 
-fn with_old_table(statement: &Statement, old: &str, new: &str) -> Option<String> {
+fn with_old_table(statement: &ScriptStatement, old: &str, new: &str) -> Option<String> {
     let mut tokens = Some(tokens(&statement.sql)).filter(|tokens| !mentions(tokens, old))?;
     let is_index = matches!(statement.sqlite()?, sqlite::Statement::CreateIndex(_));
     for at in positions(&tokens, new) {
@@ -168,10 +168,10 @@ impl ColumnRename {
     /// For the statements of a rebuild that gives `table`.
     pub(super) fn undo_in_rebuild(
         &self,
-        statements: &[Statement],
+        statements: &[ScriptStatement],
         rebuild: &Rebuild,
         table: &Table,
-    ) -> Option<Vec<Statement>> {
+    ) -> Option<Vec<ScriptStatement>> {
         if !table.triggers.is_empty() || statements.iter().any(|one| !one.directives.is_empty()) {
             return None;
         }
@@ -185,7 +185,7 @@ impl ColumnRename {
         rebuilding(&statements[0], &rebuild.table, &table, Some(&definition), &values)
     }
 
-    fn undo_in_statement(&self, statement: &Statement, catalog: &Catalog) -> Option<String> {
+    fn undo_in_statement(&self, statement: &ScriptStatement, catalog: &Catalog) -> Option<String> {
         let sql = &statement.sql;
         if !uses(sql, &self.table) {
             return Some(sql.clone());

@@ -10,7 +10,7 @@ use crate::rules::plan;
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
 use crate::rules::sqlite::table::definition::{Affinity, is_mandatory};
 use crate::rules::sqlite::table::rebuild_script::{Rebuild, rebuilt_table};
-use crate::script::{Directive, Statement};
+use crate::script::{Directive, ScriptStatement};
 use lockstep_core::Engine;
 use lockstep_core::schema::Table;
 use lockstep_sql::sqlite::object::{Object, ObjectKind};
@@ -22,7 +22,11 @@ use lockstep_sql::token::plain_words;
 const RENAMES_MAX: usize = 64;
 
 /// `None` if a statement is refused.
-pub(super) fn of(target: Target, mut statements: Vec<Statement>, catalog: &Catalog) -> Option<Vec<Statement>> {
+pub(super) fn of(
+    target: Target,
+    mut statements: Vec<ScriptStatement>,
+    catalog: &Catalog,
+) -> Option<Vec<ScriptStatement>> {
     let (mut now, mut at, mut renames) = (catalog.clone(), 0, Vec::new());
     while at < statements.len() {
         normalize(&mut statements, at, &now);
@@ -56,7 +60,7 @@ pub(super) fn of(target: Target, mut statements: Vec<Statement>, catalog: &Catal
 }
 
 /// True when a column gets the name of one that was just dropped.
-fn ends_swap(rename: &Rename, earlier: &[Statement]) -> bool {
+fn ends_swap(rename: &Rename, earlier: &[ScriptStatement]) -> bool {
     let Some(Edit { change: ColumnEdit::Drop(dropped), .. }) = earlier.last().and_then(Edit::of) else {
         return false;
     };
@@ -64,7 +68,11 @@ fn ends_swap(rename: &Rename, earlier: &[Statement]) -> bool {
 }
 
 /// A rebuild that copies a column to another name becomes one that keeps the name, and a rename. Returns its former length too.
-fn out_of_rebuild(target: Target, statements: &[Statement], catalog: &Catalog) -> Option<(usize, Vec<Statement>)> {
+fn out_of_rebuild(
+    target: Target,
+    statements: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Option<(usize, Vec<ScriptStatement>)> {
     let rebuild = Rebuild::read(statements, catalog)?;
     let mut after = catalog.clone();
     let (taken, planned) = plan(target, statements, &mut after);
@@ -90,10 +98,10 @@ fn out_of_rebuild(target: Target, statements: &[Statement], catalog: &Catalog) -
 fn moved(
     target: Target,
     rename: &Rename,
-    statements: &[Statement],
+    statements: &[ScriptStatement],
     initial: &Catalog,
     mut now: Catalog,
-) -> Vec<Statement> {
+) -> Vec<ScriptStatement> {
     let name = rename.table_after();
     let (mut passed, mut moving, mut rest) = (Vec::new(), statements[..1].to_vec(), &statements[1..]);
     let mut best = statements.to_vec();
@@ -138,19 +146,19 @@ fn moved(
     best
 }
 
-fn drops_optional_column(statement: &Statement, table: &Table) -> bool {
+fn drops_optional_column(statement: &ScriptStatement, table: &Table) -> bool {
     let Some(Edit { change: ColumnEdit::Drop(column), .. }) = Edit::of(statement) else { return false };
     column_of(table, column).is_some_and(|column| !is_mandatory(column))
 }
 
 /// True when the first statement drops a unique index of the table, and no later one depends on that.
-fn drops_unused_key(statements: &[Statement], name: &str, table: &Table) -> bool {
+fn drops_unused_key(statements: &[ScriptStatement], name: &str, table: &Table) -> bool {
     let Some(sqlite::Statement::Drop(Object { kind: ObjectKind::Index, name: index, .. })) =
         statements[0].sqlite()
     else {
         return false;
     };
-    let is_independent = |later: &Statement| match later.sqlite() {
+    let is_independent = |later: &ScriptStatement| match later.sqlite() {
         _ if text::uses(&later.sql, index) => false,
         Some(sqlite::Statement::CreateIndex(_)) => true,
         Some(sqlite::Statement::WriteRows(_)) => false,
@@ -161,7 +169,7 @@ fn drops_unused_key(statements: &[Statement], name: &str, table: &Table) -> bool
 }
 
 /// False for a statement that may depend on the names of the table in a way that cannot be rewritten.
-fn is_transparent(statement: &Statement, table: &str) -> bool {
+fn is_transparent(statement: &ScriptStatement, table: &str) -> bool {
     let reads_schema = plain_words(Engine::Sqlite, &statement.sql)
         .iter()
         .any(|word| word.starts_with("sqlite_") || word.starts_with("pragma_"));

@@ -6,7 +6,7 @@ use crate::fold::sqlite::lookup::{column_of, named};
 use crate::name::{joined, own, quote, quoted_list};
 use crate::rules::sqlite::table::definition::Affinity;
 use crate::rules::sqlite::table::rebuild_script::new_table;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
 use lockstep_sql::sqlite;
@@ -15,7 +15,10 @@ use lockstep_sql::sqlite::text::{self, is_column, renaming, uses};
 use lockstep_sql::token::Reader;
 
 /// The plain rebuild for a round trip that begins with the first statement, and how many statements it replaces.
-pub(super) fn as_rebuild(statements: &[Statement], catalog: &Catalog) -> Option<(usize, Vec<Statement>)> {
+pub(super) fn as_rebuild(
+    statements: &[ScriptStatement],
+    catalog: &Catalog,
+) -> Option<(usize, Vec<ScriptStatement>)> {
     let backup = Backup::read(statements, catalog)?;
     let count = backup.count + 4;
     let written = statements.get(..count).filter(|all| all.iter().all(|one| one.directives.is_empty()))?;
@@ -62,7 +65,7 @@ struct Backup {
 }
 
 impl Backup {
-    fn read(statements: &[Statement], catalog: &Catalog) -> Option<Self> {
+    fn read(statements: &[ScriptStatement], catalog: &Catalog) -> Option<Self> {
         let first = statements.first()?;
         let tokens = text::tokens(&first.sql);
         let mut reader = Reader::new(&tokens);
@@ -115,7 +118,7 @@ struct RowCopy {
 }
 
 impl RowCopy {
-    fn of(statement: &Statement) -> Option<Self> {
+    fn of(statement: &ScriptStatement) -> Option<Self> {
         let sqlite::Statement::WriteRows(WriteRows { table: to, action: Write::Insert(Some(insert)), .. }) =
             statement.sqlite()?.clone()
         else {

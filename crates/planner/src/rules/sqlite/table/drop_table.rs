@@ -12,7 +12,7 @@ use crate::rules::sqlite::full_text;
 use crate::rules::sqlite::table::definition::{self, write_table};
 use crate::rules::sqlite::table::rebuild_script::table_rename;
 use crate::rules::strategy::removal;
-use crate::script::Statement;
+use crate::script::ScriptStatement;
 use crate::wording::{hazard, refusal};
 use lockstep_core::step::Phase;
 use lockstep_sql::sqlite;
@@ -68,7 +68,7 @@ fn takes_name(statement: &sqlite::Statement, table: &str) -> bool {
 }
 
 /// A foreign key, view or trigger that would outlive the table, as a message shows it.
-pub(crate) fn user(catalog: &Catalog, table: &str, later: &[Statement]) -> Option<String> {
+pub(crate) fn user(catalog: &Catalog, table: &str, later: &[ScriptStatement]) -> Option<String> {
     let is_replaced = is_replaced(catalog, table, later);
     let child = keys_to(catalog, table).find(|(child, ..)| *child != table && !is_replaced);
     let is_own =
@@ -79,7 +79,7 @@ pub(crate) fn user(catalog: &Catalog, table: &str, later: &[Statement]) -> Optio
 }
 
 /// True for a new table whose name the next statement gives to another new one. Its children keep their parent.
-pub(crate) fn is_replaced(catalog: &Catalog, table: &str, later: &[Statement]) -> bool {
+pub(crate) fn is_replaced(catalog: &Catalog, table: &str, later: &[ScriptStatement]) -> bool {
     let rename = later.first().and_then(unless_opaque).and_then(|next| table_rename(&next));
     catalog.is_created_here(table)
         && rename.is_some_and(|(from, to)| catalog.is_created_here(&from) && to == table)

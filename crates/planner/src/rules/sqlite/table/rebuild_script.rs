@@ -15,7 +15,7 @@ use crate::rules::sqlite::table::definition::Affinity;
 use crate::rules::sqlite::table::orphans;
 use crate::rules::sqlite::table::redefine::{Redefinition, copy_name};
 use crate::rules::sqlite::{full_text, refused};
-use crate::script;
+use crate::script::ScriptStatement;
 use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
@@ -44,7 +44,7 @@ struct Sequence<'a> {
     /// Indexes that are dropped between that and DROP TABLE.
     dropped_indexes: Vec<String>,
     /// INSERTs in the same place that put rows elsewhere.
-    other_inserts: Vec<&'a script::Statement>,
+    other_inserts: Vec<&'a ScriptStatement>,
     /// Statements that belong to it.
     length: usize,
 }
@@ -71,7 +71,7 @@ pub(crate) struct Rebuild {
 
 impl Rebuild {
     /// The one that begins with the first statement.
-    pub(crate) fn read(statements: &[script::Statement], catalog: &Catalog) -> Option<Self> {
+    pub(crate) fn read(statements: &[ScriptStatement], catalog: &Catalog) -> Option<Self> {
         let sequence = Sequence::read(statements)?;
         let (table, old) = named(&catalog.schema.tables, &sequence.name)?;
         let values = sequence.values(old, &sequence.definition.table).ok()?;
@@ -92,17 +92,17 @@ impl Rebuild {
 }
 
 /// The table of the sequence that begins with the first statement.
-pub(crate) fn rebuilt_table(statements: &[script::Statement]) -> Option<String> {
+pub(crate) fn rebuilt_table(statements: &[ScriptStatement]) -> Option<String> {
     Some(Sequence::read(statements)?.name)
 }
 
 /// Moves the INSERTs that put rows elsewhere out of each sequence, to its front. There they are guarded like any other copy.
-pub(crate) fn with_other_inserts_first(mut rest: &[script::Statement]) -> Vec<script::Statement> {
+pub(crate) fn with_other_inserts_first(mut rest: &[ScriptStatement]) -> Vec<ScriptStatement> {
     let mut all = Vec::new();
     while !rest.is_empty() {
         let (inserts, length) =
             Sequence::read(rest).map_or((Vec::new(), 1), |one| (one.other_inserts, one.length));
-        let stays = |statement: &&script::Statement| !inserts.iter().any(|one| std::ptr::eq(*one, *statement));
+        let stays = |statement: &&ScriptStatement| !inserts.iter().any(|one| std::ptr::eq(*one, *statement));
         all.extend(inserts.iter().copied().chain(rest[..length].iter().filter(stays)).cloned());
         rest = &rest[length..];
     }
@@ -111,7 +111,7 @@ pub(crate) fn with_other_inserts_first(mut rest: &[script::Statement]) -> Vec<sc
 
 /// The statements after the first.
 struct Later<'a> {
-    statements: &'a [script::Statement],
+    statements: &'a [ScriptStatement],
     taken: usize,
 }
 
@@ -124,7 +124,7 @@ impl<'a> Later<'a> {
         select(next).inspect(|_| self.taken += passed + 1)
     }
 
-    fn last_taken(&self) -> &'a script::Statement {
+    fn last_taken(&self) -> &'a ScriptStatement {
         &self.statements[self.taken - 1]
     }
 }
@@ -161,7 +161,7 @@ fn inserted(statement: Statement) -> Option<(String, Option<Insert>)> {
 }
 
 impl<'a> Sequence<'a> {
-    fn read(statements: &'a [script::Statement]) -> Option<Self> {
+    fn read(statements: &'a [ScriptStatement]) -> Option<Self> {
         let (first, later) = statements.split_first()?;
         Self::recognise(&unless_opaque(first)?, Later { statements: later, taken: 0 })
     }
