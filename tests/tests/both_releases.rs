@@ -282,3 +282,26 @@ async fn a_fill_fires_triggers_on_the_copy_only_if_it_does_on_the_node() {
         assert_eq!(!found.differences.is_empty(), fires, "{found:#?}");
     }
 }
+
+/// No statement names the other tables, so only their rows and counters show that a copy has used them.
+#[tokio::test(flavor = "multi_thread")]
+async fn each_copy_starts_clean_on_mariadb_or_mysql() {
+    let ground = tokio::task::spawn_blocking(|| Ground::start(Target { engine: chosen(), version: 0 }));
+    let ground = ground.await.unwrap().of_own_version().await.unwrap();
+    let before = "CREATE TABLE items (id int PRIMARY KEY);
+        CREATE TABLE written (item int PRIMARY KEY);
+        CREATE TABLE counted (number int AUTO_INCREMENT PRIMARY KEY);
+        CREATE TABLE first_numbers (number int, CHECK (number = 1));
+        CREATE VIEW all_written AS SELECT item FROM written;
+        CREATE TRIGGER note_item AFTER INSERT ON items FOR EACH ROW INSERT INTO written VALUES (NEW.id);
+        CREATE TRIGGER count_item AFTER INSERT ON items FOR EACH ROW INSERT INTO counted VALUES ();
+        CREATE TRIGGER check_count AFTER INSERT ON items FOR EACH ROW INSERT INTO first_numbers SELECT number FROM counted;
+        CREATE TRIGGER forget_count AFTER INSERT ON items FOR EACH ROW DELETE FROM counted;";
+    let (stand, _) =
+        Golden::of("clean", before, "CREATE TABLE unused (id int);").stand(&ground, "clean").await.unwrap();
+    let statements = vec!["INSERT INTO items VALUES (1)".to_owned()];
+    let insert = Action::Statements { statements: statements.clone(), transactional: true };
+    let steps = vec![Step::new("insert", Phase::Expand, insert, None)];
+    let change = Change { name: "clean".to_owned(), meeting_point: None, steps, statements };
+    assert_eq!(ground.rehearse(&stand, change).await.unwrap().findings, []);
+}

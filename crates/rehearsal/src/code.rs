@@ -24,7 +24,7 @@ async fn run(
     script: &Script,
     options: &Options<'_>,
 ) -> Result<Vec<Recording>, Impossible> {
-    let mut stage = stage_of(original, options).await?;
+    let stage = stage_of(original, &[], options).await?;
     if !stage.left_out().is_empty() {
         // The code might ask for just that.
         return Err(Impossible::Incomplete {
@@ -32,7 +32,7 @@ async fn run(
             left_out: stage.left_out().to_vec(),
         });
     }
-    let recorder = Recorder::of(&mut stage).await?;
+    let recorder = Recorder::of(&stage).await?;
 
     let mut recordings = Vec::new();
     for (position, statement) in script.statements.iter().enumerate() {

@@ -60,14 +60,14 @@ impl Look {
 }
 
 impl Copy {
-    /// The next copy, in the place of the one before.
-    pub(crate) async fn of(stage: &mut Stage) -> Result<Self, Error> {
+    /// The next copy. See [`Stage::holds_several_copies`].
+    pub(crate) async fn of(stage: &Stage) -> Result<Self, Error> {
         Ok(Self::with_rows(stage, None).await?.0)
     }
 
     /// As [`Copy::of`], with rows; how many each table was given.
     pub(crate) async fn with_rows(
-        stage: &mut Stage,
+        stage: &Stage,
         sample: Option<Sample<'_>>,
     ) -> Result<(Self, BTreeMap<String, u64>), Error> {
         let made = stage.copy(sample).await?;
@@ -78,7 +78,7 @@ impl Copy {
     }
 
     /// As [`Copy::of`], but quicker. It can execute no step.
-    pub(crate) async fn without_ledger(stage: &mut Stage) -> Result<Self, Error> {
+    pub(crate) async fn without_ledger(stage: &Stage) -> Result<Self, Error> {
         Self::connect(stage.engine(), stage.copy(None).await?.dsn).await
     }
 

@@ -22,14 +22,17 @@ pub use stage::Refusal;
 pub use trial::try_file;
 
 use copy::{Copy, Look};
+use futures_util::future::{MaybeDone, OptionFuture, maybe_done};
 use lockstep_core::Schema;
+use lockstep_core::comparison::Comparison;
 use lockstep_core::rehearsal::{Change, Finding, Outcome, Problem, Schemas};
 use lockstep_core::step::{Action, Assertion, Step};
 use lockstep_database::{Database, Error};
 use place::Place;
-use releases::{Catalog, Upgrade, seed};
+use releases::{Catalog, Upgrade, loose_words, seed};
 use stage::Stage;
 use std::collections::{BTreeMap, BTreeSet};
+use std::pin::{Pin, pin};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
@@ -78,6 +81,12 @@ impl From<Error> for Impossible {
     }
 }
 
+impl Impossible {
+    fn of_original(error: Error) -> Self {
+        if is_interruption(&error) { Self::OriginalUnavailable(error) } else { error.into() }
+    }
+}
+
 fn is_interruption(error: &Error) -> bool {
     matches!(error, Error::Unreachable { .. } | Error::ConnectionLost { .. } | Error::Unknown { .. })
 }
@@ -105,48 +114,93 @@ pub async fn rehearse(
     changes: &[Change],
     options: Options<'_>,
 ) -> Result<Outcome, Impossible> {
-    let deadline = Instant::now() + options.duration_max;
+    let (deadline, slow) = (Instant::now() + options.duration_max, || Impossible::Slow(options.duration_max));
     let changes = &mut changes.to_vec()[..];
-    let rehearsed = timeout_at(deadline, async {
-        let mut stage = stage_of(original, &options).await?;
-        let wanted = as_they_stand(&mut stage, changes).await?;
-        let outcome = run(&mut stage, original, changes, &wanted, &options).await?;
-        Ok((stage, wanted, outcome))
-    });
-    let (mut stage, wanted, mut outcome) =
-        rehearsed.await.unwrap_or(Err(Impossible::Slow(options.duration_max)))?;
+    let stage = timeout_at(deadline, stage_of(original, changes, &options)).await.map_err(|_| slow())??;
+    let begin = async {
+        let mut copy = pin!(maybe_done(Copy::of(&stage)));
+        let wanted = as_they_stand(&stage, changes);
+        let wanted = with_head_start(wanted, stage.holds_several_copies().then_some(copy.as_mut())).await?;
+        Ok::<_, Impossible>((wanted, output_of(copy).await?))
+    };
+    let (wanted, copy) = timeout_at(deadline, begin).await.map_err(|_| slow())??;
 
-    if let ([change, ..], [Some(Wanted { releases: Some(catalogs), left_out, .. }), ..]) = (&*changes, &wanted[..])
-        && let Some(meeting_point) = change.meeting_point
-        && !outcome.findings.iter().any(|finding| finding.problem.is_failure())
-    {
-        let upgrade = Upgrade::new(original.engine(), change, catalogs);
-        let compared = releases::compare(&mut stage, original, &upgrade, meeting_point, deadline).await?;
-        let comparison = outcome.comparison.insert(compared);
-        comparison.not_tried.extend(left_out.iter().cloned());
+    let mut comparison = pin!(maybe_done(compare_releases(&stage, original, changes, &wanted, deadline)));
+    // A prediction measures the log of the whole server.
+    let may_overlap = stage.holds_several_copies() && options.sample_rows == 0;
+    let steps = timeout_at(deadline, run(&stage, copy, original, changes, &wanted, &options));
+    let mut outcome =
+        with_head_start(steps, may_overlap.then_some(comparison.as_mut())).await.map_err(|_| slow())??;
+    if !outcome.findings.iter().any(|finding| finding.problem.is_failure()) {
+        outcome.comparison = output_of(comparison).await?;
     }
     Ok(outcome)
 }
 
-async fn stage_of(original: &dyn Database, options: &Options<'_>) -> Result<Stage, Impossible> {
+/// Awaits `work`, and lets `next` get on meanwhile.
+async fn with_head_start<T>(work: impl Future<Output = T>, next: Option<Pin<&mut MaybeDone<impl Future>>>) -> T {
+    let head_start = async {
+        OptionFuture::from(next).await;
+        std::future::pending().await
+    };
+    tokio::select! {
+        biased;
+        output = work => output,
+        never = head_start => never,
+    }
+}
+
+async fn output_of<F: Future>(mut future: Pin<&mut MaybeDone<F>>) -> F::Output {
+    future.as_mut().await;
+    future.take_output().expect("it is done, and nobody else takes its output")
+}
+
+/// `None` unless the first change is an upgrade with a meeting point.
+async fn compare_releases(
+    stage: &Stage,
+    original: &dyn Database,
+    changes: &[Change],
+    wanted: &[Option<Wanted>],
+    deadline: Instant,
+) -> Result<Option<Comparison>, Impossible> {
+    let ([change, ..], [Some(Wanted { releases: Some(catalogs), left_out, .. }), ..]) = (changes, wanted) else {
+        return Ok(None);
+    };
+    let Some(meeting_point) = change.meeting_point else { return Ok(None) };
+    let upgrade = Upgrade::new(original.engine(), change, catalogs);
+    let mut comparison = releases::compare(stage, original, &upgrade, meeting_point, deadline).await?;
+    comparison.not_tried.extend(left_out.iter().cloned());
+    Ok(Some(comparison))
+}
+
+/// `changes` are those that will run on more than one copy.
+async fn stage_of(
+    original: &dyn Database,
+    changes: &[Change],
+    options: &Options<'_>,
+) -> Result<Stage, Impossible> {
     let folder = std::env::temp_dir();
     let place = Place::make(&folder)
-        .map_err(|error| Error::Engine { database: folder.display().to_string(), reason: error.to_string() });
-    let directory = Arc::new(place?);
-    let blueprint = original.blueprint().await.map_err(|error| {
-        if is_interruption(&error) { Impossible::OriginalUnavailable(error) } else { error.into() }
-    })?;
-    Ok(Stage::start(original.engine(), blueprint, directory, options.shadow).await?)
+        .map_err(|error| Error::Engine { database: folder.display().to_string(), reason: error.to_string() })?;
+    let words_of = |sql: &String| loose_words(original.engine(), sql);
+    let mut words = BTreeSet::new();
+    for change in changes {
+        words.extend(change.statements.iter().flat_map(words_of));
+        for mut step in change.steps.iter().cloned() {
+            words.extend(step.sql_mut().into_iter().flat_map(|sql| words_of(sql)));
+        }
+    }
+    Stage::start(original, words, Arc::new(place), options.shadow).await
 }
 
 async fn run(
-    stage: &mut Stage,
+    stage: &Stage,
+    mut copy: Copy,
     original: &dyn Database,
     changes: &[Change],
     wanted: &[Option<Wanted>],
     options: &Options<'_>,
 ) -> Result<Outcome, Impossible> {
-    let mut copy = Copy::of(stage).await?;
     let (mut findings, mut schemas) = (Vec::new(), None);
     for (position, (change, wanted)) in changes.iter().zip(wanted).enumerate() {
         let releases = wanted.as_ref().and_then(|wanted| wanted.releases.as_ref());
@@ -206,7 +260,7 @@ struct Wanted {
 
 /// What each change's statements make of a copy. `None` from the first change on whose statements a server refuses: steps may do what they
 /// cannot.
-async fn as_they_stand(stage: &mut Stage, changes: &mut [Change]) -> Result<Vec<Option<Wanted>>, Impossible> {
+async fn as_they_stand(stage: &Stage, changes: &mut [Change]) -> Result<Vec<Option<Wanted>>, Impossible> {
     let copy = Copy::of(stage).await?;
     let mut seen = Vec::with_capacity(changes.len());
     for change in changes.iter_mut().take_while(|change| !change.statements.is_empty()) {

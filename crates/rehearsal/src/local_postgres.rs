@@ -172,7 +172,8 @@ fn launch(
     {
         arguments.extend(["-c".into(), setting.into()]);
     }
-    // A fast shutdown: sessions are ended, the directory stays usable.
-    let (signal, program, pid_file) = ("INT", programs.join("postgres"), data.join("postmaster.pid"));
+    // An immediate shutdown, or a fast one, after which the directory needs no recovery.
+    let signal = if settings.temporary { "QUIT" } else { "INT" };
+    let (program, pid_file) = (programs.join("postgres"), data.join("postmaster.pid"));
     Launch { server: SERVER, account, directory, settings, signal, program, arguments, pid_file }.start()
 }

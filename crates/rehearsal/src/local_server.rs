@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 
 /// How long a server may take to answer.
 const START_MAX: Duration = Duration::from_secs(60);
-const POLL_RHYTHM: Duration = Duration::from_millis(50);
+const POLL_RHYTHM: Duration = Duration::from_millis(5);
 const STOP_MAX: Duration = Duration::from_secs(10);
 
 /// Why a server could not be started.
@@ -68,7 +68,7 @@ pub struct Settings {
     pub fsync: bool,
     /// Connections at most.
     pub connections_max: u32,
-    /// True: the directory is removed when the server has stopped.
+    /// True: the server is stopped without saving anything, and its directory is removed.
     pub temporary: bool,
     /// How far its programs give way to others: 0, not at all, to 19.
     pub niceness: u8,

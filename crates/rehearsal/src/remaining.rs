@@ -36,8 +36,8 @@ async fn run(
     statements: &[String],
     options: &Options<'_>,
 ) -> Result<Vec<Option<Broken>>, Impossible> {
-    let mut stage = stage_of(original, options).await?;
-    let mut copy = Copy::of(&mut stage).await?;
+    let stage = stage_of(original, &[], options).await?;
+    let mut copy = Copy::of(&stage).await?;
     let (mut working, mut broken) = (Vec::new(), vec![None; statements.len()]);
     for (position, sql) in statements.iter().enumerate() {
         working.extend(rejection(copy.connection().prepare(sql).await)?.ok().map(|()| position));

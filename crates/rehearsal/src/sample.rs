@@ -17,7 +17,7 @@ struct Taken {
 
 /// What each step takes of the original; or the step that fails on its rows.
 pub(crate) async fn predict(
-    stage: &mut Stage,
+    stage: &Stage,
     original: &dyn Database,
     changes: &[Change],
     options: &Options<'_>,
@@ -60,7 +60,7 @@ fn steps(change: &Change) -> impl Iterator<Item = &Step> {
 
 /// Runs all steps forward on a copy of its own; what each took, and the rows that were copied.
 async fn run(
-    stage: &mut Stage,
+    stage: &Stage,
     changes: &[Change],
     sample: Option<Sample<'_>>,
 ) -> Result<(Result<Vec<Taken>, Finding>, BTreeMap<String, u64>), Impossible> {

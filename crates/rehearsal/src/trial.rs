@@ -24,12 +24,12 @@ pub async fn try_file(
 ) -> Result<Result<Trial, Problem>, Impossible> {
     let (deadline, mut change) = (Instant::now() + options.duration_max, change.clone());
     let run = timeout_at(deadline, async {
-        let mut stage = stage_of(original, &options).await?;
-        let wanted = as_they_stand(&mut stage, std::slice::from_mut(&mut change)).await?.pop().flatten();
-        let ran = run_steps(&mut stage, &change, steps).await?;
+        let stage = stage_of(original, std::slice::from_ref(&change), &options).await?;
+        let wanted = as_they_stand(&stage, std::slice::from_mut(&mut change)).await?.pop().flatten();
+        let ran = run_steps(&stage, &change, steps).await?;
         Ok((stage, wanted.map(|wanted| wanted.left_out).unwrap_or_default(), ran))
     });
-    let (mut stage, left_out, ran) = run.await.unwrap_or(Err(Impossible::Slow(options.duration_max)))?;
+    let (stage, left_out, ran) = run.await.unwrap_or(Err(Impossible::Slow(options.duration_max)))?;
     let (catalogs, changed, untried) = match ran {
         Ok(ran) => ran,
         Err(failure) => return Ok(Err(failure)),
@@ -37,10 +37,10 @@ pub async fn try_file(
 
     let (upgrade, mut trial) = (Upgrade::new(original.engine(), &change, &catalogs), Trial::default());
     if let Some(meeting_point) = change.meeting_point {
-        trial.comparison = releases::compare(&mut stage, original, &upgrade, meeting_point, deadline).await?;
+        trial.comparison = releases::compare(&stage, original, &upgrade, meeting_point, deadline).await?;
     }
     trial.comparison.not_tried.extend(left_out.into_iter().chain(untried));
-    releases::inspect(&mut stage, &upgrade, steps, deadline, &mut trial).await?;
+    releases::inspect(&stage, &upgrade, steps, deadline, &mut trial).await?;
     let [_, Catalog { schema, facts, .. }] = catalogs;
     Ok(Ok(Trial { schema, facts, changed, is_in_pause: change.meeting_point.is_none(), ..trial }))
 }
@@ -48,11 +48,7 @@ pub async fn try_file(
 /// The catalogs before and after a change, the objects that each of the file's steps changes, and what cannot be tried of these steps.
 type Ran = ([Catalog; 2], Vec<BTreeSet<String>>, Vec<String>);
 
-async fn run_steps(
-    stage: &mut Stage,
-    change: &Change,
-    of_file: &[usize],
-) -> Result<Result<Ran, Problem>, Impossible> {
+async fn run_steps(stage: &Stage, change: &Change, of_file: &[usize]) -> Result<Result<Ran, Problem>, Impossible> {
     let mut copy = Copy::of(stage).await?;
     let (old, mut changed, mut not_tried) = (Catalog::of(&copy).await?, Vec::new(), Vec::new());
     for (position, step) in change.steps.iter().enumerate() {

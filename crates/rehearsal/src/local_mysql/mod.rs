@@ -120,8 +120,9 @@ fn launch(
     port: u16,
     settings: &Settings,
 ) -> Result<Running, Error> {
-    // It ends its sessions and stops; the directory stays usable.
-    let (server, signal, pid_file) = (programs.name(), "TERM", directory.join("pid"));
+    // An orderly shutdown takes seconds.
+    let signal = if settings.temporary { "KILL" } else { "TERM" };
+    let (server, pid_file) = (programs.name(), directory.join("pid"));
     let (program, arguments) = (programs.server().to_owned(), programs.arguments(directory, port, settings));
     Launch { server, account, directory, settings, signal, program, arguments, pid_file }.start()
 }

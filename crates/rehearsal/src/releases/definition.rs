@@ -24,7 +24,7 @@ pub(super) fn words(engine: Engine, text: &str) -> BTreeSet<String> {
 }
 
 /// The same, with the words in its strings, such as the body of a function.
-pub(super) fn loose_words(engine: Engine, text: &str) -> BTreeSet<String> {
+pub(crate) fn loose_words(engine: Engine, text: &str) -> BTreeSet<String> {
     let inside = text.split(|letter: char| !letter.is_alphanumeric() && letter != '_').map(str::to_lowercase);
     words(engine, text).into_iter().chain(inside).filter(|word| !word.is_empty()).collect()
 }

@@ -45,7 +45,7 @@ struct Twin {
 
 /// The inner error says why nothing was compared.
 pub(super) async fn compare(
-    stage: &mut Stage,
+    stage: &Stage,
     (upgrade, route): (&Upgrade<'_>, Route<'_>),
     record: &Record,
     not_tried: &mut Vec<String>,
@@ -78,11 +78,7 @@ struct Trial<'a> {
 }
 
 impl Trial<'_> {
-    async fn run(
-        &self,
-        stage: &mut Stage,
-        traffic: Traffic,
-    ) -> Result<Result<Vec<Difference>, String>, Impossible> {
+    async fn run(&self, stage: &Stage, traffic: Traffic) -> Result<Result<Vec<Difference>, String>, Impossible> {
         let (writes, found) = match self.write_on_copy(stage, traffic).await? {
             Ok(written) => written,
             Err(reason) => return Ok(Err(reason)),
@@ -102,7 +98,7 @@ impl Trial<'_> {
     /// Returns the writes, and the tables in the end.
     async fn write_on_copy(
         &self,
-        stage: &mut Stage,
+        stage: &Stage,
         traffic: Traffic,
     ) -> Result<Result<(Writes, Vec<Answer>), String>, Impossible> {
         let Route { earliest, meeting_point, turn, end, .. } = self.route;
@@ -145,7 +141,7 @@ impl Trial<'_> {
 
     async fn twin(
         &self,
-        stage: &mut Stage,
+        stage: &Stage,
         writes: &Writes,
         not_before: Option<Instant>,
     ) -> Result<Result<Twin, String>, Error> {

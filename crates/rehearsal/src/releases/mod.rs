@@ -25,6 +25,7 @@ mod writer;
 pub(crate) use answer::rejection;
 pub(crate) use as_written::{inspect, untried};
 pub(crate) use catalog::Catalog;
+pub(crate) use definition::loose_words;
 
 use crate::Impossible;
 use crate::stage::Stage;
@@ -243,7 +244,7 @@ impl<'a> ReleaseView<'a> {
 
 /// Compares copies with their twins: after each step, and then with writes that stay until the end.
 pub(crate) async fn compare(
-    stage: &mut Stage,
+    stage: &Stage,
     original: &dyn Database,
     upgrade: &Upgrade<'_>,
     meeting_point: usize,
@@ -283,7 +284,7 @@ async fn within<T>(
 
 /// Also returns what the twins have shown, if a copy has reached the meeting point.
 async fn after_each_step(
-    stage: &mut Stage,
+    stage: &Stage,
     original: &dyn Database,
     (upgrade, route): (&Upgrade<'_>, Route<'_>),
     deadline: Instant,

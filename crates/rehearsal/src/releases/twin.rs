@@ -87,7 +87,7 @@ pub(super) struct Record {
 }
 
 /// The inner error says why the files run with no generated rows.
-pub(super) async fn record(stage: &mut Stage, upgrade: &Upgrade<'_>) -> Result<Result<Record, String>, Error> {
+pub(super) async fn record(stage: &Stage, upgrade: &Upgrade<'_>) -> Result<Result<Record, String>, Error> {
     let (mut excluded, mut reason) = (BTreeSet::new(), String::new());
     for round in 1..=ROUNDS_MAX {
         if round == ROUNDS_MAX {
@@ -122,12 +122,12 @@ impl Record {
     }
 
     /// The next copy, with the stored rows.
-    pub(super) async fn copy(&self, stage: &mut Stage) -> Result<Copy, Error> {
+    pub(super) async fn copy(&self, stage: &Stage) -> Result<Copy, Error> {
         self.fill(Copy::of(stage).await?).await
     }
 
     /// The same for a twin, on which no step runs.
-    pub(super) async fn twin(&self, stage: &mut Stage) -> Result<Copy, Error> {
+    pub(super) async fn twin(&self, stage: &Stage) -> Result<Copy, Error> {
         self.fill(Copy::without_ledger(stage).await?).await
     }
 
@@ -142,7 +142,7 @@ impl Record {
     /// chance. The copy must have been asked in between: then a clock that both twins read alike was the same for the copy.
     pub(super) async fn repeat(
         &mut self,
-        stage: &mut Stage,
+        stage: &Stage,
         upgrade: &Upgrade<'_>,
         doubts: &[Difference],
     ) -> Result<(), Error> {

@@ -49,7 +49,7 @@ impl<'a> Visits<'a> {
     /// Goes forward as far as there is a way back, and back. The last steps get a copy of their own, and so does a
     /// preparation that [numbers rows](Upgrade::numbers_rows).
     pub(super) async fn make(
-        stage: &mut Stage,
+        stage: &Stage,
         original: &dyn Database,
         (upgrade, route): (&'a Upgrade<'a>, Route<'a>),
         record: &Record,
@@ -123,7 +123,7 @@ impl<'a> Visits<'a> {
     /// Visits some steps on a copy of their own.
     async fn apart(
         &mut self,
-        stage: &mut Stage,
+        stage: &Stage,
         record: &Record,
         steps: Range<usize>,
     ) -> Result<Result<(), String>, Impossible> {

@@ -11,6 +11,7 @@ mod shadow;
 
 pub(crate) use recorder::Recorder;
 
+use crate::Impossible;
 use crate::local_postgres::{LocalPostgres, find_programs_of};
 use crate::local_server::{self, LocalServer, Settings};
 use lockstep_core::Engine;
@@ -19,9 +20,11 @@ use lockstep_database::Error;
 use lockstep_database::blueprint::{Blueprint, Object};
 use lockstep_database::plain::{self, Connection};
 use lockstep_database::redirected;
-use std::collections::BTreeMap;
+use lockstep_sql::is_mysql;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::atomic::{AtomicU32, Ordering};
+use std::sync::{Arc, OnceLock};
 
 /// The cluster under whose name a copy is claimed. A ledger of any other is a node's.
 pub(crate) const CLUSTER_ID: &str = "rehearsal";
@@ -41,10 +44,14 @@ pub(crate) struct Stage {
     server: Option<Server>,
     /// Of the copies' users.
     password: String,
+    /// The words of the SQL that will run on the copies, in lower case.
+    words_of_changes: BTreeSet<String>,
     /// Copies made so far.
-    made: u32,
+    made: AtomicU32,
     /// Names of what the copies lack, because it cannot be made here.
-    left_out: Vec<String>,
+    left_out: OnceLock<Vec<String>>,
+    /// On MariaDB and MySQL, the tables of the first copy that a later one may keep.
+    new_tables: OnceLock<mysql::Definitions>,
 }
 
 #[derive(Debug)]
@@ -93,63 +100,86 @@ pub enum Refusal {
 }
 
 impl Stage {
-    /// Starts what the engine needs in `directory`, which is ours alone and empty; or uses the server `shadow`, the data source name of its
-    /// administrator.
-    ///
-    /// # Errors
-    ///
-    /// See [`Refusal`]. None is retryable.
+    /// Reads the original's definitions. Meanwhile it starts what the engine needs in `directory`, which is ours alone and empty; or takes
+    /// the server `shadow`, the data source name of its administrator.
     pub(crate) async fn start(
-        engine: Engine,
-        blueprint: Blueprint,
+        original: &dyn Database,
+        words_of_changes: BTreeSet<String>,
         directory: Directory,
         shadow: Option<&str>,
-    ) -> Result<Self, Refusal> {
-        let password = random();
-        let server = match (engine, shadow) {
-            (Engine::Sqlite, _) => None,
-            (_, Some(dsn)) => {
-                Some(Server::Shadow { dsn: dsn.to_owned(), lock: shadow::enter(engine, dsn).await? })
-            }
-            _ => Some(Server::Own(start_own(engine, blueprint.release, Arc::clone(&directory)).await?)),
+    ) -> Result<Self, Impossible> {
+        let engine = original.engine();
+        let server = async {
+            Ok::<_, Impossible>(match (engine, shadow) {
+                (Engine::Sqlite, _) => None,
+                (_, Some(dsn)) => {
+                    Some(Server::Shadow { dsn: dsn.to_owned(), lock: shadow::enter(engine, dsn).await? })
+                }
+                (_, None) => {
+                    let release = original.sizes(Some(&[])).await.map_err(Impossible::of_original)?.engine_version;
+                    Some(Server::Own(start_own(engine, release, Arc::clone(&directory)).await?))
+                }
+            })
         };
-        let mut stage = Self { engine, blueprint, directory, server, password, made: 0, left_out: Vec::new() };
+        let (blueprint, server) = tokio::join!(original.blueprint(), server);
+        let stage = Self {
+            engine,
+            blueprint: blueprint.map_err(Impossible::of_original)?,
+            server: server?,
+            directory,
+            password: random(),
+            words_of_changes,
+            made: AtomicU32::new(0),
+            left_out: OnceLock::new(),
+            new_tables: OnceLock::new(),
+        };
         if engine == Engine::Postgres {
-            stage.left_out = postgres::prepare(&stage).await?;
+            let _ = stage.left_out.set(postgres::prepare(&stage).await?);
         }
         Ok(stage)
     }
 
-    /// A copy, in the place of the one before; empty without a sample.
+    /// False when each copy replaces the one before.
+    pub(crate) fn holds_several_copies(&self) -> bool {
+        !is_mysql(self.engine)
+    }
+
+    /// The next copy; empty without a sample.
     ///
     /// # Errors
     ///
     /// As the server says.
-    pub(crate) async fn copy(&mut self, sample: Option<Sample<'_>>) -> Result<Copy, Error> {
-        self.made += 1;
-        if self.engine == Engine::Postgres {
-            let name = postgres::copy(self).await?;
-            // Checks and indexes run the original's functions for each row.
-            let rows = fill(sample, &self.dsn(&name, Some(lockstep_database::blueprint::LOADER))).await?;
-            return Ok(Copy { dsn: self.dsn(&name, Some(&self.blueprint.user)), rows });
-        }
-        let dsn = if self.engine == Engine::Sqlite {
-            (*self.directory).as_ref().join(format!("{}.sqlite", self.made)).display().to_string()
-        } else {
-            mysql::prepare(self).await?
+    pub(crate) async fn copy(&self, sample: Option<Sample<'_>>) -> Result<Copy, Error> {
+        let number = self.made.fetch_add(1, Ordering::Relaxed) + 1;
+        let (dsn, kept) = match self.engine {
+            Engine::Postgres => {
+                let name = postgres::copy(self, number).await?;
+                // Checks and indexes run the original's functions for each row.
+                let rows = fill(sample, &self.dsn(&name, Some(lockstep_database::blueprint::LOADER))).await?;
+                return Ok(Copy { dsn: self.dsn(&name, Some(&self.blueprint.user)), rows });
+            }
+            Engine::Sqlite => {
+                let file = (*self.directory).as_ref().join(format!("{number}.sqlite"));
+                (file.display().to_string(), BTreeSet::new())
+            }
+            Engine::Mariadb | Engine::Mysql => mysql::prepare(self).await?,
         };
         let loader = plain::connect_confined(self.engine, &dsn).await?;
-        if self.engine != Engine::Sqlite {
+        if is_mysql(self.engine) {
             // References may come before what they point at.
             loader.batch("SET SESSION foreign_key_checks = 0").await?;
         }
+        let missing = self.blueprint.objects.iter().filter(|one| one.kind != "TABLE" || !kept.contains(&one.name));
         // Nothing fires for the rows.
         let (triggers, others): (Vec<&Object>, Vec<&Object>) =
-            self.blueprint.objects.iter().partition(|object| object.kind.eq_ignore_ascii_case("trigger"));
+            missing.partition(|object| object.kind.eq_ignore_ascii_case("trigger"));
         let mut left_out = make(&loader, &others).await;
+        if is_mysql(self.engine) {
+            mysql::note_new_tables(self, &dsn).await?;
+        }
         let rows = fill(sample, &dsn).await?;
         left_out.extend(make(&loader, &triggers).await);
-        self.left_out = left_out;
+        let _ = self.left_out.set(left_out);
         Ok(Copy { dsn, rows })
     }
 
@@ -171,7 +201,7 @@ impl Stage {
 
     /// Names of what the copies lack, because it cannot be made here.
     pub(crate) fn left_out(&self) -> &[String] {
-        &self.left_out
+        self.left_out.get().map_or(&[], Vec::as_slice)
     }
 
     /// The data source name of a database; for the administrator, or for a user of the copies.
@@ -241,6 +271,7 @@ fn settings(engine: Engine, password: String) -> Settings {
             "wal_level=logical",
             "max_worker_processes=2",
             "full_page_writes=on",
+            "wal_init_zero=off",
         ],
         Engine::Sqlite => &[],
         Engine::Mariadb | Engine::Mysql => &["event-scheduler=OFF", "log-bin-trust-function-creators=ON"],

@@ -12,6 +12,9 @@ use lockstep_sql::quote;
 /// What definitions are written for.
 const SESSION: &str = "SET check_function_bodies = false; SET client_min_messages = warning; SELECT set_config('search_path', '', false)";
 
+/// A transaction has room for few locks.
+const OBJECTS_PER_TRANSACTION: usize = 50;
+
 /// Makes what all copies are copies of; the names of what it lacks.
 pub(super) async fn prepare(stage: &Stage) -> Result<Vec<String>, Refusal> {
     let (blueprint, access, password) = (&stage.blueprint, &stage.blueprint.access, &stage.password);
@@ -57,7 +60,7 @@ pub(super) async fn prepare(stage: &Stage) -> Result<Vec<String>, Refusal> {
     let loader = plain::connect(Engine::Postgres, &stage.dsn(COPIES, Some(LOADER))).await?;
     loader.batch(SESSION).await?;
     let objects: Vec<Object> = blueprint.objects.iter().filter_map(to_make).collect();
-    left_out.extend(make(&loader, &objects.iter().collect::<Vec<_>>()).await);
+    left_out.extend(make(&loader, &Vec::from_iter(make_in_bulk(&loader, &objects).await)).await);
     drop(loader);
     // From here on it only writes sampled rows: no trigger fires for them, and no reference is checked.
     administrator
@@ -67,6 +70,18 @@ pub(super) async fn prepare(stage: &Stage) -> Result<Vec<String>, Refusal> {
         ))
         .await?;
     Ok(left_out)
+}
+
+/// Returns the objects from the first transaction on that fails.
+async fn make_in_bulk<'a>(loader: &Connection, mut objects: &'a [Object]) -> &'a [Object] {
+    for some in objects.chunks(OBJECTS_PER_TRANSACTION) {
+        let statements = Vec::from_iter(some.iter().flat_map(|object| &object.statements).map(String::as_str));
+        if loader.batch(&statements.join("\n")).await.is_err() {
+            break;
+        }
+        objects = &objects[some.len()..];
+    }
+    objects
 }
 
 /// With its mark, in one transaction.
@@ -91,14 +106,9 @@ fn to_make(object: &Object) -> Option<Object> {
     Some(object)
 }
 
-/// The database of the newest copy.
-pub(super) fn name_of_copy(stage: &Stage) -> String {
-    format!("{COPIES}_{}", stage.made)
-}
-
 /// A copy of what [`prepare`] has made; the name of its database.
-pub(super) async fn copy(stage: &Stage) -> Result<String, Error> {
-    let (name, user) = (name_of_copy(stage), quote(Engine::Postgres, &stage.blueprint.user));
+pub(super) async fn copy(stage: &Stage, number: u32) -> Result<String, Error> {
+    let (name, user) = (format!("{COPIES}_{number}"), quote(Engine::Postgres, &stage.blueprint.user));
     let administrator = stage.administrator("postgres").await?;
     administrator.batch(&format!("CREATE DATABASE {name} OWNER {user} TEMPLATE {COPIES}")).await?;
     // PostgreSQL does not copy these. No functions here: the copy may have some of the same name.

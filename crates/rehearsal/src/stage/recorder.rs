@@ -1,6 +1,6 @@
 //! A copy that reports the DDL which a `DO` block, a function or MySQL's dynamic SQL executes.
 
-use super::{Stage, postgres};
+use super::Stage;
 use lockstep_core::Engine;
 use lockstep_core::rehearsal::Recording;
 use lockstep_database::Error;
@@ -20,10 +20,10 @@ impl Recorder {
     /// # Errors
     ///
     /// As the server says. Only a superuser may create event triggers.
-    pub(crate) async fn of(stage: &mut Stage) -> Result<Self, Error> {
+    pub(crate) async fn of(stage: &Stage) -> Result<Self, Error> {
         let (engine, dsn) = (stage.engine, stage.copy(None).await?.dsn);
         if engine == Engine::Postgres {
-            let name = postgres::name_of_copy(stage);
+            let name = lockstep_database::database_name(engine, &dsn).unwrap_or_default();
             let administrator = stage.administrator(&name).await?;
             // The statements are read from the server's call stack, which it translates.
             administrator.batch(&format!("ALTER DATABASE {name} SET lc_messages = 'C'")).await?;

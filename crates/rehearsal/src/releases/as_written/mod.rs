@@ -24,7 +24,7 @@ use tokio::time::Instant;
 
 /// Adds the losses and the locks of a file to its trial. `steps` are the positions of the steps that run it.
 pub(crate) async fn inspect(
-    stage: &mut Stage,
+    stage: &Stage,
     upgrade: &Upgrade<'_>,
     steps: &[usize],
     deadline: Instant,
@@ -48,7 +48,7 @@ pub(crate) async fn inspect(
 
 /// The inner error says why a step or statement fails. `is_joined`: PostgreSQL runs the file in one transaction.
 async fn run(
-    stage: &mut Stage,
+    stage: &Stage,
     upgrade: &Upgrade<'_>,
     record: &Record,
     (of_file, is_joined): (&[usize], bool),
