@@ -312,21 +312,27 @@ impl Catalogue<'_> {
         Ok(())
     }
 
-    async fn checks(&mut self, schema: &mut Schema) -> Result<(), Error> {
+    async fn check_rows(&mut self) -> Result<Vec<Texts>, Error> {
+        let (checks, only) = ("information_schema.CHECK_CONSTRAINTS", self.only("TABLE_NAME"));
         let sql = match self.release.engine {
-            Engine::Mariadb => {
-                "SELECT TABLE_NAME, CONSTRAINT_NAME, CHECK_CLAUSE, 'YES' AS ENFORCED FROM information_schema.CHECK_CONSTRAINTS
-                 WHERE CONSTRAINT_SCHEMA = DATABASE() AND LEVEL = 'Table'"
-            }
-            _ => {
-                "SELECT t.TABLE_NAME, c.CONSTRAINT_NAME, c.CHECK_CLAUSE, t.ENFORCED
-                 FROM information_schema.CHECK_CONSTRAINTS c JOIN information_schema.TABLE_CONSTRAINTS t
-                    ON t.CONSTRAINT_SCHEMA = c.CONSTRAINT_SCHEMA AND t.CONSTRAINT_NAME = c.CONSTRAINT_NAME
-                    AND t.CONSTRAINT_TYPE = 'CHECK'
-                 WHERE c.CONSTRAINT_SCHEMA = DATABASE()"
-            }
+            Engine::Mariadb => format!(
+                "SELECT TABLE_NAME, CONSTRAINT_NAME, CHECK_CLAUSE, 'YES' AS ENFORCED FROM {checks}
+                 WHERE CONSTRAINT_SCHEMA = DATABASE() AND LEVEL = 'Table'{only}"
+            ),
+            // The limit keeps the server from merging the views, which it would join row by row: checks times constraints.
+            _ => format!(
+                "SELECT TABLE_NAME, CONSTRAINT_NAME, CHECK_CLAUSE, ENFORCED FROM {checks} JOIN (
+                    SELECT TABLE_NAME, CONSTRAINT_NAME, ENFORCED FROM information_schema.TABLE_CONSTRAINTS
+                    WHERE CONSTRAINT_SCHEMA = DATABASE() AND CONSTRAINT_TYPE = 'CHECK'{only} LIMIT {}
+                 ) AS own USING (CONSTRAINT_NAME) WHERE CONSTRAINT_SCHEMA = DATABASE()",
+                u32::MAX
+            ),
         };
-        for mut row in self.rows(&(sql.to_owned() + &self.only("TABLE_NAME"))).await? {
+        self.rows(&sql).await
+    }
+
+    async fn checks(&mut self, schema: &mut Schema) -> Result<(), Error> {
+        for mut row in self.check_rows().await? {
             let Some(table) = schema.tables.get_mut(row.get("table_name").unwrap_or_default()) else { continue };
             let name = row.text("constraint_name");
             self.fix(&mut row, "check_clause", Place::Check(&name)).await?;
