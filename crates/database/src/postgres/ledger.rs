@@ -294,6 +294,21 @@ pub(super) async fn prepare_write(here: &Here<'_>) -> Result<(), Error> {
     prepared.map_err(|error| here.meaning(WRITING, &error))
 }
 
+/// Keeps the statement of [`write()`] prepared while it lives. A connection of tenants must not collect one for each of them.
+pub(super) struct PreparedWrite<'h>(&'h Here<'h>);
+
+impl<'h> PreparedWrite<'h> {
+    pub(super) async fn for_now(here: &'h Here<'h>) -> Result<Self, Error> {
+        prepare_write(here).await.map(|()| Self(here))
+    }
+}
+
+impl Drop for PreparedWrite<'_> {
+    fn drop(&mut self) {
+        self.0.queries.forget(&write_statement(self.0.server));
+    }
+}
+
 /// Ends a job that writes no rows. Its ledger row, its statements and the commit take one round trip.
 pub(super) async fn finish_with(here: &Here<'_>, statements: &[String]) -> Result<u64, Error> {
     let no_rows = Reached::default();

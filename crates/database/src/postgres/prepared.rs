@@ -22,6 +22,10 @@ impl PreparedQueries {
         Ok(())
     }
 
+    pub(super) fn forget(&self, sql: &str) {
+        self.known().remove(sql);
+    }
+
     /// One round trip, whether or not the query is prepared.
     pub(super) async fn query(
         &self,

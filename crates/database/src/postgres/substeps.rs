@@ -159,6 +159,7 @@ impl Work for Chain<'_> {
 
     async fn run(&self, here: &Here<'_>) -> Result<Stop, Error> {
         let Some(mut position) = Position::read(here).await? else { return Ok(Stop::Done) };
+        let _prepared = ledger::PreparedWrite::for_now(here).await?;
         while position.done < self.substeps.len() {
             if let Some(stop) = self.try_substep(here, position).await? {
                 let discard_note = "ROLLBACK; BEGIN";
