@@ -29,6 +29,9 @@ const INTERRUPTED_MAX: u32 = 10;
 /// A batch that locks no rows in use may take so many times the target. The limit keeps its transaction small for replicas.
 const UNLOCKED_TARGETS: u32 = 5;
 
+/// Counting the rows of a smaller batch costs little more than the round trip.
+const UNCOUNTED_ROWS_MIN: u32 = 2_000;
+
 /// A key, each column as the server prints it: text goes through every type and back without loss.
 pub(crate) type Key = Vec<String>;
 
@@ -38,8 +41,9 @@ pub(crate) struct Batch<'s> {
     pub(crate) after: Key,
     /// `None`: there are no rows left.
     pub(crate) until: Option<Key>,
-    /// How many rows that are.
+    /// How many rows that are; at most so many unless it `is_counted`.
     pub(crate) rows: u64,
+    is_counted: bool,
     /// What the ledger says afterwards.
     pub(crate) state: State,
     shared: &'s Shared,
@@ -51,6 +55,24 @@ impl<'s> Batch<'s> {
     pub(crate) async fn turn(&self, rows_written: u64) -> Turn<'s> {
         self.shared.turn(self, rows_written).await
     }
+
+    /// True when its key is one integer, and it has written a row for at least every second number.
+    fn was_dense(&self, rows_written: u64) -> bool {
+        let bounds = number(&self.after).zip(self.until.as_ref().and_then(number));
+        bounds.is_some_and(|(after, until)| until - after <= 2 * i128::from(rows_written))
+    }
+}
+
+/// The value of a key that is one number.
+fn number(key: &Key) -> Option<i128> {
+    let [text] = &key[..] else { return None };
+    text.parse().ok()
+}
+
+/// The end of a batch of at most so many rows, by arithmetic. Finding it by counting would read the rows a second time.
+fn computed_end(span: &Span<String>, rows: u32) -> Option<End> {
+    let end = number(&span.after)? + i128::from(rows);
+    (end < number(&span.until)?).then(|| End { key: vec![end.to_string()], rows: rows.into() })
 }
 
 /// The job that it is done for, and what goes with it.
@@ -67,8 +89,8 @@ pub(crate) struct Around<'t, 'a> {
 pub(crate) trait Table<'a>: Send {
     fn around(&mut self) -> Around<'_, 'a>;
     fn backfill(&self) -> &Backfill;
-    /// True when every column of the key is an integer, or the key is the place of a row.
-    fn may_show_keys(&self) -> bool;
+    /// True when every column of the key is an integer, or the key is the place of a row. Such keys may be shown.
+    fn has_integer_key(&self) -> bool;
     /// False when no client can wait for a batch, so that short batches would only cost more commits.
     fn locks_rows_in_use(&self) -> bool {
         true
@@ -247,13 +269,16 @@ pub(crate) async fn work<'a>(table: &mut impl Table<'a>, shared: &Shared, seat: 
     let (locks_rows, target) = (table.locks_rows_in_use(), table.around().job.patience.batch_target);
     let target = if locks_rows { target } else { target.saturating_mul(UNLOCKED_TARGETS) };
     let mut size = BatchSize::new(shared.batch_rows_max, target);
+    let mut is_dense = false;
     while seat.has_room() {
         let Around { job, place, attempts, .. } = table.around();
         attempts.go_on(place, &job.step_name).await?;
         size.aim(&job.patience, locks_rows && seat.is_crowded());
-        match shared.take(table, size.rows()).await? {
+        // A text of digits sorts differently from its number.
+        let computes_end = is_dense && size.rows() >= UNCOUNTED_ROWS_MIN && table.has_integer_key();
+        match shared.take(table, size.rows(), computes_end).await? {
             Taken::Nothing => break,
-            Taken::Batch(batch) => one(table, shared, &mut size, batch).await?,
+            Taken::Batch(batch) => is_dense = one(table, shared, &mut size, batch).await?,
             Taken::Later(changed) => tokio::select! {
                 () = changed => {}
                 () = table.around().attempts.told_to_wait() => {}
@@ -263,13 +288,13 @@ pub(crate) async fn work<'a>(table: &mut impl Table<'a>, shared: &Shared, seat: 
     Ok(())
 }
 
-/// Tried again with fewer rows when somebody was in its way, or it in somebody's.
+/// Tried again with fewer rows when somebody was in its way, or it in somebody's. Returns whether it [was dense](Batch::was_dense).
 async fn one<'s, 'a>(
     table: &mut impl Table<'a>,
     shared: &'s Shared,
     size: &mut BatchSize,
     mut batch: Batch<'s>,
-) -> Result<(), Error> {
+) -> Result<bool, Error> {
     table.around().attempts.next_transaction();
     loop {
         let begun = Instant::now();
@@ -282,19 +307,20 @@ async fn one<'s, 'a>(
             }
             Err(error) => {
                 let rows_before = table.around().progress.borrow().rows_done;
-                let until = batch.until.as_deref().filter(|_| table.may_show_keys());
+                let until = batch.until.as_deref().filter(|_| table.has_integer_key());
                 let bounds = until.map(|until| (batch.after.as_slice(), until));
                 let failed = FailedBatch { backfill: table.backfill(), bounds, rows_before, rows: batch.rows };
                 return Err(failed.locate(error));
             }
             Ok(turn) => {
                 // Pages without rows say nothing of what a row takes, and what a commit takes does not depend on them.
-                if batch.rows > 0 {
+                if turn.rows > 0 {
                     size.observe(batch.rows, turn.since - begun);
                 }
                 size.observe_commit(turn.since.elapsed());
+                let was_dense = batch.was_dense(turn.rows_written);
                 turn.committed(table.around().progress);
-                return Ok(());
+                return Ok(was_dense);
             }
         }
     }

@@ -1,6 +1,6 @@
 //! What the workers of a backfill know together: the spans that are left, who works on which, and what the ledger says.
 
-use super::{Batch, End, Key, Table, find_end};
+use super::{Batch, End, Key, Table, computed_end, find_end};
 use crate::error::Error;
 use crate::ledger::{Reached, State};
 use crate::span::Span;
@@ -76,26 +76,33 @@ impl Shared {
     }
 
     /// The next batch of about so many rows.
-    pub(super) async fn take<'s, 'a>(&'s self, table: &mut impl Table<'a>, rows: u32) -> Result<Taken<'s>, Error> {
+    pub(super) async fn take<'s, 'a>(
+        &'s self,
+        table: &mut impl Table<'a>,
+        rows: u32,
+        computes_end: bool,
+    ) -> Result<Taken<'s>, Error> {
         let _choosing = self.choosing.lock().await;
         // Notices what happens from here on.
         let changed = self.changed.notified();
         while !self.is_over() {
             let free = self.parts().iter().find(|part| !part.is_taken).map(|part| part.span.clone());
             let Some(span) = free else { return Ok(Taken::Later(changed)) };
-            let end = find_end(table, &span, rows).await?;
+            let computed = computed_end(&span, rows).filter(|_| computes_end);
+            let is_counted = computed.is_none();
+            let end = if is_counted { find_end(table, &span, rows).await? } else { computed };
             let Some(End { key, rows }) = end else {
                 self.remove(&span.after);
                 continue;
             };
             self.split(&span.after, &key);
-            return Ok(Taken::Batch(self.batch(span.after, key, rows)));
+            return Ok(Taken::Batch(Batch { is_counted, ..self.batch(span.after, key, rows) }));
         }
         Ok(Taken::Nothing)
     }
 
     fn batch(&self, after: Key, until: Key, rows: u64) -> Batch<'_> {
-        Batch { after, until: Some(until), rows, state: State::Claimed, shared: self }
+        Batch { after, until: Some(until), rows, is_counted: true, state: State::Claimed, shared: self }
     }
 
     /// The first rows of a part are somebody's; what is behind `until` is free.
@@ -140,22 +147,31 @@ impl Shared {
 
     /// What ends the work.
     pub(super) fn end(&self, state: State) -> Batch<'_> {
-        Batch { after: Key::new(), until: None, rows: 0, state, shared: self }
+        Batch { after: Key::new(), until: None, rows: 0, is_counted: true, state, shared: self }
     }
 
     pub(super) async fn turn<'s>(&'s self, batch: &Batch<'s>, rows_written: u64) -> Turn<'s> {
         let since = Instant::now();
         let ledger = self.ledger.lock().await;
         let mut reached = ledger.clone();
+        let rows = if batch.is_counted { batch.rows } else { batch.rows.min(rows_written) };
         if batch.until.is_some() {
             let left = self.parts();
             let left = left.iter().map(|part| &part.span).filter(|span| span.after != batch.after);
             reached.cursor = Some(Span::text_of_all(left));
-            reached.rows_done += batch.rows;
+            reached.rows_done += rows;
             reached.rows_written += rows_written;
             reached.batches += 1;
         }
-        Turn { since, reached, after: batch.until.as_ref().map(|_| batch.after.clone()), ledger, shared: self }
+        Turn {
+            since,
+            rows,
+            rows_written,
+            reached,
+            after: batch.until.as_ref().map(|_| batch.after.clone()),
+            ledger,
+            shared: self,
+        }
     }
 
     pub(super) fn into_reached(self) -> Reached {
@@ -167,6 +183,9 @@ impl Shared {
 pub(crate) struct Turn<'s> {
     /// When the rows had been written.
     pub(super) since: Instant,
+    /// Of the batch. Where they were not counted, those that it wrote.
+    pub(super) rows: u64,
+    pub(super) rows_written: u64,
     /// What it is to say.
     pub(crate) reached: Reached,
     /// Which part is done then.

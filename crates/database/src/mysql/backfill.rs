@@ -124,7 +124,7 @@ impl<'a> Table<'a> for Rows<'_, 'a> {
         self.backfill
     }
 
-    fn may_show_keys(&self) -> bool {
+    fn has_integer_key(&self) -> bool {
         self.columns.iter().all(KeyColumn::is_integer)
     }
 

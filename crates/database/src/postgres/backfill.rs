@@ -102,7 +102,7 @@ impl<'a> Table<'a> for Rows<'_, 'a> {
         self.backfill
     }
 
-    fn may_show_keys(&self) -> bool {
+    fn has_integer_key(&self) -> bool {
         self.prepared.has_integer_key
     }
 

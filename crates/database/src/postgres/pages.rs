@@ -109,7 +109,7 @@ impl<'a> Table<'a> for Pages<'_, 'a> {
         self.backfill
     }
 
-    fn may_show_keys(&self) -> bool {
+    fn has_integer_key(&self) -> bool {
         true
     }
 

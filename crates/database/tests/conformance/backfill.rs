@@ -274,6 +274,32 @@ pub(crate) async fn several_sessions_are_held_together(stand: Stand) {
     assert_eq!(one_integer(&plain, "SELECT count(*) FROM users WHERE touched <> 1").await, 0);
 }
 
+pub(crate) async fn large_batches_miss_no_row_of_a_key_with_gaps(stand: Stand) {
+    let (plain, database) = (stand.plain().await, stand.claimed().await);
+    let numbers = "WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 149)";
+    let with_gaps =
+        "CASE WHEN k < 9000 THEN k - 6000 WHEN k < 12000 THEN k * 1000 ELSE 2147483647 - (k - 12000) END";
+    // As texts, 10499 comes before 8499.
+    let digits = "CASE WHEN k < 3000 THEN k + 7000 ELSE k + 999000000 END";
+    for (version, (key_type, key)) in (1..).zip([("integer", with_gaps), (stand.key_text(), digits)]) {
+        let table = format!("keys_{version}");
+        let create = format!(
+            "CREATE TABLE {table} (id {key_type} PRIMARY KEY, touched integer NOT NULL DEFAULT 0);
+             INSERT INTO {table} (id) {numbers} SELECT {key} FROM (SELECT a.i * 150 + b.i AS k FROM n a, n b) numbered"
+        );
+        plain.batch(&create).await.unwrap();
+        let long = Duration::from_secs(60);
+        let patience = Patience { batch_target: long, batch_target_crowded: long, ..patience() };
+        let fill = Backfill { table: table.clone(), ..touch(2_000) };
+        execute(&database, &Job { patience, ..forward(version, Action::Backfill(fill)) }).await.unwrap();
+
+        assert_eq!(one_integer(&plain, &format!("SELECT count(*) FROM {table} WHERE touched = 1")).await, 22_500);
+        let row = &database.ledger_rows(Version(version - 1), 1).await.unwrap()[0];
+        assert_eq!((row.rows_done, row.rows_written), (22_500, 22_500));
+        assert!(row.batches < 1_000, "it has crossed a gap in {} batches", row.batches);
+    }
+}
+
 pub(crate) async fn goes_through_text_and_composite_keys(stand: Stand) {
     let (plain, text) = (stand.plain().await, stand.key_text());
     plain

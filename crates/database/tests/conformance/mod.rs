@@ -261,6 +261,7 @@ macro_rules! conformance {
             backfill::resumes_at_its_cursor_and_touches_each_row_once
             backfill::rows_beyond_the_end_that_arrive_meanwhile_are_not_gone_through
             backfill::each_row_once_whatever_happens
+            backfill::large_batches_miss_no_row_of_a_key_with_gaps
             backfill::goes_through_text_and_composite_keys
             backfill::touches_only_the_rows_asked_for
             backfill::a_failure_names_its_batch_and_shows_no_key_but_integers
