@@ -1,9 +1,9 @@
 //! Sorts independent steps by phase, and merges neighbours where that adds no lock.
 
 use super::insert_runs;
-use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Effect, Role, add_missing, statements_of};
-use crate::name::{has_word, is_helper};
-use lockstep_core::step::{Action, ClientRequirement, Phase, Step};
+use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Effect, FirstValues, Role, add_missing, statements_of};
+use crate::name::{has_word, is_helper, joined};
+use lockstep_core::step::{Action, ClientRequirement, Phase, RowWrite, Step};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Settles what depends on a step's place among all others.
@@ -123,6 +123,9 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
         (Action::Statements { transactional: false, .. }, Action::Statements { transactional: false, .. }) => {
             is_one_table && before.joins && after.joins
         }
+        (Action::Backfill(first), Action::Backfill(second)) => {
+            first.table == second.table && can_share_pass(&before.first_values, &after.first_values)
+        }
         _ => false,
     };
     // Preconditions are checked first, while the old view still depends on what the next step hides.
@@ -132,6 +135,12 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
     let drops_key =
         after.index.as_ref().is_some_and(|work| work.is_drop && work.is_unique && is_helper(&work.name));
     is_alike && fit && !needs_new_view && !restricts && !drops_key && one.job.is_none() && other.job.is_none()
+}
+
+/// One UPDATE computes all its values from the row as it was.
+fn can_share_pass(earlier: &[FirstValues], later: &[FirstValues]) -> bool {
+    let reads_earlier = |later: &FirstValues| earlier.iter().any(|one| has_word(&later.expression, &one.column));
+    !earlier.is_empty() && !later.is_empty() && !later.iter().any(reads_earlier)
 }
 
 /// The name of a step must fit into the command that approves it, with the number that [`settle_names`] may add.
@@ -163,7 +172,7 @@ pub(super) fn add_to_name(name: &mut String, more: &str) {
 pub(super) fn merge(before: &mut Draft, after: Draft) {
     before.only_checks_nulls =
         [&*before, &after].iter().all(|draft| draft.only_checks_nulls || draft.step.preconditions.is_empty());
-    let Draft { step, impact, why, statements, approves, .. } = after;
+    let Draft { step, impact, why, statements, approves, first_values, .. } = after;
     if approves.is_empty() || before.approves.is_empty() {
         before.approves.clear();
     } else {
@@ -173,6 +182,12 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
     let into = &mut before.step;
     if let Action::Statements { statements, .. } = &mut into.forward {
         statements.extend_from_slice(statements_of(&step.forward));
+    }
+    if let (Action::Backfill(batches), Action::Backfill(more)) = (&mut into.forward, &step.forward) {
+        before.first_values.extend(first_values);
+        batches.write = RowWrite::Copy(joined(&before.first_values, ", ", |one| one.assignment.clone()));
+        let conditions = batches.only_where.take().zip(more.only_where.as_ref());
+        batches.only_where = conditions.map(|(one, other)| format!("{one} OR {other}"));
     }
     if !into.approval_reason.contains(&step.approval_reason) {
         join_in_line(&mut into.approval_reason, "; ", &step.approval_reason, REASON_BYTES_MAX);
@@ -253,6 +268,21 @@ mod tests {
     use crate::name::joined;
     use crate::plan::postgres_steps;
     use lockstep_core::change::NAME_BYTES_MAX;
+    use lockstep_core::step::Action;
+
+    #[test]
+    fn new_columns_share_a_pass_unless_that_could_change_a_value() {
+        let passes = |second: &str| {
+            let change = format!("ALTER TABLE t ADD a uuid DEFAULT gen_random_uuid();\n{second}");
+            let schema = "CREATE TABLE t (id int PRIMARY KEY); CREATE TABLE u (id int PRIMARY KEY)";
+            let steps = postgres_steps(schema, &change).unwrap();
+            steps.iter().filter(|step| matches!(step.forward, Action::Backfill(_))).count()
+        };
+        assert_eq!(passes("ALTER TABLE t ADD b varchar(9) DEFAULT md5(random()::text)"), 1);
+        assert_eq!(passes("ALTER TABLE t ADD b char(9) DEFAULT md5(random()::text)"), 2);
+        assert_eq!(passes("ALTER TABLE u ADD b uuid DEFAULT gen_random_uuid()"), 2);
+        assert_eq!(passes("-- lockstep: backfill b = a::text\nALTER TABLE t ADD b text DEFAULT ''"), 2);
+    }
 
     #[test]
     fn every_step_can_be_approved_by_its_name() {

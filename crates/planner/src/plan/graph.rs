@@ -35,9 +35,11 @@ impl<'a> Graph<'a> {
         let drafted =
             drafting::draft(target, statements, &mut after, |_, drafts, now| created.note(before, now, drafts))?;
 
-        // Comparing the catalog around each statement is slow, and only pays where one must overtake another that waits.
-        let waits = drafted.iter().flat_map(|(_, drafts)| &drafts.steps).any(waits_for_clients);
-        let is_worth_it = waits && statements.len() <= STATEMENTS_MAX;
+        // Comparing the catalog around each statement is slow, and only pays where one must overtake another that waits, or
+        // where two could fill their columns in one pass.
+        let steps = || drafted.iter().flat_map(|(_, drafts)| &drafts.steps);
+        let fills = steps().filter(|draft| !draft.first_values.is_empty()).count();
+        let is_worth_it = (steps().any(waits_for_clients) || fills > 1) && statements.len() <= STATEMENTS_MAX;
         let accesses = is_worth_it.then(|| accesses_by_object(target, statements, before)).transpose()?;
         Ok(Self { drafted, after, created, accesses })
     }

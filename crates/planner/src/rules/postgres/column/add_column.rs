@@ -39,6 +39,14 @@ pub(crate) fn plan(
     let by_trigger = directive.filter(|_| new.not_null && new.default.is_none());
     let follows = by_trigger.and_then(|expression| fill::hazard(found, &new.name, expression));
     let mut steps = pieces(rule, found, &new)?;
+    let expression = directive.map(str::to_owned).or(new.default.as_ref().map(Expression::to_string));
+    if let Some(batches) = steps.iter_mut().find(|draft| matches!(draft.step.forward, Action::Backfill(_)))
+        && !new.has_sequence()
+    {
+        batches
+            .first_values
+            .extend(expression.and_then(|sql| fill::first_values(&new.name, &new.data_type, &sql)));
+    }
     unknown_objects::guard_added_column(rule, found, &new.name, &mut steps[0]);
     if steps.len() > 1
         && let Some(heir) = heir_with(rule, &found.name.key(), &new.name)
