@@ -399,6 +399,19 @@ impl Shards {
     }
 }
 
+/// A framework's URL for the database of an agent, as a role that may create tables.
+#[must_use]
+pub fn url(engine: Engine, dsn: &str) -> String {
+    match engine {
+        Engine::Sqlite => format!("sqlite:///{dsn}"),
+        Engine::Postgres => {
+            let pairs = BTreeMap::from_iter(dsn.split(' ').filter_map(|pair| pair.split_once('=')));
+            format!("postgresql://shop_owner@{}:{}/{}", pairs["host"], pairs["port"], pairs["dbname"])
+        }
+        Engine::Mariadb | Engine::Mysql => dsn.to_owned(),
+    }
+}
+
 fn settings(engine: Engine) -> Settings {
     let more = match engine {
         Engine::Mariadb | Engine::Mysql => {

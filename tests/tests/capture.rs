@@ -3,6 +3,7 @@
 use lockstep_core::Engine;
 use lockstep_database::plain::Value;
 use lockstep_tests::cluster::{Cluster, node};
+use lockstep_tests::shard::url;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -252,18 +253,6 @@ pub(crate) fn project(path: &str) -> String {
 /// `cargo xtask test` installs them.
 pub(crate) fn tool(path: &str) -> String {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../target/tools").join(path).display().to_string()
-}
-
-/// A framework's URL for the database of an agent, as a role that may create tables.
-pub(crate) fn url(engine: Engine, dsn: &str) -> String {
-    match engine {
-        Engine::Sqlite => format!("sqlite:///{dsn}"),
-        Engine::Postgres => {
-            let pairs = BTreeMap::from_iter(dsn.split(' ').filter_map(|pair| pair.split_once('=')));
-            format!("postgresql://shop_owner@{}:{}/{}", pairs["host"], pairs["port"], pairs["dbname"])
-        }
-        Engine::Mariadb | Engine::Mysql => dsn.to_owned(),
-    }
 }
 
 /// A cluster of one node, and a folder for its SQL files.

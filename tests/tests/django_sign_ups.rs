@@ -1,9 +1,10 @@
 //! django-tenants signs customers up all the time, with default settings, while releases come and go.
 
-use crate::capture::{project, tool, url};
+use crate::capture::{project, tool};
 use crate::project::{Shop, check};
 use lockstep_core::Engine;
 use lockstep_database::plain::Value;
+use lockstep_tests::shard::url;
 use lockstep_tests::wait;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

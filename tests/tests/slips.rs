@@ -1,8 +1,9 @@
 //! What happens to every team in its first weeks, and the way out that the messages offer.
 
-use crate::capture::{project, tool, url};
+use crate::capture::{project, tool};
 use crate::project::{Shop, check};
 use lockstep_core::Engine;
+use lockstep_tests::shard::url;
 use lockstep_tests::wait;
 use std::fs;
 

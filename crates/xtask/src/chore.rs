@@ -1,5 +1,6 @@
 //! What each chore runs.
 
+use crate::earlier::{self, Profile};
 use crate::timing::phase;
 use crate::{deploy, lint, servers, test, tools};
 use anyhow::{Context, Result, bail};
@@ -117,9 +118,12 @@ pub(crate) fn soak(minutes: u64, seed: Option<u64>, engine: &str) -> Result<()> 
     run(&mut command(soak, &[&minutes, &seed, engine], &[]))
 }
 
-pub(crate) fn bench(name: &str, rest: &[String]) -> Result<()> {
+pub(crate) fn bench(name: &str, against: Option<&str>, rest: &[String]) -> Result<()> {
     cargo(&["build", "--release", "--package", "lockstep-cli"], &[])?;
-    let rest: Vec<&str> = rest.iter().map(String::as_str).collect();
+    let earlier = against.map(|commit| earlier::program(commit, Profile::Release)).transpose()?;
+    let earlier = earlier.map(|program| program.display().to_string());
+    let mut rest: Vec<&str> = rest.iter().map(String::as_str).collect();
+    rest.extend(earlier.iter().flat_map(|program| ["--earlier", program]));
     cargo(&["bench", "--package", "lockstep-tests", "--bench", name, "--"], &rest)
 }
 

@@ -4,6 +4,7 @@ mod book;
 mod chore;
 mod compatibility;
 mod deploy;
+mod earlier;
 mod lint;
 mod mutants;
 mod plans;
@@ -80,7 +81,7 @@ enum Chore {
     /// Updates a live cluster from an earlier commit, one agent at a time, under traffic and in the middle of a change
     #[command(alias = "upgrade")]
     Update {
-        /// The earlier commit; it is built once, in target/update
+        /// The earlier commit; it is built once, in target/earlier
         #[arg(default_value = update::OLDEST_COMMIT)]
         commit: String,
         /// An earlier `lockstep` program that is already built, instead of a commit
@@ -101,8 +102,11 @@ enum Chore {
     /// Runs a benchmark and prints its figures
     Bench {
         /// Which
-        #[arg(value_parser = ["coordination", "backfill", "fleet", "rehearsal", "watching"])]
+        #[arg(value_parser = ["coordination", "backfill", "everyday", "fleet", "rehearsal", "watching"])]
         name: String,
+        /// For `everyday`: an earlier commit, whose program is built and measured beside this one
+        #[arg(long, value_name = "COMMIT")]
+        against: Option<String>,
         /// Passed on to the benchmark
         #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
         rest: Vec<String>,
@@ -154,7 +158,7 @@ fn run(chore: Chore) -> anyhow::Result<()> {
         Chore::Update { commit, program, engine } => update::update(&commit, program.as_deref(), &engine),
         Chore::Debezium => test::debezium(),
         Chore::Applications { names } => test::applications(&names),
-        Chore::Bench { name, rest } => chore::bench(&name, &rest),
+        Chore::Bench { name, against, rest } => chore::bench(&name, against.as_deref(), &rest),
         Chore::Rule { engine, about, name } => rule::create(release::root(), &engine, &about, &name),
         Chore::Release { dry_run, profile } => release::release(&profile, dry_run),
     }

@@ -5,6 +5,7 @@
 use crate::ground::Place;
 use crate::latency::{Sample, Samples};
 use crate::options::Options;
+use crate::stalls::Sampler;
 use anyhow::Result;
 use lockstep_database::plain::{self, Connection, Value};
 use std::sync::Arc;
@@ -29,6 +30,7 @@ struct Plan {
     reads_first: bool,
     next: AtomicU64,
     is_over: AtomicBool,
+    sampler: Arc<Sampler>,
 }
 
 impl Application {
@@ -38,7 +40,9 @@ impl Application {
         for _ in 0..CONNECTIONS {
             connections.push(plain::connect(place.engine, &place.dsn).await?);
         }
+        let sampler = Arc::new(Sampler::connect(place).await?);
         let plan = Arc::new(Plan {
+            sampler,
             begin: Instant::now(),
             interval: Duration::from_secs(1) / options.rate,
             reads_first: options.reads_first,
@@ -52,6 +56,10 @@ impl Application {
             workers.spawn(async move { plan.work(&connection).await });
         }
         Ok(Self { plan, workers })
+    }
+
+    pub(crate) fn sampler(&self) -> Arc<Sampler> {
+        Arc::clone(&self.plan.sampler)
     }
 
     /// Ends it once all that has begun is answered.
@@ -72,7 +80,8 @@ impl Plan {
             let number = self.next.fetch_add(1, Ordering::Relaxed);
             let due = self.begin + self.interval.mul_f64(number as f64);
             tokio::time::sleep_until(due).await;
-            let failure = self.transaction(connection, number).await.err().map(|error| error.to_string());
+            let outcome = self.sampler.during(self.transaction(connection, number)).await;
+            let failure = outcome.err().map(|error| error.to_string());
             samples.push(Sample { due, took: due.elapsed(), failure });
         }
         samples

@@ -10,6 +10,8 @@ use lockstep_database::plain::Value;
 pub(crate) enum Change {
     /// A `NOT NULL` column in which each row gets a value of its own.
     FilledColumn,
+    /// Three such columns, each in a statement of its own.
+    ThreeColumns,
     /// A column that needs no value.
     NullableColumn,
     /// MariaDB partitions a table only by copying it.
@@ -29,8 +31,10 @@ pub(crate) fn random_score(engine: Engine) -> &'static str {
 impl Change {
     /// The statement without `ALTER TABLE accounts`.
     pub(crate) fn clause(self, engine: Engine) -> String {
+        let filled = |name: &str| format!("ADD COLUMN {name} int NOT NULL DEFAULT ({})", random_score(engine));
         match self {
-            Self::FilledColumn => format!("ADD COLUMN score int NOT NULL DEFAULT ({})", random_score(engine)),
+            Self::FilledColumn => filled("score"),
+            Self::ThreeColumns => ["score", "second", "third"].map(filled).join("; ALTER TABLE accounts "),
             Self::NullableColumn => "ADD COLUMN remark varchar(40)".to_owned(),
             Self::WiderKey => "MODIFY id bigint NOT NULL".to_owned(),
             Self::Partitions => "PARTITION BY HASH (id) PARTITIONS 4".to_owned(),
@@ -45,6 +49,7 @@ impl Change {
     pub(crate) async fn verify(self, place: &Place) -> Result<()> {
         let query = match self {
             Self::FilledColumn => "SELECT count(score) FROM accounts",
+            Self::ThreeColumns => "SELECT count(score + second + third) FROM accounts",
             Self::NullableColumn => "SELECT count(*) FROM accounts WHERE remark IS NULL",
             Self::WiderKey => {
                 "SELECT count(*) FROM accounts WHERE 'bigint' = (SELECT DATA_TYPE FROM information_schema.COLUMNS \

@@ -17,6 +17,7 @@ mod options;
 mod quiet;
 mod reader;
 mod replica;
+mod stalls;
 #[path = "../shared/summary.rs"]
 mod summary;
 mod traffic;
@@ -53,13 +54,16 @@ async fn run(options: &Options) -> Result<()> {
             .await?;
             continue;
         }
-        if options.has(Part::Fill) || options.has(Part::Quiet) || options.has(Part::Copy) {
+        if [Part::Fill, Part::Three, Part::Quiet, Part::Copy].into_iter().any(|part| options.has(part)) {
             ground.warm_up(options.rows).await?;
         }
         if options.has(Part::Fill) {
             let mut ways = with_peers(&[Way::Lockstep, Way::Copy, Way::ByHand, Way::Plain]);
             ways.retain(|way| *way != Way::Copy || engine == Engine::Mariadb);
             traffic::run(&mut ground, Change::FilledColumn, &ways, options).await?;
+        }
+        if options.has(Part::Three) && engine == Engine::Postgres {
+            traffic::run(&mut ground, Change::ThreeColumns, &[Way::Lockstep], options).await?;
         }
         if options.has(Part::Quiet) {
             quiet::run(&mut ground, options).await?;

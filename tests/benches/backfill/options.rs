@@ -10,7 +10,9 @@ use std::time::Duration;
 pub(crate) enum Part {
     /// The column is added while an application works.
     Fill,
-    /// The same with nobody else there, and no throttle.
+    /// The same with three columns, on PostgreSQL.
+    Three,
+    /// One column with nobody else there, and no throttle.
     Quiet,
     /// Somebody holds the table in an open transaction.
     Reader,
@@ -18,7 +20,7 @@ pub(crate) enum Part {
     Copy,
 }
 
-/// `--only fill|quiet|reader|copy`, `--engines postgres,mariadb`, `--rounds 3`, `--rows 1000000`, `--rate 300` (transactions a second),
+/// `--only fill|three|quiet|reader|copy`, `--engines postgres,mariadb`, `--rounds 3`, `--rows 1000000`, `--rate 300` (transactions a second),
 /// `--before 10` (seconds of traffic before each way begins, measured as "no change"), `--holding 10` (seconds that the reader holds the table),
 /// `--reads-first true` (each update reads its row before, in one transaction),
 /// `--indexes true` (the table has three secondary indexes), `--replica true` (MySQL has one),
@@ -106,10 +108,11 @@ impl Options {
 fn part(name: &str) -> Result<Part> {
     match name {
         "fill" => Ok(Part::Fill),
+        "three" => Ok(Part::Three),
         "quiet" => Ok(Part::Quiet),
         "reader" => Ok(Part::Reader),
         "copy" => Ok(Part::Copy),
-        _ => bail!("the parts are fill, quiet, reader and copy"),
+        _ => bail!("the parts are fill, three, quiet, reader and copy"),
     }
 }
 

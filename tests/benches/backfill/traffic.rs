@@ -8,6 +8,7 @@ use crate::machine::load_average;
 use crate::markdown::{print_header, print_row};
 use crate::options::Options;
 use crate::replica::Lag;
+use crate::stalls::Waits;
 use crate::summary::Rounds;
 use crate::way::{Way, in_turns};
 use anyhow::{Context as _, Result};
@@ -27,6 +28,7 @@ struct Measurement {
     /// The part of `took` that went into batches, if the way reports it.
     backfill: Option<Duration>,
     lag: Option<Duration>,
+    waits: Waits,
 }
 
 /// One row of the table.
@@ -57,12 +59,12 @@ pub(crate) async fn run(ground: &mut Ground, change: Change, ways: &[Way], optio
     let mut unchanged = Figures::default();
     for (position, way) in in_turns(ways, rounds) {
         let place = ground.place(rows).await?;
-        let Measurement { before, during, took, backfill, lag } =
+        let Measurement { before, during, took, backfill, lag, waits } =
             measure(&place, change, way, options).await.context(way)?;
         ground.clear(place).await?;
         let Seen { p99_ms, worst_ms, worst_after, .. } = during;
         eprintln!(
-            "  {way}: {took:.1?}, p99 {p99_ms:.1} ms, longest {worst_ms:.1} ms after {worst_after:.1?}; {}",
+            "  {way}: {took:.1?}, p99 {p99_ms:.1} ms, longest {worst_ms:.1} ms after {worst_after:.1?}; {}; stalls: {waits:?}",
             load_average()
         );
         unchanged.push(before);
@@ -112,6 +114,7 @@ async fn measure(place: &Place, change: Change, way: Way, options: &Options) -> 
     let watch = OptionFuture::from(lag.as_ref().map(|lag| lag.worst(|| is_done.get())));
     let ((backfill, end), lag) = tokio::join!(work, watch);
     let (backfill, lag) = (backfill?, lag.transpose()?);
+    let waits = application.sampler().within(begin, end).await;
     let samples = application.finish().await?;
     if way != Way::Paused {
         change.verify(place).await?;
@@ -122,5 +125,6 @@ async fn measure(place: &Place, change: Change, way: Way, options: &Options) -> 
         took: end - begin,
         backfill,
         lag,
+        waits,
     })
 }

@@ -5,7 +5,6 @@ use anyhow::{Context as _, Result, ensure};
 use lockstep_core::Engine;
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::fleet::TEMPLATE;
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::process::Command;
 use std::time::Instant;
@@ -23,8 +22,7 @@ pub(crate) async fn run(tenants: usize) -> Result<()> {
     output(Command::new("cp").arg("-r").arg(tests.join("capture/django")).arg(&project))?;
     std::fs::write(project.join("shop/migrations/0002_orders.py"), ADD_FIELD)?;
     let dsn = cluster.shards.dsn(&node(1));
-    let keys = BTreeMap::from_iter(dsn.split(' ').filter_map(|pair| pair.split_once('=')));
-    let url = format!("postgresql://shop_owner@{}:{}/{}", keys["host"], keys["port"], keys["dbname"]);
+    let url = lockstep_tests::shard::url(Engine::Postgres, &dsn);
     let migrate = |last: &str, arguments: &[&str]| {
         let mut python = Command::new(tests.join("../target/tools/python-frameworks/bin/python"));
         python.envs([("TENANTS", "1"), ("MIGRATIONS", last), ("DATABASE_URL", &url)]);

@@ -72,7 +72,7 @@ fn reshape(command: &mut Command, change: Change, place: &Place) -> Result<()> {
             random_score(place.engine)
         ),
         Change::NullableColumn => "column = { name = 'remark', type = 'varchar(40)' }".to_owned(),
-        Change::Partitions | Change::WiderKey => bail!("Reshape does not copy tables"),
+        other => bail!("{other:?} is not measured with Reshape"),
     };
     let migrations = place.folder.join("migrations");
     std::fs::create_dir(&migrations)?;
