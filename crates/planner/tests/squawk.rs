@@ -66,6 +66,7 @@ const ALLOWED: [(&str, &str, &[&str]); 52] = [
             "add_column_to_published_table_without_key",
             "add_column_volatile",
             "add_column_without_key",
+            "add_columns_in_one_pass",
             "add_not_null_constraint",
             "add_not_null_constraint_refused",
             "rename_not_null_of_default_name",
