@@ -157,3 +157,24 @@ fn a_check_for_late_writes_names_the_filled_column() {
     let mut checks = steps.iter().flat_map(|step| &step.preconditions);
     assert!(checks.any(|check| check.name.contains("after it was copied to public.t.grams")), "{steps:#?}");
 }
+
+#[test]
+fn a_pasted_character_is_named_where_it_causes_a_refusal() {
+    for (engine, version) in [(Engine::Postgres, 15), (Engine::Mariadb, 1011), (Engine::Sqlite, 3)] {
+        let outcome = |statement: &str| {
+            let text = format!("CREATE TABLE users (id int PRIMARY KEY);\n-- change\n{statement};");
+            planned(Target { engine, version }, "pasted", &text).map(|_| ()).map_err(|error| error.to_string())
+        };
+        for (statement, expected) in [
+            ("ALTER\u{a0}TABLE users ADD a int", "a no-break space in `ALTER<U+00A0>TABLE`"),
+            ("ALTER TABLE users\u{200b} ADD a int", "an invisible character in `users<U+200B>`"),
+            ("ALTER TABLE \u{201c}users\u{201d} ADD a int", "a typographic quote in `<U+201C>users"),
+        ] {
+            let error = outcome(statement).unwrap_err();
+            assert!(error.contains(expected) && !error.contains("opaque"), "{engine}: {error}");
+        }
+        outcome("ALTER TABLE users ADD a\u{a0}b int").unwrap();
+        let error = outcome("ALTER TABLE absent ADD a text DEFAULT '\u{a0}'").unwrap_err();
+        assert!(!error.contains("U+00A0"), "{engine}: {error}");
+    }
+}

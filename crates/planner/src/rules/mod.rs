@@ -8,6 +8,7 @@ mod dialect;
 mod job;
 mod mysql;
 pub(crate) mod outline;
+mod pasted;
 mod postgres;
 mod refill;
 pub(crate) mod repair;
@@ -56,6 +57,11 @@ pub(crate) fn plan(target: Target, rest: &[ScriptStatement], catalog: &mut Catal
     };
     let (taken, mut planned) =
         if outline.writes.is_empty() { by_engine(catalog) } else { catalog.while_writing(by_engine) };
+    if planned.is_err()
+        && let Some(refused) = pasted::refusal(target.engine, &rest[0].sql)
+    {
+        return (taken, Err(refused));
+    }
     if let Some((name, _)) = rest[..taken].iter().find_map(ScriptStatement::job) {
         return (taken, Err(refusal!(JobInsideGroup { name })));
     }

@@ -69,6 +69,8 @@ messages! {
         "remove that statement if it must not run; otherwise put an empty line before it";
     UndecidedMigration { cause }: "the capture has no SQL for this part: {cause}",
         "replace this line with SQL that does the same on every database, with `-- lockstep: job NAME`, or with `-- lockstep: skip REASON`";
+    PastedCharacter { kind, near, remedy }: "the statement has {kind} in `{near}`, and the server reads it as part of a name",
+        "{remedy}; if it belongs to the name, quote the name";
     Placeholder { name }: "the placeholder ${{{name}}} would reach the database as that text",
         "fill in its value; if you mean the text, build it from two strings";
     ToolInstruction { instruction, tool }: "`{instruction}` tells {tool} what to run, and Lockstep does not evaluate it",
