@@ -14,6 +14,9 @@ use std::process::{Child, Command, ExitStatus, Stdio};
 ///
 /// When it has not been built.
 pub fn program() -> Result<PathBuf> {
+    if let Some(optimised) = std::env::var_os("BENCHMARKED_PROGRAM") {
+        return Ok(optimised.into());
+    }
     let test = std::env::current_exe()?;
     let beside = test.ancestors().skip(1).take(3).map(|directory| directory.join("lockstep"));
     beside

@@ -124,7 +124,11 @@ pub(crate) fn bench(name: &str, against: Option<&str>, rest: &[String]) -> Resul
     let earlier = earlier.map(|program| program.display().to_string());
     let mut rest: Vec<&str> = rest.iter().map(String::as_str).collect();
     rest.extend(earlier.iter().flat_map(|program| ["--earlier", program]));
-    cargo(&["bench", "--package", "lockstep-tests", "--bench", name, "--"], &rest)
+    // Only the program is optimised. The benchmark's own code uses the libraries that the tests have built.
+    let mut bench =
+        command("cargo", &["bench", "--profile", "dev", "--workspace", "--bench", name], &TEST_FEATURES);
+    let program = std::env::current_exe()?.with_file_name("../release/lockstep").canonicalize()?;
+    run(bench.arg("--").args(rest).env("BENCHMARKED_PROGRAM", program))
 }
 
 fn cargo(arguments: &[&str], rest: &[&str]) -> Result<()> {
