@@ -14,5 +14,13 @@ fn the_demo_ships_a_rename_and_rolls_the_next_release_back() {
         for text in ["release shop 1.0", "is killed", "shop 1.2 are rolled back", "requests failed           0"] {
             assert!(said.contains(text), "no `{text}`: {said}");
         }
+        let everyday =
+            ["release prepare", "release deployed", "release finish", "release rollback", "cluster why"];
+        for typed in said.lines().filter_map(|line| line.strip_prefix("$ lockstep ")) {
+            assert!(
+                everyday.iter().any(|command| typed.starts_with(command)) && !typed.contains("--allow"),
+                "{typed}"
+            );
+        }
     }
 }

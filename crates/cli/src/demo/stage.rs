@@ -72,7 +72,7 @@ impl Stage {
         let spread_max = Arc::new(AtomicU64::new(0));
         let mut stage = Self {
             shards,
-            project: write_project(directory, &agents)?,
+            project: write_project(directory, engine, &agents)?,
             watcher: tokio::spawn(watch_spread(client.clone(), Arc::clone(&spread_max))),
             client,
             agents,
@@ -232,16 +232,22 @@ impl Stage {
 }
 
 /// Writes what `lockstep init` would, and returns the project's directory.
-fn write_project(directory: &Path, agents: &[Agent]) -> Result<PathBuf> {
+fn write_project(directory: &Path, engine: Engine, agents: &[Agent]) -> Result<PathBuf> {
     let root = directory.join("shop");
     std::fs::create_dir_all(root.join(FOLDER))?;
+    let mut allow = Vec::new();
+    println!("# {} says that the shop names its columns, and prepares no statements", project::FILE);
+    if engine == Engine::Sqlite {
+        println!("# it also allows two hazards of SQLite: the shop uses neither RETURNING nor OR REPLACE");
+        allow.extend(["stale_returning", "conflict_clauses_differ"].map(str::to_owned));
+    }
     let project = Project {
         root: root.clone(),
         app: "shop".to_owned(),
         folder: FOLDER.into(),
         migrate: Vec::new(),
         endpoints: agents.iter().map(|agent| agent.client_address.to_string()).collect(),
-        allow: Vec::new(),
+        allow,
         users: Vec::new(),
         driver: Driver { names_columns: Some(true), prepares_statements: Some(false) },
     };

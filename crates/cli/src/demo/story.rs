@@ -4,7 +4,6 @@ use super::shop::ShopRelease;
 use super::stage::Stage;
 use super::summary::Summary;
 use anyhow::Result;
-use lockstep_core::Engine;
 use std::time::Duration;
 
 const OLD: ShopRelease = ShopRelease { version: "1.0", user: "shop_10", columns: &["mail"], row: 1_000_000_000 };
@@ -30,16 +29,12 @@ pub(super) async fn tell(stage: &mut Stage) -> Result<Summary> {
 async fn rename_a_column(stage: &mut Stage) -> Result<()> {
     stage.write_migration("0001_email.sql", "ALTER TABLE users RENAME COLUMN mail TO email;")?;
     stage.label("release prepare");
-    let prepare = format!("release prepare 1.1{}{}", stage.user_flag(NEW), allowed(stage.shards.engine));
+    let prepare = format!("release prepare 1.1{}", stage.user_flag(NEW));
     stage.run_and_kill_an_agent(&prepare, "0001_email").await?;
 
     stage.label("both releases run");
     stage.start(NEW).await?;
     stage.run("release deployed 1.1").await?;
-    if stage.shards.engine == Engine::Sqlite {
-        // There, an approval is the first thing that the next step waits for.
-        stage.run("change approve 0001_email --now --reason demo").await?;
-    }
     tokio::time::sleep(A_WHILE).await;
     stage.run("cluster why").await?;
 
@@ -58,11 +53,5 @@ async fn roll_back_the_next_release(stage: &mut Stage) -> Result<()> {
     tokio::time::sleep(A_WHILE).await;
     stage.stop(NEXT).await?;
     stage.label("release rollback");
-    stage.run("release retire 1.2 --reason slow").await?;
     stage.run("release rollback 1.2 --reason slow").await
-}
-
-/// The flag for the decisions that a rename needs.
-fn allowed(engine: Engine) -> &'static str {
-    if engine == Engine::Sqlite { " --allow stale_returning,conflict_clauses_differ" } else { "" }
 }
