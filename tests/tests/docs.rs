@@ -51,7 +51,8 @@ macro_rules! pages {
 }
 
 pages! {
-    readme: "README.md" "docs/write/recipes.md",
+    readme: "README.md",
+    recipes: "docs/write/recipes.md",
     operating: "docs/advanced/changes.md" "docs/operate/operating.md" "docs/operate/drift.md",
     recovery: "docs/operate/recovery.md",
     troubleshooting: "docs/start/install.md" "docs/operate/alerts.md" "docs/operate/security.md" "docs/advanced/planner.md" "docs/operate/troubleshooting.md",
