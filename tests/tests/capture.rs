@@ -236,7 +236,7 @@ fn a_capture_that_fails_names_the_cause_and_writes_nothing() {
         std::fs::write(&file, std::fs::read_to_string(&file).unwrap().replace(old, new)).unwrap()
     };
     edit("a (b)", "a (c)");
-    capture(&[], &migration("CREATE TABLE a (b)"), FAILED, "the files give another schema than the command");
+    capture(&[], &migration("CREATE TABLE a (b)"), FAILED, "the files and the command produce different schemas");
     edit("a (c)", "a (b b b,)");
     capture(&[], &migration("CREATE TABLE a (b)"), FAILED, "0001_2.sql fails on a fresh copy");
     capture(&[], &migration("CREATE TABLE a (d)"), FAILED, "was edited, and its migration 2 has changed");

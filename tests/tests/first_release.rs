@@ -60,7 +60,7 @@ async fn a_rename_ends(engine: Engine) {
 
     shop.run("release finish 2 --now --reason done", 0, "waiting will not help");
     pool.query("SELECT mail FROM users", &[]).await.unwrap();
-    shop.run("release finish 2 --now --reason done --old-release-stopped", 0, "all its changes have settled");
+    shop.run("release finish 2 --now --reason done --old-release-stopped", 0, " is finished");
     assert_eq!(texts(&shop, "eu", "SELECT email FROM users WHERE id < 3 ORDER BY id").await, ["old", "new"]);
     assert!(pool.query("SELECT mail FROM users", &[]).await.is_err());
     shop.run("cluster audit", 0, "confirmed as stopped");
@@ -101,7 +101,7 @@ async fn a_connected_release_blocks_although_it_is_said_to_have_stopped() {
     prepare_with_all_accepted(&shop, 0, "shop 2 may start");
     shop.run("release deployed 2", 0, "");
 
-    shop.run("release finish 2 --now --reason done --old-release-stopped", 0, "the remaining steps");
+    shop.run("release finish 2 --now --reason done --old-release-stopped", 0, "will finish in the background");
     pool.query("SELECT mail FROM users", &[]).await.unwrap();
 }
 
@@ -116,7 +116,7 @@ async fn a_stopped_release_stays_gone_if_its_user_is_seen_late_on_mariadb_or_mys
     shop.run("release finish 2 --old-release-stopped", 0, "");
 
     let _new_release = plain::connect(chosen(), &shop.shards.application_dsn("eu")).await.unwrap();
-    shop.run("release finish 2 --now --reason done", 0, "all its changes have settled");
+    shop.run("release finish 2 --now --reason done", 0, " is finished");
 }
 
 #[tokio::test]
@@ -135,7 +135,7 @@ async fn a_user_that_is_named_late_belongs_to_both_releases() {
 
     shop.write("lockstep.toml", &(shop.read("lockstep.toml") + "users = ['shop_app']\n"));
     shop.run("release finish 2 --now --reason done", 0, "cannot prove that shop 1 has stopped");
-    shop.run("release finish 2 --now --reason done --old-release-stopped", 0, "all its changes have settled");
+    shop.run("release finish 2 --now --reason done --old-release-stopped", 0, " is finished");
 }
 
 #[tokio::test]
@@ -192,7 +192,7 @@ async fn django_code_becomes_jobs(engine: Engine) {
     let said = prepare_with_all_accepted(&shop, 0, "shop 2 may start");
     assert!(said.contains("job shop.0004_lower on us"), "{said}");
     shop.run("release deployed 2", 0, "");
-    shop.run("release finish 2 --old-release-stopped", 0, "all its changes have settled");
+    shop.run("release finish 2 --old-release-stopped", 0, " is finished");
 
     let customers = "SELECT mail FROM shop_customer ORDER BY id";
     assert_eq!(texts(&shop, "us", customers).await, ["ann@example.org", "shop@example.org"]);

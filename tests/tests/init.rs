@@ -37,7 +37,7 @@ async fn release_with_only_a_version(shop: &Shop) {
     assert_eq!(shop.changes(), "0001_users");
     shop.run("release prepare 2 --no-rehearsal", 0, "shop 2 may start");
     shop.run("release deployed 2", 0, "release shop 2 deployed");
-    shop.run("release finish 2", 0, "shop 2 keeps no older release");
+    shop.run("release finish 2", 0, "shop 2 is finished");
     for node in NODES {
         let sql = "SELECT count(*) FROM users, goose_db_version WHERE name = 'admin' AND version_id = 2";
         assert_eq!(

@@ -48,11 +48,7 @@ async fn late_rows_are_filled(framework: Framework, engine: Engine) {
     }
 
     shop.sql(&["us"], "INSERT INTO users (id, name) VALUES (10, 'returned')").await;
-    run_case(
-        "returning",
-        "release finish 2 --old-release-stopped --now --reason done",
-        "all its changes have settled",
-    );
+    run_case("returning", "release finish 2 --old-release-stopped --now --reason done", " is finished");
     assert!(column("token").await[5].starts_with("last-"));
 }
 

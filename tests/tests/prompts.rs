@@ -73,6 +73,6 @@ async fn a_release_that_no_node_has_seen_must_be_confirmed_as_stopped() {
     shop.run(finish, 0, "waiting will not help");
     shop.run("release check 1", 0, "");
     let said = converse(&shop, finish, &[("has shop 1 stopped everywhere? [y/N]", "y")], 0).await;
-    assert!(said.contains("all its changes have settled"), "{said}");
+    assert!(said.contains(" is finished"), "{said}");
     shop.run("release check 1", 4, "");
 }

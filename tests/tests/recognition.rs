@@ -115,7 +115,7 @@ async fn a_release_is_recognised_by_its_user_and_kept_for_a_rollback(engine: Eng
     let new = story.connect(&new).await;
     new.query("SELECT email FROM users", &[]).await.unwrap();
     story.shows("release list", &["shop 2", "running"]).await;
-    story.shows("cluster why", &["release shop 1", "connected lately"]).await;
+    story.shows("cluster why", &["release shop 1", "connected recently"]).await;
     old.query("SELECT 1", &[]).await.unwrap();
     drop(old);
     story.shows("cluster why", &["release shop 1", "rolled back"]).await;
@@ -144,7 +144,7 @@ async fn a_batch_job_is_waited_for_within_its_window(engine: Engine) {
         if listed.contains("witness") { Err(listed) } else { Ok(()) }
     })
     .await;
-    story.shows("cluster why", &["release job 1", "connected lately"]).await;
+    story.shows("cluster why", &["release job 1", "connected recently"]).await;
     story.connect(&job).await.query(OLD_QUERY, &[]).await.expect("the next run works");
     story.run("connection ignore --user job --reason rewritten").await;
     story.run("release retire job 1 --reason rewritten").await;
@@ -248,7 +248,7 @@ async fn a_release_that_connects_while_a_step_waits_for_its_lock_is_not_broken(e
     story.approve().await;
     story.shows("cluster why", &[CHANGE, "executing"]).await;
     let late = story.connect(&late).await;
-    story.shows("cluster why", &[NODE, "release shop 1", "connected lately"]).await;
+    story.shows("cluster why", &[NODE, "release shop 1", "connected recently"]).await;
     backup.batch("COMMIT").await.unwrap();
     late.query(OLD_QUERY, &[]).await.expect("the column is still there");
     story.run(&format!("change cancel {CHANGE} --reason late")).await;
@@ -291,9 +291,9 @@ async fn a_release_is_recognised_by_its_application_name_and_confirmed_without_c
     story.rename().await;
     story.approve().await;
     story.run("release retire shop 1 --reason mistaken").await;
-    story.shows("cluster why", &["release shop 1", "connected lately"]).await;
+    story.shows("cluster why", &["release shop 1", "connected recently"]).await;
     drop(old);
-    story.shows("cluster why", &["release shop 1", "no counter"]).await;
+    story.shows("cluster why", &["release shop 1", "statistics cannot prove"]).await;
     story.run("release retire shop 1 --reason gone").await;
     story.finish().await;
 }
@@ -365,7 +365,7 @@ async fn a_release_that_connects_after_the_confirmation_is_not_broken() {
         .program(&["change", "approve", CHANGE, "--step", step, "--now", "--reason", "it does well"])
         .await;
     assert_eq!(code, Some(0), "{said}");
-    story.shows("cluster why", &[NODE, "release shop 1", "connected lately"]).await;
+    story.shows("cluster why", &[NODE, "release shop 1", "connected recently"]).await;
     late.query(OLD_QUERY, &[]).await.expect("the column is still there");
     story.run(&format!("change cancel {CHANGE} --reason late")).await;
     story.cluster.wait_for(CHANGE, Status::Reverted).await;

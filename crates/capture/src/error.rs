@@ -115,6 +115,6 @@ pub enum Error {
         reason: String,
     },
     /// The files do not do what the command does.
-    #[error("the files give another schema than the command: {}", .0.join("; "))]
+    #[error("the files and the command produce different schemas: {}", .0.join("; "))]
     ReplayDiffers(Vec<String>),
 }

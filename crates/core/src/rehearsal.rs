@@ -143,14 +143,14 @@ impl fmt::Display for Problem {
             Self::EndsOtherwise { differences } => {
                 write!(
                     formatter,
-                    "the schema will differ from what the statements make of it: {}",
+                    "the schema will differ from the result of the plain statements: {}",
                     differences.join("; ")
                 )
             }
             Self::RightsDiffer { differences } => {
                 write!(
                     formatter,
-                    "owners or rights will differ from what the statements give: {}",
+                    "owners or privileges will differ from the result of the plain statements: {}",
                     differences.join("; ")
                 )
             }
@@ -160,7 +160,7 @@ impl fmt::Display for Problem {
             Self::LeavesTraces { differences } => {
                 write!(
                     formatter,
-                    "after a rollback the schema will differ from what it is now: {}",
+                    "after a rollback the schema will differ from the current one: {}",
                     differences.join("; ")
                 )
             }

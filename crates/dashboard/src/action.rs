@@ -216,7 +216,7 @@ fn about_change(scene: &Scene<'_>, action: Action, change: &Change, approved: Op
             (Action::Approve, None) => p { "No step needs an approval." },
             (Action::Pause, _) => p { "No further step starts, and a backfill stops after its batch, until somebody resumes the change." },
             (Action::Resume, _) => fieldset {
-                legend { "The change goes on when it has no hold left. Remove this one:" }
+                legend { "The change continues once all its holds are removed. This removes:" }
                 @for (index, (name, hold)) in change.holds.iter().enumerate() {
                     label.choice { input type="radio" name="hold" value=(name) checked[index == 0]; (hold.by) ": " (hold.reason) }
                 }

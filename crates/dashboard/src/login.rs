@@ -122,7 +122,9 @@ impl Visitor {
         let form = Fields::read(body).await?;
         // Hashes are compared, so that the time this takes says nothing of the token.
         if token::hash(form.get("form_token")) != token::hash(&self.form_token) {
-            return Err(Refused::Denied("this form has expired, or was not made here: open it again".to_owned()));
+            return Err(Refused::Denied(
+                "this form has expired, or comes from another agent: open it again".to_owned(),
+            ));
         }
         Ok(form)
     }

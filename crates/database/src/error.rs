@@ -156,7 +156,7 @@ pub enum Error {
     BaseMismatch { database: String, version: Version, base: Version },
     /// The ledger has another step under this version.
     #[error(
-        "version {version} in {database} was written with hash {stored}, not {offered}: it is another cluster's or a damaged log's; remove the node and let it join anew"
+        "version {version} in {database} was written with hash {stored}, not {offered}: it is another cluster's or a damaged log's; remove the node and let it join again"
     )]
     HashMismatch {
         database: String,
@@ -167,12 +167,12 @@ pub enum Error {
     },
     /// The version was reverted here: it is never executed again.
     #[error(
-        "version {version} was reverted in {database}; a reverted version is never executed again: submit the change anew"
+        "version {version} was reverted in {database}; a reverted version is never executed again: submit the change again"
     )]
     AlreadyReverted { database: String, version: Version },
     /// A lock was not to be had until the deadline. Retryable.
     #[error(
-        "could not lock what {what} needs at {database} in {attempts} attempts over {waited_ms} ms; end the transactions that hold it, or try at a quieter time"
+        "could not get the locks for {what} at {database} in {attempts} attempts over {waited_ms} ms; end the transactions that hold it, or try at a quieter time"
     )]
     Busy {
         database: String,
@@ -241,9 +241,7 @@ pub enum Error {
     #[error("{what} was cancelled at {database}")]
     Cancelled { database: String, what: String },
     /// The connection broke before the commit was asked for: nothing of the transaction stayed. Retryable.
-    #[error(
-        "lost the connection to {database} during {what}: {reason}; nothing of it stayed, it can be tried again"
-    )]
+    #[error("lost the connection to {database} during {what}: {reason}; it had no effect, and can be retried")]
     ConnectionLost {
         database: String,
         /// What was going on.
@@ -253,7 +251,7 @@ pub enum Error {
     },
     /// The connection broke after the commit was asked for. Retryable: the ledger tells what became of it.
     #[error(
-        "lost the connection to {database} while committing {what}: {reason}; whether it took effect stands in the ledger"
+        "lost the connection to {database} while committing {what}: {reason}; the ledger shows whether it took effect"
     )]
     Unknown {
         database: String,
@@ -301,4 +299,10 @@ pub fn beginning(statement: &str) -> String {
     const CHARACTERS_MAX: usize = 200;
     let line = statement.split_whitespace().collect::<Vec<_>>().join(" ");
     lockstep_core::text::cut(&line, CHARACTERS_MAX)
+}
+
+/// When a transaction of this age began, for a message that may be read much later.
+pub(crate) fn start_time(age_ms: i64) -> humantime::Rfc3339Timestamp {
+    let age = std::time::Duration::from_millis(age_ms.try_into().unwrap_or_default());
+    humantime::format_rfc3339_seconds((std::time::SystemTime::now() - age).max(std::time::UNIX_EPOCH))
 }

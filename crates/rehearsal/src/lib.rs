@@ -44,7 +44,7 @@ pub enum Impossible {
     #[error("there is no empty copy of the schema: {0}")]
     NoCopy(#[from] Refusal),
     /// A step failed, and the copy lacks something that it may need.
-    #[error("{failure}, on a copy that lacks what cannot be made there: {}", left_out.join(", "))]
+    #[error("{failure}, on a copy that lacks these objects: {}", left_out.join(", "))]
     Incomplete {
         failure: String,
         /// What the copy lacks.

@@ -124,6 +124,13 @@ impl Note {
     }
 }
 
+impl Line {
+    /// As the `place` of a hazard's occurrence.
+    pub fn place(&self) -> String {
+        format!("line {self}")
+    }
+}
+
 impl fmt::Display for Line {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         script::Line { number: self.number, file: self.file.as_deref().map(Into::into) }.fmt(formatter)

@@ -79,10 +79,7 @@ impl Upgrade {
             let text = sentence!(RevertByHand { sql: revert.sql });
             add(
                 risks,
-                of_other(
-                    REVERT_BY_HAND,
-                    Occurrence { place: format!("line {}", revert.line), text, ..Occurrence::default() },
-                ),
+                of_other(REVERT_BY_HAND, Occurrence { place: revert.line.place(), text, ..Occurrence::default() }),
             );
         }
         // One fact is one question.
@@ -116,7 +113,7 @@ impl Upgrade {
 
 fn of_hazard(Assessed { line, code, kind, text, heading, object, rows_estimate, standing, .. }: Assessed) -> Risk {
     let evidence = if let Standing::Open { evidence } = standing { evidence } else { String::new() };
-    let occurrence = Occurrence { place: format!("line {line}"), text, object, rows_estimate, evidence };
+    let occurrence = Occurrence { place: line.place(), text, object, rows_estimate, evidence };
     Risk { code, occurrences: vec![occurrence], kind, heading }
 }
 

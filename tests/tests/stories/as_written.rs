@@ -80,7 +80,7 @@ pub(crate) async fn a_file_as_written_runs_beside_the_old_release(engine: Engine
     assert!(said.trim_end().ends_with("release prepare --as-written"), "{said}");
     let said = shop.run(&format!("{PREPARE} --as-written"), NEEDS_DECISION).await;
     assert!(
-        said.contains("only generated rows were tried") && said.contains("add: --allow as_written\n"),
+        said.contains("only generated rows were tested") && said.contains("add: --allow as_written\n"),
         "{said}"
     );
     shop.assert_untouched().await;

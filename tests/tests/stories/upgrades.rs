@@ -56,7 +56,7 @@ pub(crate) async fn an_upgrade_outlives_its_command_and_is_finished(engine: Engi
     assert!(!shop.run("release list", 0).await.contains("kept"), "a repeated `prepare` has undone `finish`");
 
     let said = shop.run("release finish shop 2 --now --reason stable", 0).await;
-    assert!(said.contains("all its changes have settled"), "{said}");
+    assert!(said.contains(" is finished"), "{said}");
     let said = shop.run("release check shop 1", BLOCKED).await;
     assert!(said.contains("would break the release"), "{said}");
     shop.cluster.finish().await;

@@ -20,7 +20,7 @@ const VARYING: [(&str, &str); 26] = [
     (r"answered by shard-\d", "answered by NODE"),
     (r"agent shard-\d accepts", "agent NODE accepts"),
     (r"not the leader \(shard-\d\), so a moment behind", "TRUST"),
-    (r"the leader, with a majority; \d of \d voters heard lately", "TRUST"),
+    (r"the leader, with a majority; \d of \d voters heard recently", "TRUST"),
     (r"\b(leader|voter|learner)\b", "MEMBER"),
     (r"\d+ attempts?\b", "N attempts"),
     (r"attempt \d+", "attempt N"),

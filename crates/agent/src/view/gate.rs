@@ -223,7 +223,7 @@ fn end_session(holder: &LockHolder, engine: Option<Engine>) -> Advice {
         _ => return holder.remedy.as_str().into(),
     };
     advice!(
-        "let it end, or end it: ",
+        "wait for that transaction, or end it: ",
         RemedyCommand { kind: RemedyKind::EndDatabaseSession, target: process.to_string(), command }
     )
 }
@@ -235,7 +235,7 @@ fn remedy_of(stops: &[Stop]) -> Option<String> {
     let first = stops.first()?;
     let remedies: Vec<String> = stops.iter().map(|stop| stop.remedy()).collect();
     Some(format!(
-        "{}; it goes on by itself then. Another limit: `{}` in [throttle] at its agent, or --throttle of a change (docs/operate/throttle.md)",
+        "{}; the step then continues. To change the limit: `{}` in [throttle] at its agent, or --throttle of a change (docs/operate/throttle.md)",
         remedies.join("; "),
         first.reading
     ))

@@ -109,7 +109,7 @@ fn complaint(node: &Node, around: &Surroundings) -> Option<String> {
         around.status.as_ref().and_then(|status| status.peers.iter().find(|peer| peer.node == node.agent_id));
     if let Some(peer) = peer.filter(|peer| peer.stands_still_for > SILENT_AFTER) {
         return Some(format!(
-            "its log has stood still at index {} for {}, {} entries behind: see its agent's log; if it does not recover, let the \
+            "its log has been stuck at index {} for {}, {} entries behind: see its agent's log; if it does not recover, let the \
              node join again with an empty data directory and `cluster.replace = true`",
             peer.matched,
             super::spoken(peer.stands_still_for),

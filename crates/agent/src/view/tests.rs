@@ -359,8 +359,8 @@ fn a_reading_over_its_limit_is_named_with_value_limit_and_what_to_do_also_when_b
     );
     assert_eq!(
         blocker.remedy,
-        "see what keeps standby a behind (a replay that is paused, replication that stands, a long query or load there); \
-         see what runs in its database, and end what need not run; it goes on by itself then. Another limit: \
+        "check why standby a lags (paused replay, stopped replication, a long query, or load); \
+         check the active queries in its database, and end any that are not needed; the step then continues. To change the limit: \
          `replication_lag` in [throttle] at its agent, or --throttle of a change (docs/operate/throttle.md)"
     );
 }

@@ -283,7 +283,7 @@ async fn the_old_form_is_kept_as_long_as_the_agent_is_told_and_no_longer() {
                 matches!(blocker.subject, Some(v1::blocker::Subject::TimeChangeId(_)))
                     && blocker
                         .reason
-                        .starts_with("the old column or table is kept for 2 s after clients left it: ")
+                        .starts_with("the old column or table is kept for 2 s after clients stop using it: ")
             })
         })
     })

@@ -45,7 +45,8 @@ fn took_effect(
 ) -> Result<Exit, Failure> {
     let effect = Effect { done, subject: subject.to_string(), revision };
     if context.output.is_table() {
-        context.output.say(&format!("{} {} at log index {revision}", effect.subject, effect.done));
+        let index = if context.is_verbose() { format!(" at log index {revision}") } else { String::new() };
+        context.output.say(&format!("{} {}{index}", effect.subject, effect.done));
         if !next.is_empty() {
             context.output.say(&format!("hint: {next}"));
         }

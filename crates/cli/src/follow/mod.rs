@@ -35,12 +35,14 @@ const APPEARANCE_PAUSE: Duration = Duration::from_millis(100);
 
 type Views = Pin<Box<dyn Stream<Item = Result<Change, Error>> + Send>>;
 
-/// What a follower shows on the way. The end is said in any case.
+/// What a follower shows on the way. A missed target is reported in any case.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Shows {
     Nothing,
     /// Progress, on stderr.
     Progress,
+    /// Progress, and no line for a target that is reached: the caller reports the result.
+    OnlyProgress,
     /// Progress for people; each state as data for programs.
     States,
 }
@@ -133,7 +135,7 @@ impl Follow<'_> {
     fn shows_progress(&self, context: &Context) -> bool {
         match self.shows {
             Shows::Nothing => false,
-            Shows::Progress => true,
+            Shows::Progress | Shows::OnlyProgress => true,
             Shows::States => context.output.is_table(),
         }
     }
@@ -156,8 +158,10 @@ impl Follow<'_> {
             Verdict::Missed => Exit::Failed,
         };
         screen.clear();
-        let is_everywhere = !view.status.is_final() || !left_out::exists(client).await;
-        context.output.say(&snapshot::ending(view, self.target, is_everywhere));
+        if exit != Exit::Ok || self.shows != Shows::OnlyProgress {
+            let is_everywhere = !view.status.is_final() || !left_out::exists(client).await;
+            context.output.say(&snapshot::ending(view, self.target, is_everywhere));
+        }
         Some(exit)
     }
 

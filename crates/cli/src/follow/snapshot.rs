@@ -169,7 +169,7 @@ fn node(
         Stage::Executing { executed, .. } => {
             executed.get(&id).map(|cost| done(&format!("executed in {}", time::duration(cost.duration_ms))))
         }
-        Stage::Settling { .. } => Some(done("holds the version")),
+        Stage::Settling { .. } => Some(done("done")),
         Stage::Reverting { reverted, .. } => reverted.contains(&id).then(|| done("reverted")),
     };
     if let Some(line) = finished {

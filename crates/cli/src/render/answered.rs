@@ -10,9 +10,14 @@ pub(crate) fn banner(status: &Status, look: Look) -> Option<String> {
     Some(look.paint(
         Tone::Bad,
         &format!(
-            "NO QUORUM: nothing can be decided until a majority of the voters is back ({problem}). What follows is STALE."
+            "NO QUORUM: no change can proceed until a majority of the voters is back ({problem}). What follows is STALE."
         ),
     ))
+}
+
+/// Who answered.
+pub(crate) fn agent(status: &Status) -> String {
+    format!("answered by {} at {}", status.answered_by_agent(), status.answered_by)
 }
 
 /// Who answered, as of which log index, and how far that can be trusted.
@@ -23,16 +28,15 @@ pub(crate) fn line(status: &Status, look: Look) -> String {
             let (heard, voters) = voters_heard(&status.status);
             look.paint(
                 Tone::Good,
-                &format!("the leader, with a majority; {heard} of {voters} voters heard lately"),
+                &format!("the leader, with a majority; {heard} of {voters} voters heard recently"),
             )
         }
         Freshness::Follower => look.paint(Tone::Care, &format!("not the leader ({leader}), so a moment behind")),
         Freshness::Stale => look.paint(Tone::Bad, "STALE, its last known state"),
     };
     format!(
-        "answered by {} at {}: {trust}; as of log index {}, term {}, asked {}",
-        status.answered_by_agent(),
-        status.answered_by,
+        "{}: {trust}; as of log index {}, term {}, asked {}",
+        agent(status),
         status.status.revision,
         status.status.term,
         time::point(status.asked_at),

@@ -38,8 +38,7 @@ pub(crate) fn change(view: &Change, detail: Detail, look: Look, now: Timestamp) 
     if let Some(waiting) = view.gate.as_ref().map(|gate| gate.by_clock(now)) {
         parts.extend([
             String::new(),
-            gate::headline(&waiting, look, now),
-            look.paint(Tone::Faint, &gate::deadline(&waiting, now)),
+            gate::heading(&waiting, look, now),
             gate::blockers(&waiting.gate.blockers, look, now),
         ]);
     }

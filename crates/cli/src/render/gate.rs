@@ -4,8 +4,8 @@ use super::look::{Look, Tone};
 use super::time;
 use lockstep_core::Timestamp;
 use lockstep_core::advice::RemedyCommand;
-use lockstep_core::blocker::Blocker;
-use lockstep_presentation::{Remedy, stage_words, title, wording};
+use lockstep_core::blocker::{Blocker, CauseKind};
+use lockstep_presentation::{Remedy, sentence, stage_words, title, wording};
 use lockstep_proto::view::{Gate, who};
 use std::fmt::Write as _;
 
@@ -27,16 +27,19 @@ pub(crate) fn headline(view: &Gate, look: Look, now: Timestamp) -> String {
     )
 }
 
-/// From when on the step counts as blocked, as part of a sentence.
-pub(crate) fn deadline(gate: &Gate, now: Timestamp) -> String {
-    let blocked_at = gate.gate.blocked_at;
-    if gate.is_blocked {
-        format!("past its deadline by {}; it is never forced", time::age(blocked_at, now))
-    } else if blocked_at <= now {
-        "shown BLOCKED as soon as a node stops making progress".to_owned()
-    } else {
-        format!("shown BLOCKED in {} if nothing moves", time::age(now, blocked_at))
-    }
+/// The headline, and a second line if the step is overdue or only waits for `release finish`.
+pub(crate) fn heading(view: &Gate, look: Look, now: Timestamp) -> String {
+    let has = |cause| view.gate.blockers.iter().any(|blocker| blocker.cause == Some(cause));
+    let remark = match &view.release {
+        _ if view.is_blocked => {
+            format!("overdue by {}; Lockstep never forces a step", time::age(view.gate.blocked_at, now))
+        }
+        Some(release) if has(CauseKind::Approval) && has(CauseKind::Retention) => {
+            sentence!(AwaitsFinish { release })
+        }
+        _ => return headline(view, look, now),
+    };
+    format!("{}\n{}", headline(view, look, now), look.paint(Tone::Faint, &remark))
 }
 
 /// Who, since when, why, and on the line below it what to do. Lines are not wrapped, so that a command can be copied whole.

@@ -40,7 +40,7 @@ pub(crate) fn next_steps(next: &NextSteps<'_>) -> String {
 
     if next.engine != Engine::Sqlite {
         lines.push(
-            "In a pipeline, add --old-release-stopped to the finish: a server may be unable to prove that."
+            "In a pipeline, pass --old-release-stopped to `release finish`: a server cannot always prove that a release has stopped."
                 .to_owned(),
         );
     }
@@ -56,8 +56,8 @@ pub(crate) fn next_steps(next: &NextSteps<'_>) -> String {
         )
     }));
     lines.push(match driver.names_columns {
-        Some(_) => format!("Check [driver] in {FILE}: plans rely on it where the databases cannot tell."),
-        None => format!("If the application has no `SELECT *`, add `names_columns = true` below [driver] in {FILE}: plans then ask less."),
+        Some(_) => format!("Check [driver] in {FILE}: Lockstep relies on it where statement statistics are missing."),
+        None => format!("If the application has no `SELECT *`, add `names_columns = true` below [driver] in {FILE}: `release prepare` then asks fewer questions."),
     });
     lines.join("\n")
 }

@@ -109,11 +109,12 @@ pub(super) fn overlap(plan: &Plan, look: Look) -> String {
         false if plan.has_unproved_statement() => {
             look.paint(Tone::Care, "an opaque statement runs unchanged, and may break the old or the new release")
         }
-        false if plan.planned.change.has_file_as_written() => look
-            .paint(Tone::Care, "the old release has survived the file as written; only generated rows were tried"),
-        false if plan.planned.change.steps.iter().any(|step| step.job.is_some()) => {
-            look.paint(Tone::Care, "the schema suits both releases, but the rows that jobs write are not checked")
-        }
+        false if plan.planned.change.has_file_as_written() => look.paint(
+            Tone::Care,
+            "the old release still works after the file has run as written; only generated rows were tested",
+        ),
+        false if plan.planned.change.steps.iter().any(|step| step.job.is_some()) => look
+            .paint(Tone::Care, "both releases can use the schema, but the rows that jobs write are not checked"),
         false => look.paint(Tone::Good, "the old and the new release can both run"),
     }
 }
@@ -123,9 +124,10 @@ pub(super) fn duration(steps: &[Step], notes: &[Note]) -> String {
     let heavy = steps.iter().enumerate().filter(|(_, step)| step.is_heavy);
     let rows = Vec::from_iter(heavy.map(|(at, _)| notes.get(at).and_then(|note| note.impact.rows_estimate)));
     match (rows.len(), rows.into_iter().sum::<Option<u64>>()) {
+        (0, _) if steps.len() == 1 => "short".to_owned(),
         (0, _) => "all short".to_owned(),
-        (heavy, Some(rows)) => format!("{heavy} through {}", count(rows, "row")),
-        (heavy, None) => format!("{heavy} through a whole table"),
+        (heavy, Some(rows)) => format!("{heavy} long, over {}", count(rows, "row")),
+        (heavy, None) => format!("{heavy} long, over a whole table"),
     }
 }
 
@@ -277,7 +279,7 @@ fn remarks(plan: &Plan, detail: Detail, look: Look) -> Vec<String> {
         let kept =
             plan.planned.change.retention_ms.map_or_else(|| "the retention time".to_owned(), time::duration);
         remarks
-            .push(format!("once clients have left the old column or table, it is kept for {kept} (--retention)"));
+            .push(format!("once clients stop using the old column or table, it is kept for {kept} (--retention)"));
     }
     if detail == Detail::Short {
         remarks.push("-v shows what each step runs, its locks and its revert".to_owned());

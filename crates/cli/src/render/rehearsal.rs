@@ -22,7 +22,7 @@ fn steps(plan: &Plan, rehearsal: &Rehearsal, look: Look) -> Vec<String> {
         Rehearsal::Done { problems } if problems.is_empty() => {
             let text = match plan.irreversible.first() {
                 None => "every step works, forward, back and forward again".to_owned(),
-                Some(step) => format!("every step works; the way back ends at `{step}`"),
+                Some(step) => format!("every step works; no rollback is possible after `{step}`"),
             };
             vec![look.paint(Tone::Good, &hanging(&format!("{WHERE}: "), &text, look.width))]
         }
@@ -39,18 +39,20 @@ fn releases(plan: &Plan, comparison: &Comparison, look: Look) -> Vec<String> {
     let line = |tone, label, text: &str| look.paint(tone, &hanging(label, &one_line(text), look.width));
     let application = match (comparison.application_statements, plan.planned.change.engine) {
         (_, Engine::Sqlite) => String::new(),
-        (0, _) => ", none of the application's (no statistics)".to_owned(),
-        (number, Engine::Postgres) => format!(", {number} of the application's"),
-        (number, _) => format!(", {number} of the application's (the server keeps no prepared ones)"),
+        (0, _) => ", all generated (the server has no statement statistics)".to_owned(),
+        (number, Engine::Postgres) => format!(", {number} of them from the application"),
+        (number, _) => {
+            format!(", {number} of them from the application (the server records no prepared statements)")
+        }
     };
     let (statements, tables) =
         (count(comparison.statements.into(), "statement"), count(comparison.tables.into(), "table"));
     let mut lines =
-        vec![line(Tone::Faint, "tried both releases: ", &format!("{statements} on {tables}{application}"))];
+        vec![line(Tone::Faint, "tested with both releases: ", &format!("{statements} on {tables}{application}"))];
     lines.extend(comparison.not_tried.iter().map(|what| line(Tone::Care, "not tried: ", what)));
     for difference in &comparison.differences {
         let (tone, label) = if plan.announced.contains(difference) {
-            (Tone::Care, "as announced: ")
+            (Tone::Care, "expected difference: ")
         } else {
             (Tone::Bad, "differs: ")
         };

@@ -74,7 +74,7 @@ pub(crate) fn connections(list: &ConnectionList, look: Look, now: Timestamp) -> 
         ]);
     }
     let seen =
-        if list.connections.is_empty() { "no connections were seen lately".to_owned() } else { finish(table) };
+        if list.connections.is_empty() { "no connections were seen recently".to_owned() } else { finish(table) };
     let rules = list.rules.iter().map(|rule| match &rule.release {
         Some(release) => format!("\n{} is mapped to {release}", rule.pattern),
         None => format!("\n{} is ignored", rule.pattern),

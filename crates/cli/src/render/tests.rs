@@ -68,13 +68,13 @@ fn only_orders_that_would_be_taken_are_suggested() {
 fn ages_and_deadlines_are_told_by_the_clusters_time() {
     let ahead = |time: &mut lockstep_core::Timestamp| time.0 += 3 * 86_400_000;
     let mut status = sample::waiting();
-    let expected = why(&status, Look::PLAIN);
+    let expected = why(&status, Detail::Short, Look::PLAIN);
     let waiting = status.status.gates.first_mut().unwrap();
     ahead(&mut waiting.now);
     ahead(&mut waiting.gate.since);
     ahead(&mut waiting.gate.blocked_at);
     waiting.gate.blockers.iter_mut().for_each(|blocker| ahead(&mut blocker.since));
-    assert_eq!(why(&status, Look::PLAIN), expected);
+    assert_eq!(why(&status, Detail::Short, Look::PLAIN), expected);
 }
 
 #[test]
@@ -135,22 +135,30 @@ fn a_list_of_changes() {
 
 #[test]
 fn why_nothing_waits() {
-    insta::assert_snapshot!("why_quiet", why(&sample::quiet(), Look::PLAIN));
+    insta::assert_snapshot!("why_quiet", why(&sample::quiet(), Detail::Short, Look::PLAIN));
 }
 
 #[test]
 fn why_a_step_waits() {
-    insta::assert_snapshot!("why_waiting", why(&sample::waiting(), Look::PLAIN));
+    insta::assert_snapshot!("why_waiting", why(&sample::waiting(), Detail::Short, Look::PLAIN));
 }
 
 #[test]
 fn why_a_step_is_blocked() {
-    insta::assert_snapshot!("why_blocked", why(&sample::blocked(), Look::PLAIN));
+    insta::assert_snapshot!("why_blocked", why(&sample::blocked(), Detail::Short, Look::PLAIN));
 }
 
 #[test]
 fn why_without_a_quorum() {
-    insta::assert_snapshot!("why_stale", why(&sample::stale(), Look::PLAIN));
+    insta::assert_snapshot!("why_stale", why(&sample::stale(), Detail::Short, Look::PLAIN));
+}
+
+#[test]
+fn why_keeps_the_log_index_for_verbose_output() {
+    for (detail, has_index) in [(Detail::Short, false), (Detail::Statements, true)] {
+        let text = why(&sample::waiting(), detail, Look::PLAIN);
+        assert_eq!(text.contains("log index"), has_index, "{text}");
+    }
 }
 
 #[test]
@@ -162,7 +170,7 @@ fn why_stays_on_one_screen() {
         subject: lockstep_core::blocker::Subject::Session(SessionId(id)),
         ..session.clone()
     }));
-    let text = why(&status, Look::PLAIN);
+    let text = why(&status, Detail::Short, Look::PLAIN);
     assert!(text.lines().count() < 50, "{text}");
     assert!(text.contains("... and 182 more: lockstep cluster why -o json"), "{text}");
 }

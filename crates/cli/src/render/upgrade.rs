@@ -1,8 +1,9 @@
 //! `release prepare`, `release finish` and `release rollback`.
 
 use super::look::{Look, Tone};
+use super::risks::Hazards;
 use super::text::{count, hanging};
-use super::{Detail, gate, plan, rehearsal, risks};
+use super::{Detail, gate, plan, rehearsal};
 use crate::view::{Finished, Missed, RolledBack, Upgrade};
 use lockstep_core::objects::listed;
 use lockstep_core::release::ReleaseName;
@@ -18,7 +19,7 @@ const COLUMNS: u16 = 100;
 /// Of the label before a fact.
 const LABEL_COLUMNS: usize = 12;
 
-/// The question of `release prepare`: the verdict, the effects on data, the open risks, and the three stretches. `allowed` are the codes
+/// The question of `release prepare`: the verdict, the hazards, and the three stretches. `allowed` are the codes
 /// that flags or the project accept.
 pub(crate) fn upgrade(
     release: &ReleaseName,
@@ -29,7 +30,8 @@ pub(crate) fn upgrade(
 ) -> String {
     let whole = (detail != Detail::Short).then(|| format!("\n{}\n", super::plan(&upgrade.plan, detail, look)));
     let look = Look { width: look.width.or(Some(COLUMNS)), ..look };
-    let decisions = match upgrade.undecided(allowed).len() {
+    let hazards = Hazards::of(upgrade, allowed);
+    let decisions = match hazards.decision_count() {
         0 => "no decision needed".to_owned(),
         number => look.paint(Tone::Care, &format!("{} needed", count(number as u64, "decision"))),
     };
@@ -42,7 +44,7 @@ pub(crate) fn upgrade(
         format!("{}: {}", look.paint(Tone::Strong, &release.to_string()), plan::overlap(&upgrade.plan, look)),
         format!("{decisions}; {}", look.paint(Tone::Faint, &more)),
     ];
-    lines.extend(risks::of_upgrade(upgrade, allowed, look));
+    lines.extend(hazards.lines(look));
     let fact = |(label, value): (String, String)| {
         hanging(&look.paint(Tone::Faint, &format!("{label:LABEL_COLUMNS$}")), &value, look.width)
     };
@@ -72,9 +74,9 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
     let pause_at = before.iter().take_while(|step| step.requires == ClientRequirement::Nothing).count();
     let older = Vec::from_iter(plan.cluster.iter().flat_map(|check| &check.waits_for).map(String::as_str));
     let both = if plan.planned.change.has_job() {
-        "both releases run, if the jobs' rows suit both; if in doubt, stop the old one first"
+        "both releases run, if both can read the rows that jobs write; if in doubt, stop the old one first"
     } else if plan.has_unproved_statement() {
-        "the releases overlap, if the opaque statement suits both; if in doubt, stop the old one first"
+        "both releases run, if the opaque statement breaks neither; if in doubt, stop the old one first"
     } else {
         "both releases run"
     };
@@ -110,18 +112,16 @@ fn warnings(upgrade: &Upgrade) -> Vec<(String, String)> {
     facts.into_iter().chain(skips).map(|(label, value)| (label.to_owned(), value)).collect()
 }
 
-/// What `release finish` has approved, and what is still waited for.
+/// Whether a release is finished, and its blockers.
 pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> String {
-    let Finished { release, approved, retired, unconfirmed, unknown, missed, waiting } = finished;
+    let Finished { release, retired, unconfirmed, unknown, missed, waiting, .. } = finished;
     let state = match (waiting.is_empty(), unconfirmed.is_empty() && unknown.is_empty()) {
-        (true, _) => wording::FINISH_SETTLED,
-        (false, true) => wording::FINISH_WAITS,
-        (false, false) => wording::FINISH_BLOCKED,
+        (true, _) => sentence!(ReleaseFinished { release }),
+        (false, true) => sentence!(FinishWaits { release }),
+        (false, false) => sentence!(FinishBlocked { release }),
     };
-    let approved = count(approved.len() as u64, "step");
     let mut lines = Vec::from_iter(retired.iter().map(|older| format!("{older} is retired")));
-    let keeps = if unconfirmed.is_empty() { "keeps no older release" } else { "waits for an older release" };
-    lines.push(format!("{release} {keeps}, {approved} approved; {state}{}", gates(waiting, look, now)));
+    lines.push(state + &gates(waiting, look, now));
     lines.extend(self::missed(missed, look));
     if !unknown.is_empty() {
         let warning = sentence!(UnknownBlockFinish { logins: listed(unknown) });
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn effects_on_data_come_first_with_every_object_even_if_they_are_allowed() {
+    fn effects_on_data_name_every_object_even_if_they_are_allowed() {
         let sql = "ALTER TABLE teams ADD a int; UPDATE users SET mail = '';\n-- lockstep: compatible\nDELETE FROM teams; DROP TABLE fax";
         let release = ReleaseName { app: "shop".to_owned(), version: "2".to_owned() };
         let mut plan = sample::upgrade_plan(&[("0002_mail", sql)]);
@@ -262,13 +262,36 @@ mod tests {
             Detail::Short,
             Look { width: Some(300), ..Look::PLAIN },
         );
-        let at = |text: &str| screen.find(text).unwrap_or_else(|| panic!("no {text}: {screen}"));
-        let risks = at("Risks:");
-        assert!(
-            ["update public.users", "delete from public.teams", "public.fax (~7 rows)"]
-                .into_iter()
-                .all(|text| at(text) < risks)
-        );
+        for text in
+            ["irreversible (allowed)", "update public.users", "delete from public.teams", "public.fax (~7 rows)"]
+        {
+            assert!(screen.contains(text), "no {text}: {screen}");
+        }
+    }
+
+    #[test]
+    fn a_decision_is_a_statement_with_all_its_consequences_and_the_worst_comes_first() {
+        let sql = "ALTER TABLE teams ADD a int;\nALTER TABLE users ADD b int;\n\
+            CREATE UNIQUE INDEX by_mail ON users (mail);\nUPDATE users SET mail = lower(mail);\nDROP TABLE fax";
+        let planned = Upgrade::of(sample::upgrade_plan(&[("0002_a", sql)]));
+        let screen = upgrade(&shop("2"), &planned, &[], Detail::Short, Look { width: Some(300), ..Look::PLAIN });
+        let expected = [
+            "3 decisions needed",
+            "To decide:",
+            "1. UPDATE users SET mail = lower(mail) (line 4",
+            "irreversible:",
+            "update_of_column_in_use:",
+            "2. CREATE UNIQUE INDEX by_mail",
+            "duplicates_fail:",
+            "3. ALTER TABLE teams ADD a int (line 1",
+            "prepared_select_all:",
+            "Other consequences:",
+            "- DROP TABLE fax (line 5",
+            "rows_lost (after the deployment):",
+        ];
+        let lines = Vec::from_iter(screen.lines().skip(1).map(str::trim_start));
+        assert!(lines.iter().zip(expected).all(|(line, start)| line.starts_with(start)), "{screen}");
+        assert!(lines[7].ends_with(", and 1 more"), "{screen}");
     }
 
     #[test]

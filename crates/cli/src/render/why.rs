@@ -3,13 +3,13 @@
 use super::gate;
 use super::look::{Look, Tone};
 use super::status::warning_line;
-use super::{answered, at_work};
+use super::{Detail, answered, at_work};
 use crate::view::{Status, Why};
 use lockstep_core::blocker::Subject;
 use lockstep_proto::view::{NodeProgress, Warning};
 
 /// What the next move waits for, who said so, and who could not be asked.
-pub(crate) fn why(status: &Status, look: Look) -> String {
+pub(crate) fn why(status: &Status, detail: Detail, look: Look) -> String {
     let now = status.asked_at;
     let mut parts: Vec<String> = answered::banner(status, look).into_iter().collect();
     let (gates, mut attention) = (status.gates(), Why::of(status).attention);
@@ -20,10 +20,9 @@ pub(crate) fn why(status: &Status, look: Look) -> String {
         (true, false) => parts.push(look.paint(Tone::Care, "no step is in flight, but this needs an operator:")),
         (false, _) => {
             let section = |waiting| {
-                let deadline = look.paint(Tone::Faint, &gate::deadline(waiting, now));
                 format!(
-                    "{}\n{deadline}\n\n{}",
-                    gate::headline(waiting, look, now),
+                    "{}\n\n{}",
+                    gate::heading(waiting, look, now),
                     gate::blockers(&waiting.gate.blockers, look, now)
                 )
             };
@@ -41,7 +40,10 @@ pub(crate) fn why(status: &Status, look: Look) -> String {
     }
     parts.push(String::new());
     parts.extend(cut_off(status).map(|warning| warning_line(warning, look)));
-    parts.push(answered::line(status, look));
+    parts.push(match detail {
+        Detail::Short => look.paint(Tone::Faint, &answered::agent(status)),
+        Detail::Statements => answered::line(status, look),
+    });
     parts.extend(answered::silent(status, look));
     parts.join("\n")
 }

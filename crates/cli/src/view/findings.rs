@@ -90,7 +90,7 @@ fn unheard(best: &ClusterStatus) -> Option<Warning> {
     (is_known && voters > 2 && 2 * heard > voters && 2 * (heard - 1) <= voters).then(|| {
         warning(
             "quorum_at_risk",
-            format!("only {heard} of {voters} voters are heard: one more lost and nothing can be decided"),
+            format!("only {heard} of {voters} voters are reachable: losing one more loses the quorum"),
             "bring the missing agents back",
         )
     })

@@ -144,7 +144,11 @@ fn no_text_of_a_cluster_does_anything_to_a_terminal() {
     for status in [sample::blocked().status, sample::waiting().status, cluster()] {
         check_printed(&status, |status| {
             let status = observe([status.clone()]);
-            format!("{}\n{}", render::status(&status, Look::PLAIN), render::why(&status, Look::PLAIN))
+            format!(
+                "{}\n{}",
+                render::status(&status, Look::PLAIN),
+                render::why(&status, render::Detail::Short, Look::PLAIN)
+            )
         });
     }
     for change in [sample::change_view(), sample::reverted_view()] {

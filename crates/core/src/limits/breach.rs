@@ -59,13 +59,13 @@ impl Stop {
             return format!("see why {} of {of} cannot be read", self.reading);
         }
         match self.reading {
-            Kind::ReplicationLag => format!(
-                "see what keeps {of} behind (a replay that is paused, replication that stands, a long query or load there)"
-            ),
-            Kind::SessionsRunning => format!("see what runs in {of}, and end what need not run"),
-            Kind::LockWaiters => format!("see who waits for whom in {of}, and end what holds the locks"),
+            Kind::ReplicationLag => {
+                format!("check why {of} lags (paused replay, stopped replication, a long query, or load)")
+            }
+            Kind::SessionsRunning => format!("check the active queries in {of}, and end any that are not needed"),
+            Kind::LockWaiters => format!("find the blocking sessions in {of}, and end them"),
             Kind::Load => "see what runs on the agent's machine".to_owned(),
-            Kind::FreeDisk => format!("make room on the volume of {of}"),
+            Kind::FreeDisk => format!("free disk space on the volume of {of}"),
             Kind::ProbeP99 => format!("see what makes the probe slow in {of}"),
             Kind::ExecuteDuration | Kind::Cost => format!("see what the step does in {of}"),
             Kind::ClientFailures => format!("see what fails in {of}"),

@@ -23,7 +23,7 @@ pub enum Cause {
         )
     )]
     Approval { step: String, need: ApprovalNeed, is_unseen: bool },
-    #[display("the old column or table is kept for {} after clients left it", duration(retention_ms))]
+    #[display("the old column or table is kept for {} after clients stop using it", duration(retention_ms))]
     Retention { retention_ms: u64 },
     #[display("the hidden column or table is kept for {}, so that a rollback is quick", duration(retention_ms))]
     Housekeeping { retention_ms: u64 },
@@ -58,7 +58,7 @@ pub enum Cause {
     NotExecuted,
     #[display("job {job} has not run on its database")]
     Job { job: String },
-    #[display("cannot execute, keeps trying: {failure}")]
+    #[display("cannot execute, retrying: {failure}")]
     CannotExecute { failure: Reason },
     #[display("the version has not reached this replica by replication yet")]
     NotReplicated,
@@ -66,13 +66,13 @@ pub enum Cause {
     NotReverted,
     #[display("replaces a node, and has not reverted yet")]
     ReplacementNotReverted,
-    #[display("cannot revert, keeps trying: {failure}")]
+    #[display("cannot revert, retrying: {failure}")]
     CannotRevert { failure: Reason },
     #[display("the revert has not reached this replica by replication yet")]
     RevertNotReplicated,
     #[display("has not written its ledger yet")]
     NotRecorded,
-    #[display("cannot write its ledger, keeps trying: {failure}")]
+    #[display("cannot write its ledger, retrying: {failure}")]
     CannotRecord { failure: Reason },
 
     #[display("cannot go on: {problem}")]
@@ -81,7 +81,7 @@ pub enum Cause {
     CannotBeNotified,
     #[display("has not acknowledged version {version}")]
     NotAcknowledged { version: Version },
-    #[display("has not stepped back from version {version}")]
+    #[display("has not acknowledged the revert of version {version}")]
     NotSteppedBack { version: Version },
     #[display("being evicted by {by}{}", only_if(expires, "; gone when its lease has expired"))]
     Evicting { by: String, expires: bool },
@@ -148,18 +148,20 @@ impl Cause {
 
 fn alive(liveness: Liveness) -> &'static str {
     match liveness {
-        Liveness::Running => "it has been connected lately",
+        Liveness::Running => "it was connected recently",
         Liveness::Deployed => "it is deployed",
         Liveness::Released => "it is released",
         Liveness::Reserved => "it is about to start",
-        Liveness::Unconfirmed => "it is no longer seen, but no counter of the server proves that it is gone",
+        Liveness::Unconfirmed => {
+            "it has no connection now, but the server's statistics cannot prove that it has stopped"
+        }
         Liveness::Kept => "it is kept so that its application can be rolled back",
     }
 }
 
 fn behind(contention: Option<Contention>) -> String {
     match contention {
-        None => "is before it".to_owned(),
+        None => "runs first".to_owned(),
         Some(Contention::Table) => "is working on the same table".to_owned(),
         Some(Contention::HeavyWork) => "is doing heavy work, too".to_owned(),
         Some(Contention::Capacity) => format!("is one of the {EXECUTING_MAX} changes that may run at once"),
@@ -178,7 +180,7 @@ pub enum ApprovalNeed {
     Contract,
     #[display("a second person must agree")]
     SecondPerson,
-    #[display("its plan asks for that")]
+    #[display("the plan requires it")]
     Planned,
 }
 
@@ -194,7 +196,7 @@ pub enum Objection {
     Release { release: ReleaseName, liveness: Liveness },
     #[display("{node} (its replica)")]
     Replica { node: String },
-    #[display("the old column or table is kept for {} after clients left it", duration(retention_ms))]
+    #[display("the old column or table is kept for {} after clients stop using it", duration(retention_ms))]
     Retention { retention_ms: u64 },
     #[display("later changes are built on top of it: {}", listed(changes))]
     Dependents { changes: Vec<String> },

@@ -115,7 +115,7 @@ impl Remedy<'_> {
                 evict(session).with_reason(),
             ),
             Self::CheckClient { session } => {
-                advice!("see its log; if it will not move, an administrator can: ", evict(session).with_reason())
+                advice!("see its log; if it stays stuck, an administrator can: ", evict(session).with_reason())
             }
             Self::Reconnect { session } => advice!(
                 "restore its connection, or start it again under the same name; if it is gone for good, an administrator can: ",

@@ -79,16 +79,16 @@ fn an_approval_in_advance_goes_to_the_step_that_needs_one() {
         cluster 1                   | shard-1 v0
         submit users switch_reads drop=contract hide=contract? last=contract? retention 60 | ok; v1 -> preparing
         approve users now           | ok
-        audit                       | operator: approve step hide of change users before its time [because] overrode [the old column or table is kept for 1 min after clients left it]
+        audit                       | operator: approve step hide of change users before its time [because] overrode [the old column or table is kept for 1 min after clients stop using it]
         approve users step last     | ok
         audit                       | operator: approve step last of change users [] overrode []
         approve users step drop     | no change: step drop needs no approval
         approve users step nothing  | no: cannot approve step nothing of change users: it has no step of that name
         pass v1                     | ok; v1 -> settling; clients are told v1; v1 -> settled
-        why                         | users/drop queued: users: the old column or table is kept for 1 min after clients left it
+        why                         | users/drop queued: users: the old column or table is kept for 1 min after clients stop using it
         # It is the turn of a step that only keeps the old form: consent to an early start is for that one.
         approve users now           | ok; v2 -> preparing
-        audit                       | operator: approve step drop of change users before its time [because] overrode [the old column or table is kept for 1 min after clients left it]
+        audit                       | operator: approve step drop of change users before its time [because] overrode [the old column or table is kept for 1 min after clients stop using it]
         pass v2                     | ok; v2 -> settling; clients are told v2; v2 -> settled; v3 -> preparing
         approve users step drop now | no change: step drop was approved by operator
         "#,

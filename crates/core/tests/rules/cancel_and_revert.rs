@@ -133,7 +133,7 @@ fn a_failure_of_a_step_without_revert_waits_and_is_named() {
         executed shard-1 v1    | ok
         failed shard-1 v1      | no: the report of node `shard-1` on version 1 is out of date: the node has executed the step since
         failed shard-2 v1      | ok
-        why                    | users/contract executing: shard-2: cannot execute, keeps trying: disk full
+        why                    | users/contract executing: shard-2: cannot execute, retrying: disk full
         remedies               | users/contract executing: shard-2: fix what it names; if it cannot be fixed: lockstep change accept users --reason ... (ends the step and leaves every database as it is)
         cancel users           | no: cannot cancel change users: its step in flight has no revert: once it has settled, lockstep change pause users --reason ... stops the rest; if it cannot be executed: lockstep change accept users --reason ...
         rollback users         | no: change `users` cannot be rolled back: none of its steps has settled; lockstep change cancel users --reason ... stops it
@@ -184,9 +184,9 @@ fn reverted_means_the_schema_from_before() {
         all ready v1                   | ok; v1 -> executing
         failed shard-1 v1              | ok; v1 -> reverting
         reverted shard-1 v1 schema s0b | ok
-        why                            | users/expand reverting: shard-1: cannot revert, keeps trying: the revert did not restore users; shard-2: has not reverted yet
+        why                            | users/expand reverting: shard-1: cannot revert, retrying: the revert did not restore users; shard-2: has not reverted yet
         stuck shard-2 v1               | ok
-        why                            | users/expand reverting: shard-1: cannot revert, keeps trying: the revert did not restore users; shard-2: cannot revert, keeps trying: disk full
+        why                            | users/expand reverting: shard-1: cannot revert, retrying: the revert did not restore users; shard-2: cannot revert, retrying: disk full
         reverted shard-2 v1            | ok
         stuck shard-2 v1               | no: the report of node `shard-2` on version 1 is out of date: the node has reverted the step since
         # A second look finds another schema: it has not reverted after all.

@@ -171,7 +171,7 @@ fn an_acknowledgement_covers_what_was_announced_up_to_it_and_nothing_later() {
         cancel c                                                  | ok; v3 -> reverting; clients are told v2
         # The answer to the announcement before the cancellation.
         ack shop/a v3                                             | ok
-        why                                                       | c/expand reverting: shop/a: has not stepped back from version 3; shard-1: has not reverted yet
+        why                                                       | c/expand reverting: shop/a: has not acknowledged the revert of version 3; shard-1: has not reverted yet
         ack shop/a v2                                             | ok
         why                                                       | c/expand reverting: shard-1: has not reverted yet
         "#,

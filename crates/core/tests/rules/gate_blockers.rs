@@ -11,7 +11,7 @@ fn every_stage_names_whom_it_waits_for_and_what_to_do() {
         why                           | nothing to do
         open shop/a                   | ok
         submit users expand?          | ok
-        why                           | users/expand awaiting_approval: users: step expand needs an operator's approval: its plan asks for that
+        why                           | users/expand awaiting_approval: users: step expand needs an operator's approval: the plan requires it
         remedies                      | users/expand awaiting_approval: users: lockstep change approve users
         approve users                 | ok; v1 -> preparing
         why                           | users/expand preparing: shard-1: has not reported whether it is ready; shard-2: has not reported whether it is ready
@@ -25,10 +25,10 @@ fn every_stage_names_whom_it_waits_for_and_what_to_do() {
         remedies                      | users/expand executing: shard-1: lockstep node show shard-1; shard-2: lockstep node show shard-2
         all executed v1               | ok; v1 -> settling; clients are told v1
         why                           | users/expand settling: shop/a: has not acknowledged version 1
-        remedies                      | users/expand settling: shop/a: see its log; if it will not move, an administrator can: lockstep session evict 5 --reason ...
+        remedies                      | users/expand settling: shop/a: see its log; if it stays stuck, an administrator can: lockstep session evict 5 --reason ...
         cancel users                  | ok; v1 -> reverting; clients are told v0
-        why                           | users/expand reverting: shop/a: has not stepped back from version 1; shard-1: has not reverted yet; shard-2: has not reverted yet
-        remedies                      | users/expand reverting: shop/a: see its log; if it will not move, an administrator can: lockstep session evict 5 --reason ...; shard-1: lockstep node show shard-1; shard-2: lockstep node show shard-2
+        why                           | users/expand reverting: shop/a: has not acknowledged the revert of version 1; shard-1: has not reverted yet; shard-2: has not reverted yet
+        remedies                      | users/expand reverting: shop/a: see its log; if it stays stuck, an administrator can: lockstep session evict 5 --reason ...; shard-1: lockstep node show shard-1; shard-2: lockstep node show shard-2
         evict shop/a                  | ok
         why                           | users/expand reverting: shop/a: being evicted by admin; gone when its lease has expired; shard-1: has not reverted yet; shard-2: has not reverted yet
         expire shop/a                 | ok; session gone

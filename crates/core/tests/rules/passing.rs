@@ -37,9 +37,9 @@ fn one_that_is_paused_or_keeps_the_old_form_is_passed_too() {
         resume orders                                            | ok; v2 -> executing
         pause orders                                             | ok
         all executed v2                                          | ok; v2 -> settling; clients are told v2; v2 -> settled
-        why                                                      | users/contract queued: users: the old column or table is kept for 1 min after clients left it // orders/more queued: orders: paused by operator (operator): because
+        why                                                      | users/contract queued: users: the old column or table is kept for 1 min after clients stop using it // orders/more queued: orders: paused by operator (operator): because
         remedies                                                 | users/contract queued: users: wait, or: lockstep change approve users --now --reason ... // orders/more queued: orders: lockstep change resume orders
-        why users                                                | users/contract queued: users: the old column or table is kept for 1 min after clients left it
+        why users                                                | users/contract queued: users: the old column or table is kept for 1 min after clients stop using it
         why orders                                               | orders/more queued: orders: paused by operator (operator): because
         submit items expand on items                             | ok; v3 -> preparing
         pass v3                                                  | ok; v3 -> settling; clients are told v3; v3 -> settled
@@ -58,7 +58,7 @@ fn what_has_something_in_common_or_is_not_known_waits_and_lets_nobody_pass() {
         submit users expand? on users      | ok
         submit both expand on orders,users | ok
         submit orders expand on orders     | ok
-        why                                | users/expand awaiting_approval: users: step expand needs an operator's approval: its plan asks for that // both/expand queued: users: is before it: step expand is awaiting approval // orders/expand queued: both: is before it: step expand is queued
+        why                                | users/expand awaiting_approval: users: step expand needs an operator's approval: the plan requires it // both/expand queued: users: is before it: step expand is awaiting approval // orders/expand queued: both: is before it: step expand is queued
         why both                           | both/expand queued: users: is before it: step expand is awaiting approval
         why orders                         | orders/expand queued: both: is before it: step expand is queued
         submit items expand on items       | ok; v1 -> preparing
@@ -93,7 +93,7 @@ fn changes_that_passed_each_other_are_rolled_back_in_any_order() {
         executed shard-1 v3                          | ok
         executed shard-2 v3                          | ok; v3 -> settling; clients are told v3; v3 -> settled
         status users                                 | rolled_back: expand rolled_back v1, contract cancelled, undo expand settled v3
-        why                                          | orders/more awaiting_approval: orders: step more needs an operator's approval: its plan asks for that
+        why                                          | orders/more awaiting_approval: orders: step more needs an operator's approval: the plan requires it
         rollback orders                              | ok; v4 -> preparing
         all ready v4                                 | ok; v4 -> executing
         executed shard-1 v4                          | ok
@@ -114,7 +114,7 @@ fn a_change_that_failed_is_tried_again_after_others_passed_it() {
         pass v2                                   | ok; v2 -> settling; clients are told v2; v2 -> settled
         cancel users                              | ok
         retry users                               | ok
-        why users                                 | users/more awaiting_approval: users: step more needs an operator's approval: its plan asks for that
+        why users                                 | users/more awaiting_approval: users: step more needs an operator's approval: the plan requires it
         submit view expand                        | ok
         why view                                  | view/expand queued: users: is before it: step more is awaiting approval
         approve users                             | ok; v3 -> preparing
@@ -134,7 +134,7 @@ fn an_urgent_change_begins_before_those_that_have_not_begun() {
         submit second expand on a               | ok
         submit third expand on a urgent         | ok; v1 -> preparing
         pass v1                                 | ok; v1 -> settling; clients are told v1; v1 -> settled
-        why first                               | first/expand awaiting_approval: first: step expand needs an operator's approval: its plan asks for that
+        why first                               | first/expand awaiting_approval: first: step expand needs an operator's approval: the plan requires it
         approve first                           | ok; v2 -> preparing
         submit fourth expand on a urgent        | ok
         # What has begun is finished first.

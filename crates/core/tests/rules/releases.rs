@@ -237,13 +237,13 @@ fn a_release_that_is_only_quiet_needs_a_confirmation() {
         submit users switch_reads>                      | ok; v1 -> preparing
         ready shard-1 v1                                | ok
         quiet shard-1 app                               | ok
-        why                                             | users/switch_reads preparing: shop 1: it is no longer seen, but no counter of the server proves that it is gone, and it does not understand change users
+        why                                             | users/switch_reads preparing: shop 1: it has no connection now, but the server's statistics cannot prove that it has stopped, and it does not understand change users
         release retired shop/1                          | ok
         # The node looks again before the step goes on.
         why                                             | users/switch_reads preparing: shard-1: has not reported whether it is ready
         seen shard-1 app                                | ok
         ready shard-1 v1                                | ok
-        why                                             | users/switch_reads preparing: shop 1: it has been connected lately, and it does not understand change users
+        why                                             | users/switch_reads preparing: shop 1: it was connected recently, and it does not understand change users
         gone shard-1 app                                | ok; v1 -> executing
         ",
     );

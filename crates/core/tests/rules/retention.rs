@@ -10,10 +10,10 @@ fn a_contract_waits_until_the_old_form_has_been_kept_long_enough() {
         submit users expand switch_reads contract? retention 600 deadline 60 | ok; v1 -> preparing
         pass v1         | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         pass v2         | ok; v2 -> settling; clients are told v2; v2 -> settled
-        why             | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it; users: the old column or table is kept for 10 min after clients left it
+        why             | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it; users: the old column or table is kept for 10 min after clients stop using it
         remedies        | users/contract awaiting_approval: users: lockstep change approve users; users: wait, or: lockstep change approve users --now --reason ...
         approve users   | ok
-        why             | users/contract awaiting_approval: users: the old column or table is kept for 10 min after clients left it
+        why             | users/contract awaiting_approval: users: the old column or table is kept for 10 min after clients stop using it
         remedies        | users/contract awaiting_approval: users: wait, or: lockstep change approve users --now --reason ...
         as client: wake | no: client may not report that a timer is due: that needs the role agent, and it has the role client
         wake            | no: no timer is due
@@ -51,7 +51,7 @@ fn an_operator_with_a_reason_passes_it_early() {
         approve users now no-reason                          | no: to approve a step of change users before its time, give a reason: it goes into the audit log
         approve users                                        | ok
         approve users now                                    | ok; v2 -> preparing
-        audit                                                | operator: approve step contract of change users before its time [because] overrode [the old column or table is kept for 2 h after clients left it]
+        audit                                                | operator: approve step contract of change users before its time [because] overrode [the old column or table is kept for 2 h after clients stop using it]
         approve users now                                    | no change: step contract was approved by operator
         status users                                         | running: switch_writes settled v1, contract in_flight v2
         "#,
@@ -65,7 +65,7 @@ fn a_contract_without_approval_can_be_hurried_too() {
         cluster 1                                       | shard-1 v0
         submit users switch_reads contract retention 90 | ok; v1 -> preparing
         pass v1                                         | ok; v1 -> settling; clients are told v1; v1 -> settled
-        why                                             | users/contract queued: users: the old column or table is kept for 90 s after clients left it
+        why                                             | users/contract queued: users: the old column or table is kept for 90 s after clients stop using it
         approve users                                   | no change: none of its steps needs an approval
         approve users now                               | ok; v2 -> preparing
         "#,
@@ -90,7 +90,7 @@ fn a_time_that_has_come_is_not_named_beside_others() {
         cluster 1                                       | shard-1 v0
         submit users switch_reads contract? retention 5 | ok; v1 -> preparing
         pass v1                                         | ok; v1 -> settling; clients are told v1; v1 -> settled
-        why                                             | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it; users: the old column or table is kept for 5 s after clients left it
+        why                                             | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it; users: the old column or table is kept for 5 s after clients stop using it
         wait 10                                         | 
         wake                                            | ok
         why                                             | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
@@ -108,7 +108,7 @@ fn what_comes_back_at_once_waits_for_clients_only() {
         submit users switch_writes no_default=contract* drop=contract retention 7200 | ok; v1 -> preparing
         pass v1                                                                      | ok; v1 -> settled; v2 -> preparing
         pass v2                                                                      | ok; v2 -> settled
-        why                                                                          | users/drop queued: users: the old column or table is kept for 2 h after clients left it
+        why                                                                          | users/drop queued: users: the old column or table is kept for 2 h after clients stop using it
         # Without a session, nobody knows whether an application needs it.
         close shop/new                                                               | ok; session gone
         submit orders switch_writes no_default=contract* retention 7200 on orders    | ok

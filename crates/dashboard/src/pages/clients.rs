@@ -53,7 +53,7 @@ fn connection_table(scene: &Scene<'_>, connections: &[Connections]) -> Markup {
         ]
     };
     let rows = connections.iter().take(PAGE_ROWS).map(row);
-    table::table(["User", "Application", "Release", "Nodes", "Since"], rows, "No connection was seen lately.")
+    table::table(["User", "Application", "Release", "Nodes", "Since"], rows, "No connection was seen recently.")
 }
 
 /// Those that hold a change up first.

@@ -49,7 +49,7 @@ pub(super) fn card(scene: &Scene<'_>, nodes: &[&Node]) -> Markup {
             p { "Differs in " strong { (listed(drift.objects.keys())) } ", first seen " (text::ago(drift.since, scene.views.now())) "." }
             (table(["Object", "Found", "Expected"], drift.differences.iter().map(row), ""))
             @if drift.left_out > 0 { p.faint { "And " (drift.left_out) " more." } }
-            @if !blocked.is_empty() { p { "It holds up:" } (release::changes(scene, &blocked)) }
+            @if !blocked.is_empty() { p { "It blocks:" } (release::changes(scene, &blocked)) }
             (gate::remedy(scene, &repair.text, &repair.commands))
         }
     }

@@ -26,7 +26,7 @@ pub(crate) fn title(kind: Kind) -> &'static str {
 /// One for each series.
 pub(crate) fn charts(scene: &Scene<'_>, from: Timestamp, to: Timestamp) -> Markup {
     let Some((from, to)) = scene.samples.covered(from, to) else {
-        return html! { p.empty { "No readings of this time. An agent takes one every two seconds, and keeps them for a day or until it restarts." } };
+        return html! { p.empty { "No readings for this period. An agent takes one every two seconds, and keeps them for a day or until it restarts." } };
     };
     html! {
         div.charts {

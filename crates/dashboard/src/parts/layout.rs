@@ -135,7 +135,7 @@ pub(crate) fn refusal(refused: &Refused, next: &str) -> Response {
                 h1 { (title) }
                 @match refused {
                     Refused::NoToken => {}
-                    Refused::Unknown => p { "There is nothing of that name, or not any longer." },
+                    Refused::Unknown => p { "Nothing has that name. It may have been removed." },
                     _ => p.notice.bad role="alert" { (text::sentence(&refused.to_string())) },
                 }
                 @if asks {

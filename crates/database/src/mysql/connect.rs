@@ -397,7 +397,7 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &mysql_async::Error) 
         Some(1290 | 1792 | 1836) => Error::ReadOnly {
             database,
             reason,
-            remedy: "point the agent at the primary, or lift read_only".to_owned(),
+            remedy: "point the agent at the primary, or turn read_only off".to_owned(),
         },
         Some(1451 | 1452) => Error::ForeignKey { database, statement: what, message: reason },
         _ => Error::Statement { database, statement: what, message: reason },

@@ -96,7 +96,7 @@ fn holder((process, user, host, age_ms, query): Found, holds: &str, is_certain: 
         age_ms: Some(u64::try_from(age_ms).unwrap_or(0)),
         holds: holds.to_owned(),
         is_certain,
-        remedy: format!("let it end, or end it: KILL {process}"),
+        remedy: format!("wait for that transaction, or end it: KILL {process}"),
         ..LockHolder::default()
     };
     Holder {

@@ -13,7 +13,7 @@ use super::open_transactions;
 use super::rights::{self, Rights};
 use super::sql::{literal, tokens};
 use super::transaction::Run;
-use crate::error::{Error, beginning};
+use crate::error::{Error, beginning, start_time};
 use crate::preflight::{Limits, Violation, failed_look, statements_of};
 use crate::retry::milliseconds;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
@@ -100,8 +100,8 @@ async fn read_only(server: &Server, connection: &mut Conn) -> Result<Option<Obst
         connection.query_first(READ_ONLY).await.map_err(|error| meaning(&server.place, READ_ONLY, &error))?;
     Ok((read_only == Some(1)).then(|| Obstacle {
         kind: ObstacleKind::ReadOnly,
-        message: format!("{} takes no writes: read_only is set", server.place),
-        remedy: "point the agent at the primary, or lift read_only".to_owned(),
+        message: format!("{} accepts no writes: read_only is set", server.place),
+        remedy: "point the agent at the primary, or turn read_only off".to_owned(),
     }))
 }
 
@@ -136,12 +136,13 @@ async fn old_transactions(
     let describe = |(id, user, host, age_ms, query): (u64, String, String, i64, Option<String>)| Obstacle {
         kind: ObstacleKind::LockHeld,
         message: format!(
-            "a transaction of connection {id} (user {user}, from {host}) is open since {age_ms} ms and {certainly} {}; \
-             its present statement: {}",
+            "a transaction of connection {id} (user {user}, from {host}) {certainly} {}, and has been open since {}; \
+             its current statement: {}",
             targets.join(", "),
+            start_time(age_ms),
             query.as_deref().map_or("none".to_owned(), beginning)
         ),
-        remedy: format!("let it end, or end it: KILL {id}"),
+        remedy: format!("wait for that transaction, or end it: KILL {id}"),
     };
     Ok(rows.into_iter().map(describe).collect())
 }

@@ -374,7 +374,7 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &tokio_postgres::Erro
         Some(&SqlState::READ_ONLY_SQL_TRANSACTION) => Error::ReadOnly {
             database,
             reason,
-            remedy: "point the agent at the primary, or lift default_transaction_read_only".to_owned(),
+            remedy: "point the agent at the primary, or turn default_transaction_read_only off".to_owned(),
         },
         Some(&SqlState::INVALID_TRANSACTION_TERMINATION) => {
             let message = format!("{reason}: {}", super::commits::REMEDY);

@@ -156,7 +156,7 @@ fn holder(row: &Row) -> Holder {
         None => row.get(3),
     };
     let remedy = match process {
-        Some(process) => format!("let it end, or end it: SELECT pg_terminate_backend({process})"),
+        Some(process) => format!("wait for that transaction, or end it: SELECT pg_terminate_backend({process})"),
         None => "end it: COMMIT PREPARED or ROLLBACK PREPARED".to_owned(),
     };
     let blocker = LockHolder {

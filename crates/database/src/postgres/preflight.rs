@@ -8,7 +8,7 @@ pub(super) mod glance;
 use self::glance::{Glance, Glances, StepTables};
 use super::connect::{Server, meaning};
 use super::{commits, pipeline, rights};
-use crate::error::{Error, beginning};
+use crate::error::{Error, beginning, start_time};
 use crate::preflight::{Limits, Violation, failed_look, statements_of};
 use crate::retry::milliseconds;
 use futures_util::future::join;
@@ -65,8 +65,8 @@ async fn look(server: &Server, step: &Step, limits: &Limits) -> Result<Vec<Obsta
 fn read_only(server: &Server) -> Obstacle {
     Obstacle {
         kind: ObstacleKind::ReadOnly,
-        message: format!("{} takes no writes: it is a standby or set to read-only", server.place),
-        remedy: "point the agent at the primary, or lift default_transaction_read_only".to_owned(),
+        message: format!("{} accepts no writes: it is a standby, or read-only", server.place),
+        remedy: "point the agent at the primary, or turn default_transaction_read_only off".to_owned(),
     }
 }
 
@@ -100,11 +100,12 @@ fn held(row: &tokio_postgres::Row) -> Obstacle {
     Obstacle {
         kind: ObstacleKind::LockHeld,
         message: format!(
-            "a transaction of process {pid} (user {user}, application `{application}`) holds {tables} since {age_ms} ms; \
-             its last statement: {}",
+            "a transaction of process {pid} (user {user}, application `{application}`) holds {tables}, and has been open \
+             since {}; its last statement: {}",
+            start_time(age_ms),
             beginning(query)
         ),
-        remedy: format!("let it end, or end it: SELECT pg_terminate_backend({pid})"),
+        remedy: format!("wait for that transaction, or end it: SELECT pg_terminate_backend({pid})"),
     }
 }
 
@@ -119,7 +120,10 @@ async fn prepared_transactions(server: &Server, client: &Client, limits: &Limits
         let (name, owner, age_ms): (&str, &str, i64) = (row.get(0), row.get(1), row.get(2));
         Obstacle {
             kind: ObstacleKind::LockHeld,
-            message: format!("the prepared transaction `{name}` of {owner} waits for its end since {age_ms} ms"),
+            message: format!(
+                "the prepared transaction `{name}` of {owner} has been open since {}",
+                start_time(age_ms)
+            ),
             remedy: "end it: COMMIT PREPARED or ROLLBACK PREPARED".to_owned(),
         }
     };

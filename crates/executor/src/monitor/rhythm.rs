@@ -65,7 +65,7 @@ impl Monitor {
     async fn look_at_health(&self, kept: &Mutex<Kept>) -> bool {
         let health = tokio::time::timeout(HEALTH_TIME_LIMIT, self.parts.database.health()).await;
         let health = health.unwrap_or_else(|_| Health {
-            problem: Some(format!("it did not tell how it does within {} s", HEALTH_TIME_LIMIT.as_secs())),
+            problem: Some(format!("it did not report its load within {} s", HEALTH_TIME_LIMIT.as_secs())),
             ..Health::default()
         });
         self.parts.sink.health(&health);

@@ -3,14 +3,9 @@
 pub const BASELINE_UP_TO: &str =
     "--to CHANGE marks only those up to one; `lockstep change apply` then runs the others";
 pub const CHECK_NODES_FOR_REPAIR: &str = "lockstep node list shows whether a node has to be repaired";
-pub const JOBS_MISSED_WRITES: &str =
-    "jobs miss the old release's later writes. Once it has stopped, run again those that are safe to repeat:";
-pub const UPDATES_MISSED_WRITES: &str =
-    "these steps miss the old release's later writes. If those rows need them, repeat them in a new migration:";
+pub const JOBS_MISSED_WRITES: &str = "these jobs missed the rows that the old release wrote later. Once it has stopped, rerun those that are safe to repeat:";
+pub const UPDATES_MISSED_WRITES: &str = "these updates ran once, and missed the rows that the old release wrote later. If those rows need an update, repeat it in a new migration:";
 pub const RETIRED_MAY_STILL_BLOCK: &str = "steps still wait for it while it is connected or has a session";
-pub const FINISH_SETTLED: &str = "all its changes have settled";
-pub const FINISH_WAITS: &str = "the remaining steps follow by themselves once these are gone:";
-pub const FINISH_BLOCKED: &str = "the remaining steps are blocked:";
 pub const PLANNED_HERE: &str = "note: planned by this program, not by an agent";
 pub const COMMENT_INCOMPLETE: &str = "\n\n**This comment does not show all of the SQL.** Before you approve, read the files, or the output \
      of `lockstep change plan --statements`.";
@@ -21,7 +16,7 @@ pub const CAPTURE_WITHOUT_CLUSTER: &str = "to capture without a token, let an op
 pub const NAME_CAPTURE_COMMAND: &str =
     "name the folder and the command: lockstep change capture FOLDER -- COMMAND";
 pub const NAME_RELEASE_FOLDER: &str = "name all three: lockstep release prepare APP VERSION FOLDER";
-pub const NAME_USERS: &str = "name the application's as `users` in lockstep.toml, and repeat this command; for others: lockstep \
+pub const NAME_USERS: &str = "list the application's database users as `users` in lockstep.toml, and repeat this command; for others: lockstep \
      connection ignore";
 pub const NOT_REHEARSED_YET: &str =
     "not rehearsed yet: `lockstep change apply` does that before it submits anything";
@@ -41,6 +36,10 @@ sentences! {
     CheckRelease { release }: "may it start? lockstep release check {release}";
     ConfirmOldReleaseStopped { release }:
         "once it has stopped everywhere: lockstep release finish {release} --old-release-stopped";
+    ReleaseFinished { release }: "{release} is finished";
+    FinishWaits { release }: "{release} will finish in the background, once these blockers are gone:";
+    FinishBlocked { release }: "{release} cannot finish, because of these blockers:";
+    AwaitsFinish { release }: "this wait is expected: once {release} is deployed and stable, run: lockstep release finish {release}";
     UnknownBlockFinish { logins }: "connections of {logins} belong to no release, and block the finish";
     WaitingWillNotHelp { older }: "waiting will not help: the databases cannot prove that {older} has stopped";
     OfferJobRepeat { job }:
@@ -52,7 +51,7 @@ sentences! {
     CatchUpIncomplete { job, node }: "job {job} has left NULLs on {node}; its values may be duplicates, or the old release still writes";
     RepeatJob { job }: "  lockstep change job {job} --again";
     Detached { name }:
-        "detached: the change goes on without this terminal\nhint: lockstep change watch {name} comes back to \
+        "detached: the change continues in the background\nhint: lockstep change watch {name} comes back to \
          it, lockstep change cancel {name} --reason ... stops it";
     DropHiddenNow { name }:
         "drop it now, with its values; {name} then cannot be rolled back: lockstep change approve {name} --all --now --reason ...";
@@ -69,7 +68,7 @@ sentences! {
          --reason ...";
     RecordDeployment { name }: "once it runs, record that: lockstep release deployed {name}";
     RecordReturn { name }: "record it before it starts: lockstep release deployed {name}";
-    ResumeChange { name }: "lockstep change resume {name} lets it go on";
+    ResumeChange { name }: "to resume it: lockstep change resume {name}";
     RetireRolledBack { previous, release }:
         "{previous} is deployed; the rollback goes on once {release} has stopped everywhere. Confirm that \
          with: lockstep release retire {release} --reason ...";

@@ -4,7 +4,7 @@ pub const ACCEPT_RELEASE_DIFFERENCES: &str = "if neither release depends on that
 pub const ACCEPT_SCHEMA_DIFFERENCES: &str = "if the differences are harmless, --accept-differences submits it";
 pub const APPLY_WITH_PAUSE: &str =
     "or stop the old release before you start the new one, and leave out --until-usable";
-pub const APPROVAL_BY_PLAN: &str = "its plan asks for an approval";
+pub const APPROVAL_BY_PLAN: &str = "the plan requires an approval";
 pub const APPROVAL_OF_IRREVERSIBLE: &str = "it cannot be reverted";
 pub const FINISH_EARLIER_RELEASE: &str =
     "if an earlier release has left it unfinished: lockstep release finish APP VERSION";
@@ -51,7 +51,7 @@ sentences! {
     EndedEarlier { file, name, ending }: "{file}: change {name} was submitted before and ended {ending}";
     FailsWithoutUnfinished { failure }: "{failure}, without the effects of unfinished changes";
     FileEdited { file, name, submitted_as }:
-        "{file} is not what change {name} was made of: it was edited after it was submitted (as \
+        "{file} differs from change {name}: the file was edited after it was submitted (as \
          {submitted_as}), and the edit would reach no database";
     HasDependents { name, dependents }: "{name}: other changes are built on top of it: {dependents}";
     IrreversibleStep { name, step }: "{name}: step `{step}` cannot be reverted";

@@ -7,7 +7,7 @@ use crate::command::left_out;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::follow::Target;
+use crate::follow::{Shows, Target};
 use crate::output::stderr_look;
 use crate::render::{self, Detail};
 use crate::view::Plan;
@@ -81,7 +81,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         ..arguments.flags.options(RehearsalMode::IfSubmittable)?
     };
     loop {
-        let mut attempt = Attempt::begin(context, &client, &migrations, &options).await?;
+        let mut attempt = Attempt::begin(context, &client, &migrations, &options, Shows::Progress).await?;
         let applied = apply(arguments, context, &client, &changes, &mut attempt).await;
         if !attempt.was_overtaken(&applied, &changes).await {
             if matches!(applied, Ok(Exit::Ok)) && !arguments.detach {

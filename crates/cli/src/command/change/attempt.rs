@@ -24,6 +24,7 @@ pub(crate) struct Attempt<'a> {
     client: &'a Client,
     migrations: &'a Migrations,
     pub(crate) options: &'a PlanOptions,
+    shows: Shows,
     seen: SeenChanges,
     is_outdated: bool,
     /// The changes of known files that were followed. The files of an upgrade share one.
@@ -38,11 +39,12 @@ impl<'a> Attempt<'a> {
         client: &'a Client,
         migrations: &'a Migrations,
         options: &'a PlanOptions,
+        shows: Shows,
     ) -> Result<Self, Failure> {
         let newest = client.list_changes(&PageRequest { size: 1, token: None }).await?.items;
         let seen = SeenChanges { newest: newest.first().map(|change| change.id), own: Vec::new() };
         let (awaited, unfinished) = Default::default();
-        Ok(Self { context, client, migrations, options, seen, is_outdated: false, awaited, unfinished })
+        Ok(Self { context, client, migrations, options, shows, seen, is_outdated: false, awaited, unfinished })
     }
 
     /// True when the attempt has failed because somebody else got ahead of it, so that another attempt should follow.
@@ -62,6 +64,11 @@ impl<'a> Attempt<'a> {
         changes.iter().flat_map(file_names).any(|name| files.iter().any(|file| file.name == *name))
     }
 
+    /// Follows a change that may have been submitted just now.
+    pub(crate) async fn follow(&self, name: &str, target: Target) -> Result<Exit, Failure> {
+        Follow { name, target, is_new: true, shows: self.shows }.run(self.context).await
+    }
+
     /// Follows the change of a file that the cluster already has: later files may build on it.
     pub(crate) async fn await_known(&mut self, known: &Known, target: Target) -> Result<Exit, Failure> {
         if known.status.is_final() || !self.awaited.insert(known.change.clone()) {
@@ -72,7 +79,7 @@ impl<'a> Attempt<'a> {
 
     /// Follows a change that later ones may conflict with.
     pub(super) async fn await_earlier(&mut self, name: &str, target: Target) -> Result<Exit, Failure> {
-        let exit = follow(name, target, self.context).await?;
+        let exit = self.follow(name, target).await?;
         if exit == Exit::Ok {
             let found = self.client.change(name).await?;
             self.unfinished.extend((!found.status.is_final()).then(|| (name.to_owned(), found.change.footprint)));
@@ -83,7 +90,7 @@ impl<'a> Attempt<'a> {
     /// Follows the earlier changes that had not ended.
     pub(crate) async fn await_unfinished(&self, target: Target) -> Result<Exit, Failure> {
         for (name, _) in &self.unfinished {
-            let exit = follow(name, target, self.context).await?;
+            let exit = self.follow(name, target).await?;
             if exit != Exit::Ok {
                 return Ok(exit);
             }
@@ -152,7 +159,7 @@ impl<'a> Attempt<'a> {
     }
 }
 
-/// Follows a change that may have been submitted just now.
+/// As [`Attempt::follow`], and reports how the wait has ended.
 pub(crate) async fn follow(name: &str, target: Target, context: &Context) -> Result<Exit, Failure> {
     Follow { name, target, is_new: true, shows: Shows::Progress }.run(context).await
 }

@@ -68,7 +68,7 @@ mod tests {
 
         assert_eq!(known(&file("0002_b", "b"), &found).unwrap().change, "upgrade-0002_b");
         let edited = known(&file("0002_b", "a"), &found).unwrap_err();
-        assert!(edited.message.contains("it was edited after it was submitted"), "{edited}");
+        assert!(edited.message.contains("the file was edited after it was submitted"), "{edited}");
 
         found.status = Status::Reverted;
         let stopped = known(&file("0001_a", "a"), &found).unwrap_err().text();
@@ -84,7 +84,7 @@ mod tests {
             "skipped 0001_a: it is applied, and m/0001_a.sql has not changed since",
         );
         check(Some("a"), "a", Status::Running, "skipped 0001_a: already submitted (running)");
-        check(Some("a"), "b", Status::Settled, "error: m/0001_a.sql is not what change 0001_a was made of");
+        check(Some("a"), "b", Status::Settled, "error: m/0001_a.sql differs from change 0001_a");
         check(
             None,
             "a",

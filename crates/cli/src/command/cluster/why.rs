@@ -4,12 +4,13 @@ use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::observe;
-use crate::render;
+use crate::render::{self, Detail};
 use crate::view::{Freshness, Status, Why};
 
 pub(crate) async fn run(context: &Context) -> Result<Exit, Failure> {
     let status = observe::status(context).await?;
-    context.output.print(&Why::of(&status), |look| render::why(&status, look))?;
+    let detail = if context.is_verbose() { Detail::Statements } else { Detail::Short };
+    context.output.print(&Why::of(&status), |look| render::why(&status, detail, look))?;
     Ok(exit(&status))
 }
 

@@ -176,7 +176,7 @@ async fn refuse_obstacles(nodes: &[Node]) -> Result<(), Failure> {
 }
 
 fn lacking(missing: &Missing<'_>) -> Failure {
-    Failure::new(Exit::Denied, format!("the agent lacks rights\n{}", script(missing)))
+    Failure::new(Exit::Denied, format!("the agent lacks privileges\n{}", script(missing)))
 }
 
 /// SQL that can be pasted.

@@ -93,8 +93,9 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let (mut waiting, mut needs_repair) = (Vec::new(), false);
     for ChangeSummary { name, .. } in &changes {
         await_recheck(&client, name).await?;
-        let exit =
-            Follow { name, target: Target::Parked, is_new: false, shows: Shows::Progress }.run(context).await?;
+        let exit = Follow { name, target: Target::Parked, is_new: false, shows: Shows::OnlyProgress }
+            .run(context)
+            .await?;
         if exit != Exit::Ok {
             return Ok(exit);
         }

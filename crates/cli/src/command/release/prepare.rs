@@ -5,14 +5,14 @@
 use super::add::{DeclarationFlags, logins, share_users};
 use super::retention::Kept;
 use super::{Name, check, refuse_request_id, releases, uncaptured};
-use crate::command::change::attempt::{Attempt, follow};
+use crate::command::change::attempt::Attempt;
 use crate::command::change::flags::Flags;
 use crate::command::change::{approve, confirm, files, housekeeping, is_interactive, known, missing};
 use crate::command::left_out;
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::follow::Target;
+use crate::follow::{Shows, Target};
 use crate::output::{self, stderr_look, stdout_look};
 use crate::project::Project;
 use crate::render::{self, Detail};
@@ -127,7 +127,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         let report = Prepared { release: release.clone(), can_start: false, blockers: Vec::new(), upgrade: None };
         let mut preparation =
             Preparation { arguments, context, client, files, options, project, report, stages: &mut stages };
-        let mut attempt = Attempt::begin(context, client, &migrations, options).await?;
+        let mut attempt = Attempt::begin(context, client, &migrations, options, Shows::OnlyProgress).await?;
         let outcome = preparation.run(&mut attempt).await;
         let goes_on = preparation.stages.len() > stage_count && matches!(outcome, Ok(Exit::Ok));
         if goes_on || attempt.was_overtaken(&outcome, files).await {
@@ -195,11 +195,11 @@ impl Preparation<'_> {
         self.declare().await?;
         attempt.submit(plan, true).await?;
         self.shorten_pause(&name).await?;
-        let mut exit = follow(&name, if is_upgrade { ready } else { Target::Settled }, self.context).await?;
+        let mut exit = attempt.follow(&name, if is_upgrade { ready } else { Target::Settled }).await?;
         if let Some(Preliminary { awaited }) = preliminary {
             // They go on as soon as the nodes have noticed that their drift is gone.
             for name in &awaited {
-                let _ = tokio::time::timeout(DRIFT_TIMEOUT, follow(name, Target::Waiting, self.context)).await;
+                let _ = tokio::time::timeout(DRIFT_TIMEOUT, attempt.follow(name, Target::Waiting)).await;
             }
             return Ok(exit);
         }
@@ -286,7 +286,7 @@ impl Preparation<'_> {
             |hazard: &Assessed| hazard.depends_on_driver && undecided.contains(&hazard.code.as_str());
         Err(match self.options.driver == Driver::default() && upgrade.plan.hazards().any(depends_on_driver) {
             true => failure
-                .hint("`[driver]` in lockstep.toml answers the risks of `SELECT *` and prepared statements once"),
+                .hint("to rule out the risks of `SELECT *` and prepared statements for all releases, fill in `[driver]` in lockstep.toml"),
             false => failure,
         })
     }

@@ -53,7 +53,7 @@ impl Kept {
         let dropped = listed(removed.filter(|object| ["table", "column"].contains(&object.kind.as_str())));
         let dropped = if dropped.is_empty() { "the old objects".to_owned() } else { dropped };
         format!(
-            "{ENDS_RETENTION}: {name} is in the way at least until {until}; to go on now, its retention ends: that drops {dropped}, and {name} may no longer roll back",
+            "{ENDS_RETENTION}: {name} blocks this release at least until {until}. Ending its retention time now drops {dropped}, and may prevent a rollback of {name}",
             name = self.change.name,
             until = point(self.until)
         )

@@ -136,7 +136,7 @@ async fn roll_back(
         } else if !found.status.is_final() {
             client.cancel(name, reason).await?;
         }
-        let follow = Follow { name, target: Target::RollbackParked, is_new: false, shows: Shows::Progress };
+        let follow = Follow { name, target: Target::RollbackParked, is_new: false, shows: Shows::OnlyProgress };
         let exit = follow.run(context).await?;
         if exit != Exit::Ok {
             return Ok(exit);

@@ -108,7 +108,9 @@ impl Follower<'_, '_> {
                     "the transaction of session {session}, open since {since}, would see outdated rows of {}",
                     self.spec.table
                 );
-                return Err(self.blocked(problem, &format!("let it end, or end it: KILL {session}")));
+                return Err(
+                    self.blocked(problem, &format!("wait for that transaction, or end it: KILL {session}"))
+                );
             }
             older = Some(open);
             self.catch_up().await?;
