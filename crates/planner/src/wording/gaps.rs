@@ -8,17 +8,21 @@ messages! {
         "{edit}{split}{repeat}";
     FileNeedsPause { why }: "the file runs as written, and it {why}",
         "deploy with a pause, or rewrite the file so that it can be planned";
-    FollowsEarlierFiles { step }: "a file runs as written, and must find earlier files complete, but `{step}` waits until the running release has left",
-        "write `-- lockstep: as-written` and `-- lockstep: touches NAME, NAME` at the top of that file, or deploy the earlier files first";
-    NameStillInUse { name, line, split }: "the running release uses {name} until line {line} has run, and the new release means something else by that name",
+    FollowsEarlierFiles { step }: "a file that runs as written needs all earlier files to be complete, but `{step}` waits \
+         until the running release has left",
+        "write `-- lockstep: as-written` and `-- lockstep: touches NAME, NAME` at the top of that file, or deploy the \
+         earlier files first";
+    NameStillInUse { name, line, split }:
+        "the running release uses {name} until line {line} has run, and the new release uses that name for something else",
         "choose another name; or {split}";
     NeedsLateStep { step, because }: "the new release needs `{step}`, which can only run once the running release has left{because}",
         "first deploy a release that works with and without this statement";
     TypesDiffer { column, types }: "the two releases expect different types of {column}{types}, and a column has one type at a time",
         "if the new release works with both types, write `-- lockstep: compatible` above the statement; otherwise give the column a new \
          name: `-- lockstep: as NEW_NAME using EXPRESSION back EXPRESSION`";
-    UnknownEffects { line, other }: "Lockstep cannot tell what line {line} touches, so it keeps its place beside line {other}",
-        "name the tables above it with `-- lockstep: touches NAME, NAME`, or move the statement that waits to the front";
+    UnknownEffects { line, other }:
+        "Lockstep cannot tell what line {line} touches, so it cannot be reordered with line {other}",
+        "list its tables in `-- lockstep: touches NAME, NAME` above it, or move the statement that waits to the front";
 }
 
 /// The `edit` of a gap whose late step drops a unique key.

@@ -253,7 +253,7 @@ impl Hazard {
             }
             Self::DefinitionShared { what } => of("both releases must work before and after the change to", what),
             Self::DuplicatesFail { key } => {
-                of("the running release's writes fail if they make a duplicate in", key)
+                of("the running release's writes fail if they create a duplicate in", key)
             }
             Self::ImplicitValue { value, column, .. } => of(
                 "existing rows and the old release's new rows get an implicit value in",
@@ -263,7 +263,7 @@ impl Hazard {
                 of("no rollback is possible after", step)
             }
             Self::Job { name } => of(
-                "code changes rows for good; the new release may fail on rows that the old one writes after job",
+                "code changes rows permanently; the new release may fail on rows that the old one writes after job",
                 name,
             ),
             Self::KeyActionStarts { name, table, action, .. } => of(
@@ -278,7 +278,7 @@ impl Hazard {
             Self::NullUntilRefilled { column } => {
                 of("the old release inserts NULL, and the finish fills every NULL, in", column)
             }
-            Self::ObjectLost { object } => of("no rollback brings back", object),
+            Self::ObjectLost { object } => of("a rollback cannot restore", object),
             Self::OldRowsKeepDefault { column } => {
                 of("the old release's later inserts and updates do not fill", column)
             }
@@ -311,7 +311,7 @@ impl Hazard {
                 of("the new release must work with both types of", &format!("{column} ({from}, {to})"))
             }
             Self::HiddenKeepsPosition { table, .. } | Self::HiddenColumnBreaksInsert { table, .. } => {
-                of("an INSERT without a list of columns meets a hidden column in", table)
+                of("an INSERT without a list of columns is affected by a hidden column in", table)
             }
             Self::MoreColumns { table } => {
                 of("`SELECT *` returns more columns, and an INSERT without a list of columns fails, on", table)
@@ -319,7 +319,7 @@ impl Hazard {
             Self::NullStopsChange { column, .. } => of("the upgrade waits while a row has NULL in", column),
             Self::PreparedResultType { column } => of("a prepared statement fails if it reads", column),
             Self::PreparedSelectAll { table } => {
-                of("a prepared `SELECT *` fails (docs/guide/prepared.md) on", table)
+                of("a prepared `SELECT *` fails (docs/ship/prepared.md) on", table)
             }
             Self::RollbackNeedsValues { column, .. } => {
                 of("the new release's rows lack a value, for the old release and for a rollback, in", column)
@@ -327,9 +327,9 @@ impl Hazard {
             Self::RollbackCopiesNarrower { table, .. } | Self::RollbackRewritesNarrower { table, .. } => {
                 of("a rollback needs values that fit the old type, and blocks writes while it rewrites", table)
             }
-            Self::RollbackUnchecked { name } => of("a rollback does not look for orphans when it restores", name),
+            Self::RollbackUnchecked { name } => of("a rollback does not check for orphans when it restores", name),
             Self::TwoFormsBreakInsert { column, .. } | Self::TwoFormsMoveColumn { column, .. } => {
-                of("`SELECT *` and an INSERT without a list of columns meet a second column for", column)
+                of("`SELECT *` and an INSERT without a list of columns see a second column for", column)
             }
             Self::TwoForms { column, .. } => of("`SELECT *` returns both the old and the new column of", column),
             Self::UnexpectedNull { column } => {

@@ -12,15 +12,15 @@ messages! {
     /// Why a statement is skipped or replaced.
     pub enum Notice[1];
 
-    Absent { kind, name }: "there is no {kind} {name}: nothing is done";
-    AlreadySet { name, state }: "{name} is {state} already: nothing is done";
-    ChangesNothing: "it changes nothing: nothing is done";
-    ConditionFalse { reason }: "{reason}: nothing is done";
-    CreatedAgain { name, line }: "{name} is not dropped: line {line} creates the same again";
-    Exists { kind, name }: "{kind} {name} already exists: nothing is done";
-    HasValue { name, value }: "type {name} has {value} already: nothing is done";
+    Absent { kind, name }: "{kind} {name} does not exist: skipped";
+    AlreadySet { name, state }: "{name} is already {state}: skipped";
+    ChangesNothing: "the statement changes nothing: skipped";
+    ConditionFalse { reason }: "{reason}: skipped";
+    CreatedAgain { name, line }: "{name} is not dropped: line {line} recreates it unchanged";
+    Exists { kind, name }: "{kind} {name} already exists: skipped";
+    HasValue { name, value }: "type {name} already has {value}: skipped";
     LogNotUsed { table, cause }: "{table} is changed with triggers instead of the binary log: {cause}";
-    NoIdentity { column }: "{column} has no identity: nothing is done";
+    NoIdentity { column }: "{column} is not an identity column: skipped";
     Recorded { statement }: "on a copy of the schema, the code executes {statement}, which is planned in its place";
-    Superseded: "its effect is folded into another statement: nothing is done";
+    Superseded: "the statement is merged into another statement: skipped";
 }
