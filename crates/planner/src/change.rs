@@ -45,7 +45,7 @@ fn of_plan_file(change: &SourceChange, catalog: &mut Catalog) -> Result<Plan, Er
             step.part.get_or_insert_with(|| Part::Tenants { template: template.to_owned() });
         }
     }
-    let remarks = vec!["its steps were written by hand: nothing is known of what they cost".to_owned()];
+    let remarks = vec!["its steps were written by hand: their cost is not known".to_owned()];
     Ok(Plan { remarks, ..Plan::of(spec) })
 }
 
@@ -170,12 +170,12 @@ fn read(target: Target, change: &SourceChange, is_as_written: bool) -> Result<(S
             for revert in plan::read(target, &down.shown, &down.text)?.statements {
                 script.statements[0].directives.push(Directive::Revert { statement: revert.sql });
             }
-            remarks.push(format!("what undoes the statement was taken from {}", down.shown));
+            remarks.push(format!("the statement's revert was taken from {}", down.shown));
         }
         Some(down) => {
-            let what = if down.shown == *shown { "the section that undoes the change" } else { &down.shown };
+            let what = if down.shown == *shown { "the down section" } else { &down.shown };
             let why = if is_as_written {
-                "a file as written has no rollback"
+                "a file that runs as written has no rollback"
             } else {
                 "every step has a revert of its own"
             };
@@ -184,7 +184,9 @@ fn read(target: Target, change: &SourceChange, is_as_written: bool) -> Result<(S
     }
     let name = &change.name;
     if !change.file.path.contains(name) && source::repeatable(name).is_none() {
-        remarks.push(format!("the change is called {name}: a name has letters, digits, `_`, `-` and `.` only"));
+        remarks.push(format!(
+            "the change is called {name}: a name may contain only letters, digits, `_`, `-` and `.`"
+        ));
     }
     Ok((script, remarks))
 }
@@ -228,7 +230,7 @@ mod tests {
         let plan = planned(&[("1_a.up.sql", OPAQUE), down]).unwrap();
         let statements = statements_of(plan.change.steps[0].revert.as_ref().unwrap());
         assert_eq!(statements, &["PRAGMA user_version = 0", "PRAGMA application_id = 0"]);
-        assert_eq!(plan.remarks, ["what undoes the statement was taken from m/1_a.down.sql"]);
+        assert_eq!(plan.remarks, ["the statement's revert was taken from m/1_a.down.sql"]);
     }
 
     #[test]
@@ -246,7 +248,7 @@ mod tests {
         let sections = "-- +goose Up\nCREATE TABLE a (b INTEGER);\n-- +goose Down\nDROP TABLE b;";
         let plan = planned(&[("1_a.sql", sections)]).unwrap();
         assert_eq!(plan.statements.len(), 1);
-        assert!(plan.remarks[0].starts_with("the section that undoes the change is not run"));
+        assert!(plan.remarks[0].starts_with("the down section is not run"));
     }
 
     #[test]

@@ -90,7 +90,7 @@ impl Code {
                 Recording::Failed { reason } => format!("it could not be run on a copy of the schema: {reason}"),
             };
             unresolved.push(format!(
-                "{}: line {}: the code is not taken apart, because {problem}",
+                "{}: line {}: the code is not split into statements, because {problem}",
                 change.file.shown, place.line
             ));
         }
@@ -191,7 +191,7 @@ mod tests {
         assert_eq!(code.resolve(&mut changes, vec![Recording::Executed { statements }]), [""; 0]);
 
         let plan = crate::plan_change(TARGET, &changes[0], &mut catalog()).unwrap();
-        assert_eq!(plan.change.steps[0].name, "index public.i");
+        assert_eq!(plan.change.steps[0].name, "create index public.i");
         assert_eq!(plan.plain_statements(), [sql]);
         let footprint = plan.change.footprint.unwrap();
         assert!(footprint.read().any(|object| *object == Object::whole("table", "public.other")), "{footprint:?}");

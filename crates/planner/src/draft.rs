@@ -111,7 +111,8 @@ pub(crate) const EVERYTHING: &str = "*";
 
 /// A step that only tells clients something.
 pub(crate) fn switch(phase: Phase, name: impl Display) -> Draft {
-    let why = "Clients are told, and acknowledge; the next step waits until none is left that does not know.";
+    let why =
+        "Clients are notified and acknowledge; the next step waits until every client understands the change.";
     Draft::traceless(name, phase, Action::Nothing).requires_understanding().why(why)
 }
 
@@ -222,7 +223,7 @@ pub(crate) struct Draft {
     pub(crate) is_of_own: bool,
     /// The hazards because of which it needs approval. Empty if it also has a reason of its own.
     pub(crate) approves: Vec<Hazard>,
-    /// What it adds, for the name of its [reverse](Self::reversed). `None`: the step is named after that thing.
+    /// What it adds, for the name of its [reverse](Self::reversed).
     pub(crate) addition: Option<String>,
     /// The table that it makes.
     pub(crate) creates: Option<String>,
@@ -580,7 +581,7 @@ impl Draft {
         Self { creates: Some(table.to_owned()), ..self }
     }
 
-    /// Says what its reverse removes.
+    /// Says what its reverse drops.
     pub(crate) fn adding(self, what: String) -> Self {
         Self { addition: Some(what), ..self }
     }
@@ -591,15 +592,18 @@ impl Draft {
         let forward = step.revert.take().unwrap_or(Action::Nothing);
         step.revert = Some(std::mem::replace(&mut step.forward, forward));
         step.name = match step.forward {
-            Action::Nothing => format!("only in a rollback: {}", step.name),
-            _ => format!("remove {}", self.addition.as_ref().unwrap_or(&step.name)),
+            Action::Nothing => format!("{} (rollback only)", step.name),
+            _ => match &self.addition {
+                Some(addition) => format!("drop {addition}"),
+                None => format!("revert {}", step.name),
+            },
         };
         step.preconditions.clear();
         step.needs_approval = false;
         self.impact.scans = false;
         let why = match (&step.forward, &step.revert) {
-            (Action::Nothing, Some(Action::Assert { .. })) => "Nothing is done; a rollback compares here.",
-            (Action::Nothing, _) => "Nothing is done; a rollback fills the column here.",
+            (Action::Nothing, Some(Action::Assert { .. })) => "No-op; a rollback compares the columns here.",
+            (Action::Nothing, _) => "No-op; a rollback backfills the column here.",
             _ => "The old objects are dropped one by one; a rollback restores them in reverse order.",
         };
         self.in_contract().why(why)
@@ -613,7 +617,7 @@ impl Draft {
     /// For a step on an object that the same change has made: no client has to know.
     pub(crate) fn at_once(mut self) -> Self {
         (self.step.phase, self.step.requires) = (Phase::Expand, ClientRequirement::Nothing);
-        Self { is_of_own: true, ..self }.why("This change made it: nobody uses it yet.")
+        Self { is_of_own: true, ..self }.why("This change created the object, so no client uses it yet.")
     }
 
     /// Says which object it makes.

@@ -147,17 +147,21 @@ fn step(table: StepTable) -> Result<Step, String> {
         (None, Some(batches), None) => Action::Backfill(backfill(batches)?),
         (None, None, Some(tables)) => Action::Assert { assertions: assertions(tables) },
         (None, None, None) => Action::Nothing,
-        _ => return Err("it has more than one of `execute`, `backfill` and `assert`: make a step of each".into()),
+        _ => {
+            return Err(
+                "it has more than one of `execute`, `backfill` and `assert`: put each in a step of its own".into(),
+            );
+        }
     };
     // Only statements and deletes leave something to revert.
     let needs_revert =
         matches!(forward, Action::Statements { .. } | Action::Backfill(Backfill { write: RowWrite::Delete, .. }));
     let revert = table.revert.map(run).or((!needs_revert).then_some(Action::Nothing));
     if revert.is_none() && !table.irreversible {
-        return Err("say how to undo it with `revert = [...]`, or that nothing can: `irreversible = true`".into());
+        return Err("specify its revert with `revert = [...]`, or write `irreversible = true`".into());
     }
     if revert.is_some() && table.irreversible {
-        return Err("it has a revert, so it is not `irreversible`: drop one of the two".into());
+        return Err("it has both a revert and `irreversible`: remove one of the two".into());
     }
     let usual = Step::new(table.name, table.phase, forward, revert);
     Ok(Step {
@@ -209,11 +213,11 @@ mod tests {
     #[test]
     fn statements_need_a_revert_or_say_that_there_is_none() {
         let add = "execute = ['ALTER TABLE t ADD COLUMN c']";
-        check("expand", add, "step 1 (`a`): say how to undo it with `revert = [...]`");
+        check("expand", add, "step 1 (`a`): specify its revert with `revert = [...]`");
         check("expand", &format!("{add}\nirreversible = true"), "revert None");
         let reverted = format!("{add}\nrevert = ['ALTER TABLE t DROP COLUMN c']");
         check("expand", &reverted, "statements: [\"ALTER TABLE t DROP COLUMN c\"]");
-        check("expand", &format!("{reverted}\nirreversible = true"), "drop one of the two");
+        check("expand", &format!("{reverted}\nirreversible = true"), "remove one of the two");
     }
 
     #[test]

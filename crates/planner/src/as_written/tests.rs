@@ -83,7 +83,10 @@ fn a_long_lock_or_an_incomplete_trial_needs_a_pause() {
             .contains("for about 5 s")
     );
     assert!(with(|trial| trial.locked_ms = 2_000).contains("for about 2 s"));
-    assert!(with(|trial| trial.comparison.not_tried.push("table a".to_owned())).contains("could not be tried"));
+    assert!(
+        with(|trial| trial.comparison.not_tried.push("table a".to_owned()))
+            .contains("could not be fully rehearsed")
+    );
 }
 
 #[test]

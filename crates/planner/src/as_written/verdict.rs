@@ -41,8 +41,8 @@ impl Verdict {
         let difference = trial.comparison.differences.first();
         let pause = (losses().next())
             .or_else(|| is_long.then(|| format!("{locks}, longer than locks.queue_wait_max")))
-            .or_else(|| difference.map(|difference| format!("changes an answer: {difference}")))
-            .or_else(|| Some(format!("could not be tried completely: {}", trial.comparison.not_tried.first()?)));
+            .or_else(|| difference.map(|difference| format!("changes a query's result: {difference}")))
+            .or_else(|| Some(format!("could not be fully rehearsed: {}", trial.comparison.not_tried.first()?)));
         let pause = pause.filter(|_| !trial.is_in_pause);
         let costs = (!tables.is_empty())
             .then_some(locks)

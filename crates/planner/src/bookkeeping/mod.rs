@@ -224,7 +224,7 @@ impl Bookkeeping {
         steps[first].preconditions.extend(self.preconditions.into_iter().map(|(_, assertion)| assertion));
 
         let files = lines.iter().filter_map(|line| line.file.as_deref().map(str::to_owned)).collect();
-        let why = "The migration tool counts the files as applied from here on.".to_owned();
+        let why = "From this step on, the migration tool considers the files applied.".to_owned();
         plan.notes.insert(
             at,
             Note { lines, files, why, impact: Impact::default(), is_opaque: false, approves: Vec::new() },
@@ -234,8 +234,8 @@ impl Bookkeeping {
             let name = format!("keep the version in {}", heads.table);
             let step = Step::new(name, phase, together(heads.forward()), Some(together(heads.revert())));
             steps.insert(at + 1, Step { targets: vec![heads.table], can_follow_release: true, part, ..step });
-            let why = "Nothing changes; a rollback restores the old version here, before the old release returns."
-                .to_owned();
+            let why =
+                "No-op; a rollback restores the old version here, before the old release returns.".to_owned();
             plan.notes.insert(at + 1, Note { why, ..plan.notes[at].clone() });
         }
     }

@@ -104,7 +104,7 @@ impl Copies {
             let is_written = |row: &str| deletion.removes_written_row(&rows, row);
             let written = deletion.is_plain.then(|| restrict(self.engine, &original, &mut steps[0], is_written));
             let check = match written.flatten() {
-                Some(written) => assertion(claim("delete by hand those that should go"), written),
+                Some(written) => assertion(claim("delete the unwanted rows by hand"), written),
                 // If the DELETE cannot take another condition, as in a block, every written row counts.
                 None => {
                     let table = rows.table_sql(&deletion.name);

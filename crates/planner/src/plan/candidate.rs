@@ -75,7 +75,7 @@ impl Candidate {
         if steps.is_empty() {
             // Only comments, or statements that IF EXISTS and IF NOT EXISTS skip: the file counts as applied.
             let nothing = Draft::traceless("nothing to do", Phase::Expand, Action::Nothing);
-            steps.push(nothing.why("The database is as the statements want it."));
+            steps.push(nothing.why("The database already matches the statements."));
             lines.push(vec![written.first().map_or(Line::from(1), |statement| statement.line.clone())]);
         }
         let places = steps.iter().map(Place::of).collect();

@@ -51,7 +51,7 @@ impl Narrowing {
         draft.approves.clear();
         draft.role = Some(Role::Narrowing);
         "a view loses a column".clone_into(&mut draft.step.approval_reason);
-        "The view loses a column that older releases may read, so they have left by now."
+        "The view loses a column that older releases may read, so this step runs after they have left."
             .clone_into(&mut draft.why);
     }
 }

@@ -178,7 +178,7 @@ fn exchanged(engine: Engine, mut group: Vec<Draft>) -> Draft {
     drafts.for_each(|draft| merge(&mut joined, draft));
     joined.approves.clear();
     let step = &mut joined.step;
-    step.name = format!("exchange {}", names[0]);
+    step.name = format!("replace {}", names[0]);
     if names.len() > 1 {
         step.name.push_str(&format!(" and {} more", names.len() - 1));
     }
@@ -192,7 +192,7 @@ fn exchanged(engine: Engine, mut group: Vec<Draft>) -> Draft {
         _ => {}
     }
     (joined.joins, joined.effect, joined.index, joined.finish) = (false, None, None, None);
-    joined.why("The old one goes and the new one comes together: nobody is without it.")
+    joined.why("The old object is dropped and the new object created in one step, so no client finds it missing.")
 }
 
 /// A constraint of PostgreSQL is exchanged in one statement, where a way back runs one statement after the other.

@@ -97,7 +97,7 @@ impl SharedTable<'_> {
         }
 
         if replaces_null(engine, old) && new.nullable {
-            let what = format!("the meaning of NULL in {column} (it stored the present time)");
+            let what = format!("the meaning of NULL in {column} (it stored the current time)");
             self.warn(&old.name, hazard!(DefinitionShared { what }), |sql, _| names_it(sql));
         }
 

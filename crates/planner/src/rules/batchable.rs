@@ -78,7 +78,7 @@ pub(crate) fn reads_own_table<D: Dialect>(found: &TableInfo<D>, clauses: RowClau
 }
 
 fn depends_on_others(table: impl Display) -> String {
-    format!("which rows it means, or what they get, depends on other rows of {table}")
+    format!("the affected rows or their new values depend on other rows of {table}")
 }
 
 /// As [`whole_because`], where values that depend on other rows are computed once before the batches.
@@ -92,20 +92,20 @@ pub(crate) fn written_at_once_because<D: Dialect>(
     let written = Written { engine, catalog, table, known: &found.table, assigned: clauses.assigned };
     let changed = written.changed();
     if let Some(column) = key.iter().find(|key| changed.contains(&key.to_lowercase())) {
-        return Some(format!("it changes {column}, by which batches would be cut"));
+        return Some(format!("it changes {column}, the key that the batches follow"));
     }
     if let Some(name) = written.checked_at_end(&changed) {
-        return Some(format!("{name} may hold only once all rows are changed"));
+        return Some(format!("{name} may hold only after all rows have changed"));
     }
     if rule.statement.reverts().iter().any(|revert| written.is_undone_by_row(revert)) {
-        return Some("what undoes it would also change rows that an unfinished run has not reached".into());
+        return Some("its revert would also change rows that an unfinished run has not reached".into());
     }
 
     let values = written.code(&clauses.values());
     let expressions = [&values[..], &written.code(&clauses.filter())].concat();
     if let Some(function) = written.evaluated_once(values, usage::subqueries(&expressions)) {
         return Some(format!(
-            "each batch would get another value of {function}, unless a literal takes its place"
+            "each batch would get another value of {function}, unless you replace it with a literal"
         ));
     }
 
@@ -128,7 +128,7 @@ pub(crate) fn written_at_once_because<D: Dialect>(
     let fired: BTreeSet<String> = usage::names(&written.fired(|_| true)).collect();
     let is_fired_on = |table: &&String| fired.contains(&usage::own_name(engine, table));
     if fired.contains(&own) || (reads_tables && !fired.is_empty() && read.iter().any(is_fired_on)) {
-        return Some(format!("a trigger of {table} changes what it reads"));
+        return Some(format!("a trigger of {table} changes rows that the statement reads"));
     }
 
     // Rows that point at deleted rows of their own table must go before those, whatever their action is.
@@ -136,7 +136,7 @@ pub(crate) fn written_at_once_because<D: Dialect>(
         |other: &&String| written.keys_from(&catalog.schema.tables[*other]).any(|(_, key)| key.follows_deletes);
     let deletes_more = clauses.assigned.is_empty()
         && (written.keys_from(&found.table).next().is_some() || (reads_tables && read.iter().any(follows)));
-    deletes_more.then(|| format!("a foreign key to {table} changes what it reads"))
+    deletes_more.then(|| format!("a foreign key to {table} changes rows that the statement reads"))
 }
 
 /// An UPDATE or DELETE of a table.

@@ -55,9 +55,9 @@ impl CopiedRows<'_> {
     /// As [`CopiedRows::note`], with other statements that fill the helper table.
     pub(crate) fn note_by(&self, phase: Phase, fill: Vec<String>) -> [Draft; 2] {
         let name = self.names[0];
-        let why = "A digest of each row shows later what clients have written since the copy.";
-        let create = self.ddl(format!("digests of {name}"), phase, self.create(), self.drop());
-        let fill = Draft::traceless(format!("record the rows of {name}"), phase, together(fill));
+        let why = "A checksum of each row later reveals which rows clients have written since the copy.";
+        let create = self.ddl(format!("create the checksum table for {name}"), phase, self.create(), self.drop());
+        let fill = Draft::traceless(format!("checksum the rows of {name}"), phase, together(fill));
         [create, fill.scans(None)].map(|draft| draft.role(Role::RowWrite).why(why))
     }
 
@@ -75,18 +75,19 @@ impl CopiedRows<'_> {
         );
         let to = self.destination_name().map(|destination| format!(" to {destination}")).unwrap_or_default();
         let claim = format!(
-            "no row of {name} was written after it was copied{to} (carry such rows over, then: DELETE FROM {helper})"
+            "no row of {name} was written after it was copied{to} (copy such rows by hand, then: \
+             DELETE FROM {helper})"
         );
 
         let compare = Draft::new(
-            format!("compare {name} with its copy"),
+            format!("check {name} for late writes"),
             Phase::Contract,
             Action::Nothing,
             Some(together(self.fill(name))),
         );
         let mut compare = compare
             .with_precondition(assertion(claim, query))
-            .why("What older releases wrote after the copy would be lost.");
+            .why("Rows that older releases wrote after the copy would be lost.");
         compare.require((self.is_whole_table && !self.has_own_deletes).then(|| self.none_deleted(&to)));
         [compare, self.discard(Phase::Contract)].map(|draft| draft.role(Role::Hiding))
     }
@@ -102,9 +103,9 @@ impl CopiedRows<'_> {
     /// The step that drops the helper table.
     pub(crate) fn discard(&self, phase: Phase) -> Draft {
         let mut drop =
-            self.ddl(format!("drop the digests of {}", self.names[1]), phase, self.drop(), self.create());
+            self.ddl(format!("drop the checksum table for {}", self.names[1]), phase, self.drop(), self.create());
         drop.step.needs_approval = false;
-        drop.why("The comparison is done.")
+        drop.why("The checksums have been compared.")
     }
 
     /// A condition for a row that was inserted or changed since it was noted. `row` is the table's name or alias in the statement.
@@ -142,7 +143,8 @@ impl CopiedRows<'_> {
         );
         assertion(
             format!(
-                "no row of {name} was deleted after it was copied{to} (take back what such rows put there, then: DELETE FROM {helper})"
+                "no row of {name} was deleted after it was copied{to} (remove the values that were copied from \
+                 such rows, then: DELETE FROM {helper})"
             ),
             format!(
                 "SELECT deleted_rows FROM (SELECT {deleted} AS deleted_rows) AS lockstep_count WHERE deleted_rows > 0"

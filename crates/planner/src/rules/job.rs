@@ -15,7 +15,7 @@ pub(super) fn plan(engine: Engine, name: &str, tables: &[String], catalog: &mut 
     // It may insert any number of rows.
     catalog.sizes.retain(|table, _| !tables.is_empty() && !tables.contains(table));
 
-    let mut draft = Draft::traceless(format!("job {name}"), Phase::Backfill, Action::Nothing)
+    let mut draft = Draft::traceless(format!("run job {name}"), Phase::Backfill, Action::Nothing)
         .why("Your own command does this work, once for each database.");
     draft.step.job = Some(name.to_owned());
     Ok(anywhere(vec![draft]).touching(tables).with_hazard(hazard!(Job { name })))

@@ -49,7 +49,7 @@ pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts)
             let fire =
                 if others.is_empty() { "fires".to_owned() } else { format!("and {} more fire", others.len()) };
             draft.await_decision(hazard!(BackfillFiresTrigger { trigger: first, remedy }));
-            draft.step.approval_reason = format!("{first} {fire} for every row that is filled{remedy}");
+            draft.step.approval_reason = format!("{first} {fire} for every backfilled row{remedy}");
         }
         for trigger in triggers {
             add_missing(&mut fired, [hazard!(BackfillFiresTrigger { trigger, remedy })]);

@@ -106,9 +106,8 @@ impl<'a> Cutter<'a> {
                     words.push(word);
                 }
                 Kind::Comment if self.line_comment().map(comment_text).is_some_and(is_job) => {
-                    return Err(self.error(
-                        "the job stands inside a statement: end the statement above it with `;`".to_owned(),
-                    ));
+                    return Err(self
+                        .error("the job is inside a statement: end the statement above it with `;`".to_owned()));
                 }
                 // No operator and no name has one outside of quotes.
                 Kind::Symbol if piece.text == "\\" => {
@@ -128,7 +127,7 @@ impl<'a> Cutter<'a> {
         let sql = self.text[start..self.at].trim_end_matches(BLANK);
         let is_copy = words.first().is_some_and(|first| first == "copy");
         if is_copy && words.windows(2).any(|pair| pair == ["from", "stdin"]) {
-            let problem = "COPY ... FROM stdin reads rows that stand in the file: write them as INSERT";
+            let problem = "COPY ... FROM stdin reads rows from the file itself: write them as INSERT";
             return Err(Error { line, problem: problem.to_owned() });
         }
         if self.rest().starts_with(self.delimiter) {
@@ -228,7 +227,7 @@ impl<'a> Cutter<'a> {
     /// The error for a command of a shell that begins here.
     fn not_sql(&self, shell: &str) -> Error {
         let command = self.rest().split(char::is_whitespace).next().unwrap_or_default();
-        self.error(format!("`{command}` is a command of {shell}, not SQL: take it out"))
+        self.error(format!("`{command}` is a command of {shell}, not SQL: remove it"))
     }
 }
 
@@ -247,7 +246,7 @@ pub(super) fn directive_line(comments: &[(usize, String)]) -> Option<usize> {
 
 /// Fails if there is a directive among comments that no statement follows.
 fn refuse_directives(comments: &[(usize, String)]) -> Result<(), Error> {
-    let problem = "the directive stands above no statement: put it right above the one it is for";
+    let problem = "no statement follows the directive: put it directly above its statement";
     directive_line(comments).map_or(Ok(()), |line| Err(Error { line, problem: problem.to_owned() }))
 }
 
@@ -397,7 +396,7 @@ mod tests {
         refused(Postgres, "a;\n'b", "line 2: the string that begins here is not closed");
         refused(Postgres, "a /* b", "line 1: the comment that begins here is not closed");
         refused(Postgres, "a $x$ b $y$", "line 1: the string that begins here is not closed");
-        refused(Postgres, "a;\n-- lockstep: backfill a = 1\n", "line 2: the directive stands above no statement");
-        refused(Postgres, "-- lockstep: backfill a = 1\n\na", "line 1: the directive stands above no statement");
+        refused(Postgres, "a;\n-- lockstep: backfill a = 1\n", "line 2: no statement follows the directive");
+        refused(Postgres, "-- lockstep: backfill a = 1\n\na", "line 1: no statement follows the directive");
     }
 }

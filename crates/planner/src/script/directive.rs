@@ -14,16 +14,16 @@ pub(super) const PREFIX: &str = "lockstep:";
 pub(super) const AS_WRITTEN: &str = "as-written";
 
 const FORMS: &str = "
-    backfill COLUMN = EXPRESSION           what existing rows get
+    backfill COLUMN = EXPRESSION           the value for existing rows
     as COLUMN using EXPRESSION back EXPRESSION   name of the new column, and how values are converted both ways
-    revert STATEMENT                       what undoes the statement; several are done in the order in which they stand
-    irreversible                           nothing undoes the statement, and that is accepted
-    allow CODE, CODE                       these hazards of the statement are accepted
+    revert STATEMENT                       the SQL that reverts the statement; several run in the order written
+    irreversible                           accept that the statement cannot be reverted
+    allow CODE, CODE                       accept these hazards of the statement
     copy                                   MariaDB, MySQL: change a copy of the table, and swap the two
     compatible                             both releases work with and without the statement
     opaque                                 run the statement unchanged, though the planner does not understand it
     as-written                             at the top of a file: run the whole file unchanged, without a rollback
-    touches NAME, NAME                     tables and other objects that such a statement or file has to do with
+    touches NAME, NAME                     tables and other objects that such a statement or file uses
     job NAME                               wait here until `lockstep change job NAME` has run on every database
     job NAME touches TABLE, TABLE          the same, for a job that uses only these tables
     skip REASON                            the code of a captured migration is left out here, on purpose";
@@ -54,7 +54,7 @@ pub(super) fn allowed(line: usize, comment: &str) -> Option<Result<Vec<String>, 
 /// What a directive says.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Directive {
-    /// `backfill COLUMN = EXPRESSION`: what existing rows get.
+    /// `backfill COLUMN = EXPRESSION`: the value for existing rows.
     Backfill {
         /// As written, quotes and all.
         column: String,
@@ -72,7 +72,7 @@ pub enum Directive {
     },
     /// `revert STATEMENT`: what undoes the statement.
     Revert { statement: String },
-    /// `irreversible`: nothing undoes the statement, and that is accepted.
+    /// `irreversible`: accept that the statement cannot be reverted.
     Irreversible,
     /// `compatible`: both releases work with and without the statement.
     Compatible,
@@ -100,7 +100,7 @@ impl Directive {
         let text = comment.strip_prefix(PREFIX)?.trim();
         let problem = || match text {
             AS_WRITTEN => format!("`{text}` belongs at the top of the file, above its first statement"),
-            _ => format!("`{text}` is no directive. Those that there are:{FORMS}"),
+            _ => format!("`{text}` is not a directive. The directives are:{FORMS}"),
         };
         Some(parse(engine, text).ok_or_else(|| Error { line, problem: problem() }))
     }
@@ -324,9 +324,9 @@ mod tests {
                 "As { column: \"cents\", using: \"(amount * 100)::bigint\", back: \"(cents / 100.0)\" }",
             ),
             ("lockstep: revert DROP TABLE a;", "Revert { statement: \"DROP TABLE a\" }"),
-            ("lockstep: backfil a = 1", "line 7: `backfil a = 1` is no directive. Those that there are:"),
-            ("lockstep: backfill a =", "is no directive"),
-            ("lockstep: opaque please", "is no directive"),
+            ("lockstep: backfil a = 1", "line 7: `backfil a = 1` is not a directive. The directives are:"),
+            ("lockstep: backfill a =", "is not a directive"),
+            ("lockstep: opaque please", "is not a directive"),
         ] {
             let shown = match Directive::read(Postgres, 7, comment) {
                 None => "None".to_owned(),

@@ -83,7 +83,10 @@ fn read(engine: Engine, text: &str, as_written: Option<AsWritten>) -> Result<Scr
     let text = &*with_line_feeds(text.strip_prefix('\u{feff}').unwrap_or(text));
     if let Some(at) = text.find('\0') {
         let line = text[..at].matches('\n').count() + 1;
-        return Err(Error { line, problem: "a NUL character stands here: is the file UTF-8 text?".to_owned() });
+        return Err(Error {
+            line,
+            problem: "the line contains a NUL character: is the file UTF-8 text?".to_owned(),
+        });
     }
     let header = Header::read(engine, text)?;
     let as_written = header.as_ref().map(|header| AsWritten { touches: header.touches.clone() }).or(as_written);
@@ -208,13 +211,10 @@ mod tests {
     fn a_job_stands_between_statements() {
         for (text, expected) in [
             ("DROP TABLE a;\r\n-- lockstep: job fill\r\nDROP TABLE b", "DROP TABLE a; SELECT 1; DROP TABLE b"),
-            ("DROP TABLE a\n-- lockstep: job fill", "line 2: the job stands inside a statement"),
-            (
-                "-- lockstep: irreversible\n-- lockstep: job fill",
-                "line 1: the directive stands above no statement",
-            ),
-            ("-- lockstep: job fill the slugs", "line 1: `job fill the slugs` is no directive"),
-            ("-- lockstep: job $(fill)", "line 1: `job $(fill)` is no directive"),
+            ("DROP TABLE a\n-- lockstep: job fill", "line 2: the job is inside a statement"),
+            ("-- lockstep: irreversible\n-- lockstep: job fill", "line 1: no statement follows the directive"),
+            ("-- lockstep: job fill the slugs", "line 1: `job fill the slugs` is not a directive"),
+            ("-- lockstep: job $(fill)", "line 1: `job $(fill)` is not a directive"),
         ] {
             check(Engine::Postgres, text, expected);
         }
@@ -232,7 +232,7 @@ mod tests {
             "\n-- lockstep: allow rows_lots\nDROP TABLE a",
             "line 2: `rows_lots` is not the code",
         );
-        check(Engine::Sqlite, "-- lockstep: allow\nDROP TABLE a", "line 1: `allow` is no directive");
+        check(Engine::Sqlite, "-- lockstep: allow\nDROP TABLE a", "line 1: `allow` is not a directive");
     }
 
     #[test]

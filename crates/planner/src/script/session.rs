@@ -21,12 +21,12 @@ pub struct LeftOut {
     pub why: String,
 }
 
-pub(super) const OWN_LIMITS: &str = "the agents set time limits of their own for each step";
-pub(super) const NO_EFFECT: &str = "it has no bearing on what the statements make";
+pub(super) const OWN_LIMITS: &str = "the agents set their own timeouts for each step";
+pub(super) const NO_EFFECT: &str = "it does not affect the result of the statements";
 const OWN_TRANSACTION: &str = "each step has a transaction of its own";
 const OWN_LOCKS: &str = "each step takes the locks that it needs, briefly";
 const MYSQL_LOCKS: &[&str] = &["lock table", "lock tables", "unlock table", "unlock tables"];
-const CHECKED_AT_COMMIT: &str = "each step is committed by itself, and that checks its constraints";
+const CHECKED_AT_COMMIT: &str = "each step commits separately, which checks its constraints";
 
 /// Settings that limit how long something may take.
 const LIMITS: &str = "lock_timeout statement_timeout transaction_timeout idle_in_transaction_session_timeout \
@@ -146,7 +146,7 @@ pub(super) fn leave_out(engine: Engine, pieces: Vec<Piece<'_>>) -> Result<(Vec<K
             continue;
         };
         if let Some(line) = directive_line(&piece.comments) {
-            let problem = format!("the directive stands above a statement that is not run ({why}): take it out");
+            let problem = format!("the directive is above a statement that is not run ({why}): remove it");
             return Err(Error { line, problem });
         }
         if engine == Engine::Postgres {
@@ -179,7 +179,8 @@ pub(super) fn named_zone(engine: Engine, pieces: &[Piece<'_>]) -> Option<String>
 fn check_transactions(engine: Engine, pieces: &[Piece<'_>]) -> Result<(), Error> {
     let stray = |piece: &Piece<'_>| {
         piece.error(&format!(
-            "does not go with a rollout, because {OWN_TRANSACTION}. Remove savepoints and rollbacks, and end each BEGIN with a COMMIT"
+            "cannot be part of a rollout, because {OWN_TRANSACTION}. Remove savepoints and rollbacks, \
+             and end each BEGIN with a COMMIT"
         ))
     };
     let (mut open, mut depth) = (None, 0_usize);
@@ -233,7 +234,7 @@ fn is_setting(piece: &Piece<'_>) -> bool {
 /// The error for a setting that later statements could depend on.
 pub(super) fn needs_session(piece: &Piece<'_>, remedy: &str) -> Error {
     piece.error(&format!(
-        "would have to hold for what comes after it, and a session does not outlast a step: {remedy}"
+        "would have to apply to later statements, but a session does not outlast a step: {remedy}"
     ))
 }
 
@@ -257,13 +258,16 @@ fn postgres_setting(piece: &Piece<'_>, zone_matters: bool) -> Result<&'static st
         return Ok(NO_EFFECT);
     }
     let remedy = match name.as_str() {
-        "search_path" => "write the schema before each name instead",
-        "role" | "session" => "let the role that the agents connect as own what the file makes, or grant after it",
-        "timezone" => {
-            "write each time with its zone ('2020-01-01 10:00+00'), convert with AT TIME ZONE, and take this out"
+        "search_path" => "qualify each name with its schema instead",
+        "role" | "session" => {
+            "let the agents' role own the objects that the file creates, or grant privileges afterwards"
         }
-        "constraints" => "give the constraints that need it as DEFERRABLE INITIALLY DEFERRED",
-        _ => "say in each statement what it would have changed, or set it for the role that the agents connect as",
+        "timezone" => {
+            "write each time with its zone ('2020-01-01 10:00+00'), convert with AT TIME ZONE, \
+             and remove this statement"
+        }
+        "constraints" => "declare the constraints that need it as DEFERRABLE INITIALLY DEFERRED",
+        _ => "make its effect explicit in each statement, or set it for the role that the agents connect as",
     };
     Err(needs_session(piece, remedy))
 }
@@ -314,18 +318,18 @@ mod tests {
 
     #[test]
     fn any_other_transaction_is_refused_where_it_stands() {
-        check(Sqlite, "BEGIN;\na;\nBEGIN;\nb;\nCOMMIT", "line 3: `BEGIN` does not go with");
+        check(Sqlite, "BEGIN;\na;\nBEGIN;\nb;\nCOMMIT", "line 3: `BEGIN` cannot be part of");
         check(Postgres, "BEGIN; a; BEGIN; b; COMMIT; COMMIT", "a; b | BEGIN; BEGIN; COMMIT; COMMIT");
         check(
             Postgres,
             "BEGIN; LOCK TABLE t IN SHARE MODE; a; COMMIT",
             "a | BEGIN; LOCK TABLE t IN SHARE MODE; COMMIT",
         );
-        check(Postgres, "BEGIN;\na", "line 1: `BEGIN` does not go with");
-        check(Postgres, "a;\nEND", "line 2: `END` does not go with");
-        check(Postgres, "BEGIN;\na;\nSAVEPOINT x;\nb;\nCOMMIT", "line 3: `SAVEPOINT x` does not go with");
-        check(Postgres, "BEGIN;\na;\nROLLBACK", "line 3: `ROLLBACK` does not go with");
-        check(Postgres, "a; COMMIT PREPARED 'x'", "line 1: `COMMIT PREPARED 'x'` does not go with");
+        check(Postgres, "BEGIN;\na", "line 1: `BEGIN` cannot be part of");
+        check(Postgres, "a;\nEND", "line 2: `END` cannot be part of");
+        check(Postgres, "BEGIN;\na;\nSAVEPOINT x;\nb;\nCOMMIT", "line 3: `SAVEPOINT x` cannot be part of");
+        check(Postgres, "BEGIN;\na;\nROLLBACK", "line 3: `ROLLBACK` cannot be part of");
+        check(Postgres, "a; COMMIT PREPARED 'x'", "line 1: `COMMIT PREPARED 'x'` cannot be part of");
     }
 
     #[test]
@@ -350,16 +354,16 @@ mod tests {
             check(Postgres, &format!("{text}; a"), &format!("a | {text}"));
         }
         for (text, remedy) in [
-            ("SET search_path = app", "write the schema before each name instead"),
-            ("SET standard_conforming_strings = off", "say in each statement"),
-            ("SET ROLE owner", "let the role"),
-            ("SET CONSTRAINTS ALL DEFERRED", "give the constraints"),
-            ("SET default_tablespace = fast", "say in each statement"),
-            ("SET client_encoding = 'LATIN1'", "say in each statement"),
+            ("SET search_path = app", "qualify each name with its schema instead"),
+            ("SET standard_conforming_strings = off", "make its effect explicit in each statement"),
+            ("SET ROLE owner", "let the agents' role"),
+            ("SET CONSTRAINTS ALL DEFERRED", "declare the constraints"),
+            ("SET default_tablespace = fast", "make its effect explicit in each statement"),
+            ("SET client_encoding = 'LATIN1'", "make its effect explicit in each statement"),
             ("SET TIME ZONE 'UTC'; UPDATE a SET b = c", "write each time with its zone"),
         ] {
             let setting = text.split(';').next().unwrap_or(text);
-            let why = "would have to hold for what comes after it, and a session does not outlast a step";
+            let why = "would have to apply to later statements, but a session does not outlast a step";
             check(Postgres, &format!("{text}; a"), &format!("line 1: `{setting}` {why}: {remedy}"));
         }
     }
@@ -367,6 +371,6 @@ mod tests {
     #[test]
     fn directives_above_what_is_not_run_are_refused() {
         let text = "-- lockstep: irreversible\nBEGIN;\na;\nCOMMIT";
-        check(Postgres, text, "line 1: the directive stands above a statement that is not run");
+        check(Postgres, text, "line 1: the directive is above a statement that is not run");
     }
 }

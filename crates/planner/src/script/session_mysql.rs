@@ -8,10 +8,10 @@ use lockstep_core::Engine;
 use lockstep_sql::mysql::dynamic::DynamicSql;
 use lockstep_sql::token::{Reader, tokens};
 
-const OWN_CHECKS: &str = "each step says itself which checks it needs";
-const DUMPS: &str = "it is what dumps write around rows; InnoDB does not need it";
+const OWN_CHECKS: &str = "each step sets the checks that it needs";
+const DUMPS: &str = "dumps write it around rows; InnoDB does not need it";
 const REMEDY: &str =
-    "say in each statement what it would have changed, or set it for the user that the agents connect as";
+    "make its effect explicit in each statement, or set it for the user that the agents connect as";
 
 /// Variables on which the steps do not depend: they set their own.
 const WITHOUT_BEARING: &str = "names character charset character_set_client character_set_results \
@@ -84,14 +84,14 @@ fn of_one(assignment: &str, zone_matters: bool, zero_matters: bool) -> Option<&'
         _ if name.starts_with("@old_") || name.starts_with("@saved_") => Some(NO_EFFECT),
         "foreign_key_checks" | "unique_checks" | "check_constraint_checks" => Some(OWN_CHECKS),
         "lock_wait_timeout" | "max_statement_time" | "max_execution_time" => Some(OWN_LIMITS),
-        "autocommit" => Some("each step commits what it does"),
+        "autocommit" => Some("each step commits its own work"),
         _ if is_listed(WITHOUT_BEARING, name) => Some(NO_EFFECT),
         "time_zone" => (is_saved || !zone_matters).then_some(NO_EFFECT),
         "sql_mode" => {
             let has_bearing =
                 |mode: &str| !is_listed(MODES, mode) || (zero_matters && mode == "no_auto_value_on_zero");
             let mut modes = modes_of(value).split(',').map(str::trim).filter(|mode| !mode.is_empty());
-            (is_saved || !modes.any(has_bearing)).then_some("the agents work in the server's own mode")
+            (is_saved || !modes.any(has_bearing)).then_some("the agents use the server's own SQL mode")
         }
         _ => is_saved.then_some(NO_EFFECT),
     }
@@ -142,7 +142,7 @@ mod tests {
             "SET sql_mode = REPLACE(@@sql_mode, 'ANSI_QUOTES', '')",
             "SET foreign_key_checks = 0, @x = 1",
         ] {
-            check(Engine::Mariadb, &format!("a;\n{text}"), &format!("line 2: `{text}` would have to hold"));
+            check(Engine::Mariadb, &format!("a;\n{text}"), &format!("line 2: `{text}` would have to apply"));
         }
     }
 }

@@ -61,14 +61,14 @@ pub(super) fn take_down_sections(file: &mut File) -> Result<Option<String>, Erro
         let misplaced = |problem| Err(Error::Sections { file: file.shown.clone(), line, problem });
         if says(text, &["+goose down", "+migrate down", "migrate:down", "-- create above / drop below"]) {
             if is_down {
-                return misplaced("a second section undoes the change: keep one");
+                return misplaced("the file has a second down section: keep only one");
             }
             is_down = true;
             downs.push(String::new());
         } else if says(text, &["+goose up", "+migrate up", "migrate:up"]) {
             if let Some(down) = downs.last().filter(|_| is_down) {
                 if !is_of_dbmate {
-                    return misplaced("what the change does stands below what undoes it: put it above");
+                    return misplaced("the up section comes after the down section: move it above");
                 }
                 // The last statement of a section needs no semicolon.
                 up.push(';');

@@ -2,14 +2,14 @@
 
 /// The layouts, as errors list them.
 pub const LAYOUTS: &str = "
-    NNNN_name.sql                          one file a change (sqlx, goose, dbmate, Atlas, Drizzle)
-    NNNN_name.up.sql, NNNN_name.down.sql   two files a change (sqlx, golang-migrate)
-    NNNN_name/up.sql, NNNN_name/down.sql   a folder a change (diesel)
-    NNNN_name/migration.sql                a folder a change (Prisma, Drizzle 1.0)
+    NNNN_name.sql                          one file per change (sqlx, goose, dbmate, Atlas, Drizzle)
+    NNNN_name.up.sql, NNNN_name.down.sql   two files per change (sqlx, golang-migrate)
+    NNNN_name/up.sql, NNNN_name/down.sql   one folder per change (diesel)
+    NNNN_name/migration.sql                one folder per change (Prisma, Drizzle 1.0)
     V1.1__name.sql, U1.1__name.sql         a change and its undo file (Flyway)
     R__name.sql                            runs last, and again whenever it is edited (Flyway)
     NNNN_name.toml                         a plan with its steps written by hand
-NNNN is any number; a time stamp such as 20261122193000 or 2026-11-22-193000 is one too. Files that begin with a dot are left alone.";
+NNNN is any number; a time stamp such as 20261122193000 or 2026-11-22-193000 also counts. Files that begin with a dot are ignored.";
 
 /// Where a change stands among the others.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -159,16 +159,17 @@ pub fn number_after(changes: &[SourceChange], nth: usize) -> String {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// The name of this file fits no layout.
-    #[error("{0}: the name fits no layout. Those that there are:{LAYOUTS}")]
+    #[error("{0}: the name fits no layout. The layouts are:{LAYOUTS}")]
     NoLayout(String),
     /// This migration is a program.
     #[error(
-        "{0} is code, and Lockstep runs SQL: capture that into a folder of its own with `lockstep change capture sql/ -- {command}`",
+        "{0} is code, and Lockstep runs SQL: \
+         capture its SQL into a separate folder with `lockstep change capture sql/ -- {command}`",
         command = stray::migrate_command(.0)
     )]
     Code(String),
     /// The client may not have read this file.
-    #[error("{0} has no text: write its ending in lower case")]
+    #[error("{0} has no text: write its extension in lower case")]
     Unread(String),
     /// Drizzle's journal or sqlx's settings are damaged, or do not fit the folder.
     #[error("{file}: {problem}")]
@@ -186,10 +187,10 @@ pub enum Error {
         other: String,
     },
     /// This file undoes a change that does not exist.
-    #[error("{0} undoes a change that is not there: write the change beside it, or take the file out")]
+    #[error("{0} undoes a change that does not exist: add that change next to it, or remove the file")]
     OnlyDown(String),
     /// Only this file was named, and it undoes a change.
-    #[error("{0} undoes a change, and is none itself: name the file beside it that does it")]
+    #[error("{0} undoes a change, and cannot be applied itself: name the file of that change instead")]
     Down(String),
     /// Sections in an order that cannot be meant.
     #[error("{file}: line {line}: {problem}")]
@@ -208,7 +209,7 @@ pub enum Error {
     )]
     TooManyFiles(String),
     /// This folder has no change.
-    #[error("{0} has no change in it; the layouts that there are:{LAYOUTS}")]
+    #[error("{0} contains no change; the layouts are:{LAYOUTS}")]
     Empty(String),
 }
 

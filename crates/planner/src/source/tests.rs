@@ -145,7 +145,7 @@ fn names_that_fit_no_layout_are_named_with_the_layouts() {
     let of_other_kinds =
         ["0001_a.sql.txt", "01_a.json", "0001_a/b/up.sql", "0001_a/other.sql", "0001_a", "V1__a.sql.conf"];
     for path in unnumbered.into_iter().chain(of_other_kinds) {
-        let expected = format!("migrations/{path}: the name fits no layout. Those that there are:\n");
+        let expected = format!("migrations/{path}: the name fits no layout. The layouts are:\n");
         refused(&["0000_fine.sql", path], &expected);
     }
 }
@@ -162,13 +162,13 @@ fn changes_that_cannot_be_told_apart_are_refused() {
 
 #[test]
 fn what_undoes_needs_what_it_undoes() {
-    refused(&["0001_a.down.sql"], "migrations/0001_a.down.sql undoes a change that is not there");
-    refused(&["0001_a/down.sql"], "migrations/0001_a/down.sql undoes a change that is not there");
+    refused(&["0001_a.down.sql"], "migrations/0001_a.down.sql undoes a change that does not exist");
+    refused(&["0001_a/down.sql"], "migrations/0001_a/down.sql undoes a change that does not exist");
 }
 
 #[test]
 fn a_folder_without_changes_is_an_error() {
-    refused(&[".keep"], "migrations has no change in it");
+    refused(&[".keep"], "migrations contains no change");
 }
 
 fn single(path: &str, parent: Option<&str>) -> String {
@@ -183,8 +183,8 @@ fn a_single_file_is_called_as_it_is() {
     assert_eq!(single("migration.sql", Some("0001_a")), "0001_a Sql 0001_a/migration.sql");
     assert_eq!(single("up.sql", Some("here")), "up Sql up.sql");
     assert_eq!(single("a.sqlite.toml", None), "a.sqlite Toml a.sqlite.toml");
-    assert!(single("0001_a.down.sql", None).contains("undoes a change, and is none itself"));
-    assert!(single("down.sql", Some("0001_a")).contains("undoes a change, and is none itself"));
+    assert!(single("0001_a.down.sql", None).contains("undoes a change, and cannot be applied itself"));
+    assert!(single("down.sql", Some("0001_a")).contains("undoes a change, and cannot be applied itself"));
     assert!(single("a.txt", None).contains("fits no layout"));
 }
 
@@ -207,7 +207,7 @@ fn a_section_that_undoes_is_not_run() {
         let whole_file = lockstep_core::Source::of("a.sql", text.as_bytes());
         assert_eq!(change.source, whole_file);
         let error = with(&format!("{down}\nx;\n{up}\ny;")).unwrap_err().to_string();
-        assert!(error.starts_with("a.sql: line 3: what the change does stands below"), "{error}");
+        assert!(error.starts_with("a.sql: line 3: the up section comes after"), "{error}");
     }
     assert_eq!(with("\u{feff}-- +goose  Down\nDROP TABLE a").unwrap().file.text, "");
     assert_eq!(with("SELECT 1 -- +goose Downtown").unwrap().down, None);

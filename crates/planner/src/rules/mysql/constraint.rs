@@ -68,9 +68,9 @@ pub(crate) fn adding_again(table: &Table, key: &ForeignKey) -> String {
 pub(crate) fn trusted(rule: &RuleContext<'_>, table: &str, key: &ForeignKey, clause: &str) -> Draft {
     let (add, drop) = (unchecked(rule, table, clause), rule.alter(table, key.dropping(), Algorithm::NoCopy));
     let why =
-        "The new column gets the old column's foreign key. Their values are equal, so no row is checked again.";
-    let what = format!("{} of {table}", key.name);
-    let step = step(format!("add {what}"), Phase::Validate, add, drop).adding(what);
+        "The new column gets the old column's foreign key. The values are equal, so no row is validated again.";
+    let step = step(format!("add constraint {} to {table}", key.name), Phase::Validate, add, drop)
+        .adding(format!("constraint {} of {table}", key.name));
     step.holds(table, ONLINE).holds(&key.target, EXCLUSIVE).why(why)
 }
 
@@ -87,7 +87,7 @@ pub(crate) fn orphans(table: &str, key: &ForeignKey) -> Assertion {
     let query = format!(
         "SELECT child.* FROM {child} AS child WHERE {given} AND NOT EXISTS (SELECT 1 FROM {parent} AS parent WHERE {points})"
     );
-    assertion(format!("every row of {table} that points at {} finds it", key.target), query)
+    assertion(format!("every row of {table} that references {} has a parent row", key.target), query)
 }
 
 pub(crate) fn add_foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, key: &ForeignKey) -> Planned {
@@ -107,9 +107,9 @@ pub(crate) fn add_foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, key
     let drops = [Some(key.named(&name).dropping()), index.as_ref().map(Key::dropping)];
     let revert = Vec::from_iter(drops.iter().flatten().map(|drop| rule.alter(found, drop, Algorithm::NoCopy)));
     let (forward, orphans) = (unchecked(rule, &found.name, &key.adding()), orphans(&found.name, key));
-    let why =
-        "Counts for new rows from here on; checking those that are there would copy the table while writes wait.";
-    let added = step(format!("add {name} of {found}"), Phase::Validate, forward, revert)
+    let why = "The key applies to new writes; \
+        letting the server validate existing rows would copy the table and block writes.";
+    let added = step(format!("add constraint {name} to {found}"), Phase::Validate, forward, revert)
         .holds(found, ONLINE)
         .holds_all((key.target != found.name).then_some(&key.target), EXCLUSIVE)
         .makes("constraint", &name, Some(&found.name))
@@ -117,8 +117,10 @@ pub(crate) fn add_foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, key
         .goes_through(found.rows)
         .why(why);
     let added = Draft { key_rules: Some(rules(key)), ..added };
-    let proven = Draft::proof(format!("prove {name} of {found}"), vec![orphans]).goes_through(found.rows)
-        .why("Rows that came in between the first look and the key are looked at again; the step fails where one has no parent.");
+    let proven = Draft::proof(format!("validate constraint {name}"), vec![orphans]).goes_through(found.rows).why(
+        "Rows written between the first check and the new key are validated too; \
+            the step fails if a row has no parent.",
+    );
     Ok(on(found, vec![added.can_follow_release(), proven.can_follow_release()])
         .touching([key.target.clone()])
         .instead_of(COPY.rewriting(found, found.rows))
@@ -144,9 +146,9 @@ pub(crate) fn drop_known(
     let again = key.as_ref().map_or_else(|| adding(name, known), |key| adding_again(&found.table, key));
     keys::drop_constraint(rule.table_mut(found), name);
     let dropped = |algorithm, revert: Vec<String>| {
-        let why = "Less is checked from here on: no row is looked at.";
+        let why = "Dropping a constraint does not scan the table.";
         let forward = rule.alter(found, drop, algorithm);
-        found.ddl(format!("drop {name} of {found}"), Phase::Expand, forward, revert).why(why)
+        found.ddl(format!("drop constraint {name} of {found}"), Phase::Expand, forward, revert).why(why)
     };
     match known.kind {
         ConstraintKind::PrimaryKey => Err(refusal!(DropPrimaryKeyAlone { table: found })),

@@ -44,7 +44,7 @@ pub(crate) fn change_rows(rule: &RuleContext<'_>, change: RowChange) -> Planned 
     let RowChange { tables, assignments, condition, ignores_errors, has_order, has_limit, has_variable } = change;
     let verb = if assignments.is_some() { "update" } else { "delete from" };
     let Tables::One(table) = &tables else {
-        let because = "several tables at once cannot be gone through in batches";
+        let because = "a multi-table statement cannot run in batches";
         return Ok(whole(rule, verb, &tables, because, row_writes::revert(rule, false)));
     };
     if has_limit {
@@ -64,7 +64,7 @@ pub(crate) fn change_rows(rule: &RuleContext<'_>, change: RowChange) -> Planned 
         // `in_batches` refuses such a table.
         None
     } else if has_variable {
-        Some("a variable goes from row to row".to_owned())
+        Some("a variable carries a value from row to row".to_owned())
     } else if has_order {
         Some("batches follow the key, not ORDER BY".to_owned())
     } else if ignores_errors {
@@ -92,7 +92,8 @@ fn whole(rule: &RuleContext<'_>, verb: &str, tables: &Tables, because: &str, rev
     let step =
         Draft::new(format!("{verb} {shown}"), Phase::Backfill, together(rule.statement.sql.clone()), revert);
     let rows = names.iter().filter_map(|table| rule.catalog.rows(table)).max();
-    let why = format!("It runs at once, and its rows stay locked until it is through: {because}.");
+    let why =
+        format!("The statement runs in one transaction, and its rows stay locked until it commits: {because}.");
     let step = step.holds_all(&names, ROWS).role(Role::RowWrite).scans(rows).why(why);
     anywhere(vec![step]).touching(&names).with_hazard(hazard!(LocksAllRows { because }))
 }

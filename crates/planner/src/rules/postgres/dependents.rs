@@ -348,10 +348,7 @@ pub(crate) fn column_is_free(found: &TableInfo, column: &str, views: &[String]) 
             " AND NOT EXISTS (SELECT FROM pg_catalog.pg_rewrite WHERE tableoid = known.classid AND oid = known.objid AND ev_class IN ({views}))"
         );
     }
-    catalog_assertion(
-        format!("nothing but keys, indexes and statistics needs {}", found.display_name(column)),
-        query,
-    )
+    catalog_assertion(format!("only keys, indexes and statistics depend on {}", found.display_name(column)), query)
 }
 
 /// A condition for a row of `pg_depend`: the dependent is a column list or row filter that the agent may change, and so does.
@@ -419,7 +416,7 @@ pub(crate) fn partitions_are_plain(found: &TableInfo, column: &str) -> Option<As
          WHERE shared.adrelid = part.parentrelid \
          AND pg_catalog.pg_get_expr(shared.adbin, shared.adrelid) = pg_catalog.pg_get_expr(own.adbin, own.adrelid))"
     );
-    let name = format!("no partition has anything of its own on {}", found.display_name(column));
+    let name = format!("no partition has its own index, constraint or default on {}", found.display_name(column));
     found.table.is_partitioned().then(|| catalog_assertion(name, query))
 }
 
@@ -439,7 +436,7 @@ pub(crate) fn tables_are_free(tables: &[Name], of: &Name) -> Assertion {
          LEFT JOIN pg_catalog.pg_attrdef AS given ON known.classid = 'pg_catalog.pg_attrdef'::pg_catalog.regclass AND given.oid = known.objid \
          WHERE coalesce(given.adrelid, CASE known.classid WHEN {classes} THEN known.objid END, 0) NOT IN ({gone})"
     );
-    catalog_assertion(format!("nothing else needs what goes with {of}"), query)
+    catalog_assertion(format!("no other object depends on the sequences or the row type of {of}"), query)
 }
 
 /// Requires that row security hides no row from the agent in the tables that the steps read or write.

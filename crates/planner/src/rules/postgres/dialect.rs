@@ -82,7 +82,7 @@ impl TableInfo {
 
     /// Lets a step that would rewrite the table run only where it has no row.
     pub(crate) fn while_empty(&self, step: Draft) -> Draft {
-        let why = "It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.";
+        let why = "The statement rewrites the whole table, so it runs only where the table is empty.";
         step.with_precondition(self.without_rows()).why(why)
     }
 

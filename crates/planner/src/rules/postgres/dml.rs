@@ -71,7 +71,7 @@ const ROWS_AT_ONCE_MAX: u64 = 1_000;
 fn as_it_stands(rule: &RuleContext<'_>, found: &TableInfo, verb: &str, revert: Option<Action>) -> Option<Drafts> {
     let rows = found.rows.filter(|rows| *rows <= ROWS_AT_ONCE_MAX)?;
     let step = found.dml(format!("{verb} {found}"), Phase::Backfill, together(rule.sql()));
-    let why = "The table is small: its rows are written in one short transaction.";
+    let why = "The table is small, so its rows are written in one short transaction.";
     let step = step.reverted_by(revert).goes_through(found.rows).why(why);
     Some(on(found, vec![step]).with_hazard(hazard!(SmallTable { rows })))
 }
@@ -85,7 +85,10 @@ fn in_one_transaction(
     because: &str,
 ) -> Drafts {
     let step = found.dml(format!("{verb} {found}"), Phase::Backfill, together(rule.sql()));
-    let step = step.reverted_by(revert).scans(found.rows).why(format!("It runs at once: {because}."));
+    let step = step
+        .reverted_by(revert)
+        .scans(found.rows)
+        .why(format!("The statement runs in one transaction: {because}."));
     on(found, vec![step]).with_hazard(hazard!(LocksAllRows { because }))
 }
 
@@ -106,8 +109,9 @@ fn sources(table: &TargetTable, others: &[String]) -> String {
 
 /// Why a statement with ONLY must run at once.
 fn only_because(rule: &RuleContext<'_>, found: &TableInfo, table: &TargetTable) -> Option<String> {
-    (table.is_only && !children(rule.catalog, &found.name.key()).is_empty())
-        .then(|| "it says ONLY, and batches would also reach the rows of partitions and heirs".to_owned())
+    (table.is_only && !children(rule.catalog, &found.name.key()).is_empty()).then(|| {
+        "it specifies ONLY, and batches would also reach the rows of partitions and child tables".to_owned()
+    })
 }
 
 pub(crate) fn update(rule: &mut RuleContext<'_>, update: &Update) -> Planned {
@@ -279,7 +283,7 @@ pub(crate) fn query(rule: &mut RuleContext<'_>, query: &Query) -> Planned {
         let (found, revert) = (rule.assumed(written_table(rule, table)?), row_writes::revert(rule, false));
         let small = as_it_stands(rule, &found, verb, revert.clone());
         Ok(small.unwrap_or_else(|| {
-            in_one_transaction(rule, &found, verb, revert, "batches would run its WITH again and again")
+            in_one_transaction(rule, &found, verb, revert, "every batch would run its WITH clause again")
         }))
     };
     match query {

@@ -37,7 +37,7 @@ pub(crate) fn key(rule: &mut RuleContext<'_>, found: &TableInfo, action: &TableA
     }
     fold::index::rename(rule.catalog, &found.name, &old, &new);
     let (forward, revert) = (found.name.rename_constraint(&old, &new), found.name.rename_constraint(&new, &old));
-    Some(renaming(found, found.ddl(format!("name {new} of {found}"), Phase::Expand, forward, revert)))
+    Some(renaming(found, found.ddl(format!("rename constraint {old} of {found}"), Phase::Expand, forward, revert)))
 }
 
 /// The same for the drop of an index. One that keeps its name is rebuilt, which may be the purpose of the file.
@@ -62,7 +62,7 @@ pub(crate) fn created_index(
 }
 
 fn renaming(found: &TableInfo, step: Draft) -> Drafts {
-    on(found, vec![step.can_follow_release().why("It was never dropped, and only gets its new name.")])
+    on(found, vec![step.can_follow_release().why("The object is not dropped and recreated, only renamed.")])
 }
 
 /// The name of the key that the operation adds, if that equals the one called `name`.

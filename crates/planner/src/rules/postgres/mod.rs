@@ -151,7 +151,7 @@ fn dispatch(rule: &mut RuleContext<'_>, statement: &sql::Statement) -> Planned {
         sql::Statement::DropPublication { name, if_exists } => publication::drop(rule, name, *if_exists),
         sql::Statement::Privileges(privileges) => rights::plan(rule, privileges),
         sql::Statement::DefaultPrivileges { grantees, sql } => rights::defaults(rule, grantees, sql),
-        sql::Statement::RoleMembership => Err(refusal!(OfTheServer { what: "a role as a member of another" })),
+        sql::Statement::RoleMembership => Err(refusal!(OfTheServer { what: "role membership" })),
         sql::Statement::Other => Err(Unreadable),
     }
 }

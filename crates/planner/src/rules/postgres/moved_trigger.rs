@@ -42,8 +42,8 @@ pub(super) fn plan(
         calls_replaced.then(|| hazard!(TriggersOff { triggers: trigger.name, table }))
     })?;
 
-    let step = swap::fused(format!("exchange the triggers of {}", functions[0]), Phase::Expand, &all.steps)?;
-    all.steps = vec![step.why("The old trigger goes and its function changes in one transaction.")];
+    let step = swap::fused(format!("replace the triggers of {}", functions[0]), Phase::Expand, &all.steps)?;
+    all.steps = vec![step.why("The old trigger is dropped and its function replaced in one transaction.")];
     *rule.catalog = catalog;
     Some((group.len(), all.with_hazard(gone)))
 }

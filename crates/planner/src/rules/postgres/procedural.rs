@@ -114,7 +114,8 @@ pub(crate) fn plan(rule: &RuleContext<'_>) -> Planned {
         add_missing(&mut texts, called(rule, &tokens));
         read += 1;
     }
-    let why = "The planner cannot take the code apart, and finds nothing unsafe in it: it runs as written.";
+    let why = "The planner cannot split the code into statements, and finds nothing unsafe in it, \
+        so it runs as written.";
     Ok(opaque::as_written(rule, rule.statement.directed_revert(), why))
 }
 

@@ -41,7 +41,7 @@ pub(super) fn plan(
         format!("lockstep_copy_{number} AS ({copy})")
     });
     let forward = together(format!("WITH {earlier} {last}"));
-    let mut whole = whole.why("The copies read one snapshot, so every row finds the row that it refers to.");
+    let mut whole = whole.why("The copies read one snapshot, so every copied row finds its parent row.");
     (whole.step.forward, whole.role) = (forward, drafts.steps[0].role);
     drafts.steps = vec![whole];
     Some((copies.len(), drafts))

@@ -41,15 +41,16 @@ pub(super) fn plan(rule: &RuleContext<'_>) -> Option<Drafts> {
                 sequence.text(),
                 reader.text()
             ),
-            "The sequence only moves forward: clients may hold higher numbers than the table shows.",
+            "The sequence only moves forward: clients may hold higher values than the table shows.",
         ),
-        false => (rule.statement.sql.clone(), "The numbers that come are counted from here on."),
+        false => (rule.statement.sql.clone(), "The sequence continues from the new value."),
     };
     let shown = match sequence.rest {
         [Token { kind: lockstep_sql::Kind::Text, text, .. }] => lockstep_sql::unquoted(text),
         _ => sequence.text(),
     };
     let step =
-        Draft::traceless(format!("set {shown}"), Phase::Backfill, together(sql.trim_end().to_owned())).why(why);
+        Draft::traceless(format!("set sequence {shown}"), Phase::Backfill, together(sql.trim_end().to_owned()))
+            .why(why);
     Some(anywhere(vec![step]).with_hazard(hazard!(RollbackKeepsSequence { sequence: shown })))
 }

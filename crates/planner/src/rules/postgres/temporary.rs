@@ -56,12 +56,13 @@ pub(super) fn plan(rule: &RuleContext<'_>, rest: &[ScriptStatement]) -> Option<(
     let statements = Vec::from_iter(rest[..count].iter().map(|statement| statement.sql.clone()).chain(drops));
     let because = format!("temporary table {} ends with its session", tables[0].name);
     let step = Draft::new(
-        format!("write {}", written[0]),
+        format!("write to {}", written[0]),
         Phase::Backfill,
         together(statements),
         first.directed_revert().map(together),
     );
-    let mut step = step.role(Role::RowWrite).scans(None).why(format!("The statements run at once: {because}."));
+    let mut step =
+        step.role(Role::RowWrite).scans(None).why(format!("The statements run in one transaction: {because}."));
     for table in &written {
         if !step.step.targets.contains(&table.key()) {
             step = step.holds(table, Postgres::ROW_LOCK);

@@ -135,8 +135,8 @@ fn steps(dropping: &[Drafts], altering: &[Drafts], creating: &[Drafts]) -> Optio
 
     let mut steps = early;
     if only_widens {
-        let step = exchange("exchange", Phase::Expand, &in_place.swaps)?;
-        let step = step.why("The old views go and the new ones come in one transaction.");
+        let step = exchange("replace", Phase::Expand, &in_place.swaps)?;
+        let step = step.why("The old views are dropped and the new views created in one transaction.");
         steps.push(step.awaits_approval("running releases must work with the new views"));
         steps.extend(in_place.after());
     }
@@ -144,7 +144,7 @@ fn steps(dropping: &[Drafts], altering: &[Drafts], creating: &[Drafts]) -> Optio
         let mut step = exchange("swap the columns of", Phase::Contract, &replaced.swaps)?;
         step.step.can_follow_release = only_widens;
         steps.extend(replaced.before());
-        steps.push(step.why("The views move to the new columns in the transaction of the swap."));
+        steps.push(step.why("The views move to the new columns in the same transaction as the swap."));
         steps.extend(replaced.after());
     }
     Some(steps)

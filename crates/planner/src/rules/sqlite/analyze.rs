@@ -10,7 +10,7 @@ use lockstep_core::step::Phase;
 pub(super) fn plan(rule: &RuleContext<'_>, name: Option<&str>) -> Planned {
     let step = |name: String, sql: String| {
         Draft::traceless(name, Phase::Validate, together(sql))
-            .why("Writes wait while SQLite reads the indexes; reads go on.")
+            .why("Writes are blocked while SQLite reads the indexes; reads are not.")
             .can_follow_release()
     };
     let Some(name) = name.filter(|name| !name.eq_ignore_ascii_case("main")) else {

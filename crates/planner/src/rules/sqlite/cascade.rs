@@ -133,7 +133,7 @@ impl Walk<'_, '_> {
                         String::new()
                     };
                     self.checks.push(assertion(
-                        format!("no row of {child} points at a deleted row (delete or update it first)"),
+                        format!("no row of {child} references a deleted row (delete or update it first)"),
                         format!("SELECT * FROM {name} WHERE {}{stays}", children.of_statement),
                     ));
                 }

@@ -69,7 +69,7 @@ impl TableInfo {
     /// A step that drops a table. The executor takes none unless every foreign key points at a row: said before it is tried.
     pub(crate) fn contract(&self, name: impl Display, forward: impl Sql, revert: impl Revert) -> Draft {
         let orphans = "SELECT \"table\", rowid, parent FROM pragma_foreign_key_check".to_owned();
-        let no_orphans = assertion("every foreign key points at a row", orphans);
+        let no_orphans = assertion("every foreign key references an existing row", orphans);
         self.ddl(name, Phase::Contract, forward, revert).with_precondition(no_orphans)
     }
 }

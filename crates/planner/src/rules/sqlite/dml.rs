@@ -83,13 +83,13 @@ fn whole(rule: &RuleContext<'_>, found: &TableInfo, verb: &str, has_query: bool)
     if found.is_new {
         let mut step = Draft::traceless(name, Phase::Expand, together(sql));
         step.impact.scans = has_query;
-        return on(found, vec![step.why("The rows go with the table when this is undone.")]);
+        return on(found, vec![step.why("The table is new: a rollback drops it with its rows.")]);
     }
     let step = found
         .ddl(name, Phase::Backfill, sql, rule.statement.directed_revert())
         .role(Role::RowWrite)
         .scans(found.rows);
-    on(found, vec![step.why("It cannot be cut into batches: writes wait until it is through.")])
+    on(found, vec![step.why("The statement cannot run in batches, so it blocks writes until it commits.")])
 }
 
 /// Literal rows, which a revert deletes by their key. `None`: they need no revert, or no key finds them.
@@ -100,7 +100,7 @@ fn insert_with_revert(rule: &RuleContext<'_>, found: &TableInfo, insert: Insert)
     }
     let revert = delete_by_key(found, insert)?;
     let step = found.ddl(format!("insert into {found}"), Phase::Backfill, rule.statement.sql.clone(), revert);
-    Some(on(found, vec![step.why("A few rows, which their key finds again when this is undone.")]))
+    Some(on(found, vec![step.why("The statement inserts a few rows, which a rollback deletes by key.")]))
 }
 
 /// The statement that deletes the rows of `(columns) VALUES ...` again. `(a, b) IN ((1, 2))` would need SQLite 3.39.

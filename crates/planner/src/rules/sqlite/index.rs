@@ -20,9 +20,14 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, index: &CreateIndex) -> Planned
     if let Some(notice) = fold::create_index(rule.catalog, index)? {
         return Ok(nothing_at_all(notice));
     }
-    let build = found.step(format!("build index {name}"), Phase::Expand, sql.clone(), object.drop_sql());
-    let why = "SQLite builds an index in one go: writes wait while it reads the table, reads go on.";
-    let mut build = if found.is_new { build.why("The table is new.") } else { build.scans(found.rows).why(why) };
+    let build = found.step(format!("create index {name}"), Phase::Expand, sql.clone(), object.drop_sql());
+    let why =
+        "SQLite builds an index in one transaction: writes are blocked while it scans the table, reads are not.";
+    let mut build = if found.is_new {
+        build.why("The table is new, so no client is blocked.")
+    } else {
+        build.scans(found.rows).why(why)
+    };
     let is_twin = found.table.indexes.keys().any(|original| twin_name(original) == *name);
     let restricts = is_unique && !found.is_new && !is_twin;
     build.require(restricts.then(|| no_duplicates(&found, key)));
@@ -63,5 +68,5 @@ fn no_duplicates(found: &TableInfo, key: &IndexKey) -> Assertion {
     let rows =
         format!("{} WHERE {}", found.sql(), key.rows_where(|term| format!("({}) IS NOT NULL", render(term))));
     let query = format!("SELECT {list}, count(*) AS \"rows\" FROM {rows} GROUP BY {list} HAVING count(*) > 1");
-    assertion(format!("no two rows of {found} are equal in {list}"), query)
+    assertion(format!("no two rows of {found} have the same {list}"), query)
 }

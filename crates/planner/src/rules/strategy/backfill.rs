@@ -8,15 +8,15 @@ use lockstep_core::step::{Action, Phase};
 
 /// The step that runs the batches. `shown` is the column.
 pub(crate) fn fill<D: Dialect>(found: &TableInfo<D>, shown: &str, batches: Action) -> Draft {
-    let why = "Rows are filled in short transactions, each of a few rows in the order of the key.";
-    let step = found.dml(format!("fill {shown}"), Phase::Backfill, batches);
+    let why = "Rows are backfilled in key order, in small batches, each in a short transaction.";
+    let step = found.dml(format!("backfill {shown}"), Phase::Backfill, batches);
     step.reverted_by(Action::Nothing).goes_through(found.rows).why(why)
 }
 
 /// Clients that write NULL would fail: after this step there are none.
 pub(crate) fn forbid_null(shown: &str) -> Draft {
-    switch(Phase::SwitchWrites, format!("write no NULL into {shown}"))
-        .why("Clients of an older release may write NULL; the next step waits until none of them is left.")
+    switch(Phase::SwitchWrites, format!("stop writing NULL to {shown}"))
+        .why("Clients of an older release may write NULL; the next step waits until they have left.")
 }
 
 /// What takes the values out of an existing column again. Only a directive can say.
@@ -47,15 +47,20 @@ impl<D: Dialect> Triggers<'_, D> {
             None => fill.step.revert = None,
             // First, so that it is reverted last: the triggers would fill the values in again.
             Some(Action::Statements { .. }) => steps.push(
-                Draft::new(format!("room for {shown}"), Phase::Expand, Action::Nothing, revert)
-                    .why("Nothing is done; a rollback takes the filled values out here."),
+                Draft::new(
+                    format!("undo the backfill of {shown} (rollback only)"),
+                    Phase::Expand,
+                    Action::Nothing,
+                    revert,
+                )
+                .why("No-op; a rollback removes the backfilled values here."),
             ),
             Some(_) => {}
         }
         let name = format!("add the fill trigger of {shown}");
         let create = D::ddl(name, Phase::Expand, self.create.clone(), self.drop.clone())
             .holds(self.found, lock)
-            .why("Clients that leave the column out get its value from the directive.");
+            .why("Clients that omit the column get its value from the directive.");
         steps.extend([create.scaffolding(), fill]);
         steps
     }
@@ -64,7 +69,7 @@ impl<D: Dialect> Triggers<'_, D> {
         let Self { found, column, create, drop } = self;
         let name = format!("drop the fill trigger of {}", found.display_name(column));
         let finish = Finish::Fill { table: found.to_string(), columns: vec![column.to_owned()] };
-        let why = "No client is left that leaves the column out.";
+        let why = "No remaining client omits the column.";
         found.ddl(name, Phase::Contract, drop, create).restored_at_once().finishes(finish).why(why)
     }
 }

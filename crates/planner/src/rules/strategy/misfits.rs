@@ -31,7 +31,7 @@ pub(crate) fn none<D: Dialect>(found: &TableInfo<D>, [old, new]: [&Column; 2], i
     };
     let remedy = literal(&format!("correct the rows that this query finds there: SELECT * {rows}"));
     assertion(
-        format!("every value of {shown} is one of {}", new.data_type),
+        format!("every value of {shown} fits {}", new.data_type),
         Query { problem: &problem, remedy: &remedy, rows: &rows }.to_string(),
     )
 }

@@ -25,7 +25,7 @@ pub(crate) fn hiding<D: Dialect>(
     show: impl Sql,
 ) -> Draft {
     let step = found.ddl(format!("hide {what}"), Phase::Contract, hide, show).role(Role::Hiding);
-    step.why("A client that still uses it fails now, while a rollback brings it back at once.")
+    step.why("A client that still uses the object fails now, while a rollback can still restore it instantly.")
 }
 
 /// The drafts for a statement that, as written, would take `name` away at once.
@@ -41,7 +41,7 @@ pub(crate) fn rename_new<D: Dialect>(
     revert: impl Sql,
 ) -> Drafts {
     let step = found.ddl(format!("rename {name}"), Phase::Expand, forward, revert);
-    on(found, vec![step.why("The table is new: nobody uses the old name.")])
+    on(found, vec![step.why("The table is new, so no client uses the old name.")])
 }
 
 /// What a directive recreates has the name that clients know: it is hidden until the step before is reverted.
@@ -75,14 +75,14 @@ impl<D: Dialect> DropTable<D> {
             step.holds(table, D::DDL_LOCK).holds_all(&self.parents, D::DDL_LOCK)
         };
         if found.is_new {
-            let step = drop(&found.name, Phase::Expand, None).why("The table is new: nobody uses it.");
+            let step = drop(&found.name, Phase::Expand, None).why("The table is new, so no client uses it.");
             return on(found, vec![step.drops(&found.to_string()).can_follow_release()]).touching(&self.parents);
         }
         let mut leave = do_without(found);
         leave.require(self.precondition);
-        let mut drop = drop(&self.hidden, Phase::Contract, directed_revert(rule, &self.hide))
-            .housekeeping()
-            .why("Approve it when the table has been hidden for long enough: its rows are gone then.");
+        let mut drop = drop(&self.hidden, Phase::Contract, directed_revert(rule, &self.hide)).housekeeping().why(
+            "Approve this step when the table has been hidden for long enough: its rows are lost permanently.",
+        );
         let mut hide = hiding(found, found, self.hide, self.show);
         guard_table(rule, found, &self.hidden, [&mut hide, &mut drop]);
         let is_lost = drop.step.revert.is_none();
@@ -155,7 +155,9 @@ impl DropColumn {
         let mut drop =
             found.ddl(format!("drop {shown}"), Phase::Contract, self.drop, revert).unmerged().housekeeping();
         guard_column(rule, found, [column, &self.hidden], [&mut hide, &mut drop]);
-        [hide, drop.why("Approve it when the column has been hidden for long enough: its values are gone then.")]
+        let why = "Approve this step when the column has been hidden for long enough: \
+            its values are lost permanently.";
+        [hide, drop.why(why)]
     }
 }
 
@@ -202,11 +204,11 @@ pub(crate) fn detach<D: Dialect>(
     // A revert directive recreates them itself.
     for name in in_force(found, column).iter().filter(|_| rule.statement.reverts().is_empty()) {
         let Some(mut draft) = drop(found, name) else { continue };
-        found.table.constraints.remove(name);
+        let kind = if found.table.constraints.remove(name).is_some() { "constraint" } else { "index" };
         found.table.indexes.remove(name);
-        (draft.step.name, draft.effect) = (format!("drop {name} of {found}"), None);
-        let why =
-            "What is hidden must not reject writes or delete rows. Fix rows that violate it before a rollback.";
+        (draft.step.name, draft.effect) = (format!("drop {kind} {name} of {found}"), None);
+        let why = "A hidden object must not reject writes or delete rows. Before a rollback, \
+            fix rows that violate the constraint.";
         steps.push(draft.in_contract().role(Role::Hiding).unmerged().why(why));
     }
     steps

@@ -44,7 +44,7 @@ pub(crate) fn insert<D: Dialect>(
     };
     let step = found.dml(format!("insert into {found}"), phase, together(sql)).reverted_by(revert.map(together));
     let step = Draft { inserts_values: rows > 0, ..step };
-    on(found, [step.why("New rows stand in nobody's way.")].into_iter().chain(guard).collect())
+    on(found, [step.why("New rows block no client.")].into_iter().chain(guard).collect())
         .with_hazards((rows > LITERAL_ROWS_MAX).then(|| hazard!(ManyRows { rows })))
 }
 
@@ -56,12 +56,19 @@ fn unreferenced<D: Dialect>(found: &TableInfo<D>, inserted: &str, cascades: &[Ca
         let query = format!(
             "SELECT {columns} FROM {table} WHERE ({columns}) IN (SELECT {parent_columns} FROM {parent} WHERE {inserted}){others}"
         );
-        assertion(format!("no row of {table} refers to the new rows of {found}"), query)
+        assertion(format!("no row of {table} references the new rows of {found}"), query)
     };
     let role = cascades.iter().all(|cascade| cascade.table != parent).then_some(Role::InsertCheck);
-    Draft { role, ..Draft::traceless(format!("references to {found}"), Phase::Backfill, Action::Nothing) }
-        .reverted_by(Action::Assert { assertions: cascades.iter().map(check).collect() })
-        .why("Nothing is done; a rollback stops here if it would delete or change other rows.")
+    Draft {
+        role,
+        ..Draft::traceless(
+            format!("check references to {found} (rollback only)"),
+            Phase::Backfill,
+            Action::Nothing,
+        )
+    }
+    .reverted_by(Action::Assert { assertions: cascades.iter().map(check).collect() })
+    .why("No-op; a rollback stops here if it would delete or change other rows.")
 }
 
 /// The keys of inserted rows, by which a revert deletes them.
@@ -90,7 +97,7 @@ impl Keys {
 /// Nobody uses the table. A rollback drops it with its rows.
 pub(crate) fn at_once<D: Dialect>(found: &TableInfo<D>, verb: &str, sql: &str) -> Drafts {
     let step = found.dml(format!("{verb} {found}"), Phase::Expand, together(sql.to_owned()));
-    on(found, vec![step.reverted_by(Action::Nothing).why("The table is new: nobody waits for it.")])
+    on(found, vec![step.reverted_by(Action::Nothing).why("The table is new, so no client is blocked.")])
 }
 
 /// What reverts an UPDATE or DELETE. One that only sets columns of the same change needs nothing: a rollback drops them.
@@ -105,10 +112,10 @@ pub(crate) fn in_batches<D: Dialect>(
     only_where: Option<String>,
     revert: Option<Action>,
 ) -> Planned {
-    let (verb, rows) = if write == RowWrite::Delete { ("delete from", "go") } else { ("update", "are written") };
+    let (verb, rows) = if write == RowWrite::Delete { ("delete from", "deleted") } else { ("update", "updated") };
     let batches = found.batches(found.batch_key()?, write, only_where);
     let step = found.dml(format!("{verb} {found}"), Phase::Backfill, batches).reverted_by(revert);
-    let why = format!("Rows {rows} in short transactions, each of a few rows in the order of the key.");
+    let why = format!("Rows are {rows} in key order, in small batches, each in a short transaction.");
     let drafts = on(found, vec![step.goes_through(found.rows).why(&why)]);
     Ok(drafts.instead_of(D::ROW_LOCK.scanning(found, found.rows)).with_hazard(Hazard::HoldsRowLocks))
 }

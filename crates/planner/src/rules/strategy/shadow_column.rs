@@ -66,7 +66,10 @@ impl Retirement {
 
 /// Clients write `what`, and then read it.
 pub(crate) fn switches(what: &str) -> [Draft; 2] {
-    [switch(Phase::SwitchWrites, format!("write {what}")), switch(Phase::SwitchReads, format!("read {what}"))]
+    [
+        switch(Phase::SwitchWrites, format!("switch writes to {what}")),
+        switch(Phase::SwitchReads, format!("switch reads to {what}")),
+    ]
 }
 
 /// Proof that both columns hold the same.
@@ -78,17 +81,17 @@ pub(crate) fn compare(shown: &str, are_equal: Assertion) -> Draft {
 /// A rollback begins with this: values that the old type does not hold would fail in the middle of it, and so would clients' writes.
 pub(crate) fn fits<D: Dialect>(found: &TableInfo<D>, column: &str, old_type: &str, misfits: &str) -> Draft {
     let shown = found.display_name(column);
-    let check = found.no_row(format!("every value of {shown} is one of {old_type}"), misfits);
-    on_rollback(&format!("check the values of {shown}"), check)
-        .why("Nothing is done; a rollback begins here, and only if every value fits the old column.")
+    let check = found.no_row(format!("every value of {shown} fits {old_type}"), misfits);
+    on_rollback(&format!("check the values of {shown} (rollback only)"), check)
+        .why("No-op; a rollback begins here, and only if every value fits the old column.")
 }
 
 /// A rollback goes on only if every value of the new column is in the old one.
 pub(crate) fn came_back<D: Dialect>(found: &TableInfo<D>, column: &str, differs: &str) -> Draft {
     let shown = found.display_name(column);
     on_rollback(
-        &format!("check the copy of {shown}"),
-        found.no_row(format!("every value of {shown} came back"), differs),
+        &format!("compare the columns of {shown} (rollback only)"),
+        found.no_row(format!("every value of {shown} is in both columns"), differs),
     )
 }
 
@@ -99,6 +102,6 @@ fn on_rollback(name: &str, check: Assertion) -> Draft {
 
 /// Follows the Contract step after which `what` has a definition that the new release needs, so that the release waits for that step.
 pub(crate) fn in_effect(what: &str) -> Draft {
-    Draft::traceless(format!("new definition of {what}"), Phase::Validate, Action::Nothing)
-        .why("Nothing is done; a release that needs the new definition may start from here on.")
+    Draft::traceless(format!("mark the new definition of {what} as ready"), Phase::Validate, Action::Nothing)
+        .why("No-op; a release that needs the new definition may start after this step.")
 }

@@ -44,7 +44,7 @@ fn refuse_copies(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> 
     let shown = found.display_name(&new.name);
     match new.generated {
         _ if new.auto_increment => {
-            return Err(refusal!(NewColumnCopies { column: shown, what: "a column that counts" }));
+            return Err(refusal!(NewColumnCopies { column: shown, what: "an AUTO_INCREMENT column" }));
         }
         Some((_, true)) => return Err(refusal!(GeneratedColumnCopies { column: shown })),
         _ if new.primary => return Err(refusal!(NewColumnCopies { column: shown, what: "the primary key" })),
@@ -63,7 +63,7 @@ fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Planned {
     if new.not_null && new.default.is_none() && new.generated.is_none() {
         return with_implicit(rule, found, new);
     }
-    let why = "The server notes the column and its default in its catalog, and writes no row.";
+    let why = "Only the catalog changes: it records the column and its default, and no row is written.";
     Ok(on(found, vec![added(rule, found, new).why(why)]))
 }
 
@@ -95,11 +95,11 @@ fn with_implicit(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> 
 
 fn by_default(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, value: &str) -> Drafts {
     let shown = found.display_name(&new.name);
-    let why = "With a default for as long as clients may leave the column out; the server notes both in its catalog, and writes no row.";
+    let why = "The column has a default while clients may omit it. Only the catalog changes; no row is written.";
     let add = added(rule, found, &NewColumn { default: Some(value.to_owned()), ..new.clone() }).why(why);
     let clauses = [None, Some(value)].map(|default| column::defaulting(&new.name, default));
-    let strict = rule.instant(found, format!("no default for {shown}"), Phase::Contract, clauses);
-    let strict = strict.why("No client is left that leaves the column out.").restored_at_once();
+    let strict = rule.instant(found, format!("drop the default of {shown}"), Phase::Contract, clauses);
+    let strict = strict.why("No remaining client omits the column.").restored_at_once();
     on(found, vec![add, fill::written(&shown), strict.finishes(fill::placeholder(found, &new.name))])
 }
 
@@ -117,7 +117,7 @@ fn by_triggers(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, value
 fn filled(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, expression: &str) -> Planned {
     let (shown, rows) = (found.display_name(&new.name), found.rows);
     let first = NewColumn { not_null: false, default: None, ..new.clone() };
-    let add = added(rule, found, &first).why("First without values, so that no row is written.");
+    let add = added(rule, found, &first).why("The column is added without values, so that no row is written.");
     let mut with = found.clone();
     put_column(&mut with.table, rule.target.engine, &first);
     let (mut steps, mut hazards) = (vec![add], Vec::new());
@@ -126,8 +126,8 @@ fn filled(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, expression
         let set = column::set_default(rule.target.engine, &first, default);
         let is_blob = rule.is_mysql() && column::is_blob(&new.data_type);
         let clauses = [set, if is_blob { first.modifying() } else { column::defaulting(&new.name, Some("NULL")) }];
-        let why = "The default counts for rows to come.";
-        steps.push(rule.instant(found, format!("default of {shown}"), Phase::Expand, clauses).why(why));
+        let why = "The default applies to new rows only.";
+        steps.push(rule.instant(found, format!("set the default of {shown}"), Phase::Expand, clauses).why(why));
         steps.push(fill::backfill(&with, &new.name, expression)?);
         if new.not_null {
             let nullable = NewColumn { not_null: false, position: None, ..new.clone() };

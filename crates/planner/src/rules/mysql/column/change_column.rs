@@ -159,10 +159,15 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
     let is_copied_back = allows_null && rule.copies_for_not_null(&there.data_type);
     let back = if narrower.is_some() || is_copied_back { Algorithm::Copy } else { algorithm };
     let phase = if forbids_null { Phase::Validate } else { Phase::Expand };
-    let why = if algorithm == Algorithm::Instant { "Changes the server's catalog only." } else { "Done online." };
+    let why = if algorithm == Algorithm::Instant {
+        "Only the catalog changes."
+    } else {
+        "The column is changed online."
+    };
     let clause = |from: &str, to: &NewColumn| if from == to.name { to.moving() } else { to.changing(from) };
     let clauses = [clause(&there.name, new), clause(&new.name, &revert_clause::old(&found.table, there, new))];
-    let mut step = rule.altering(found, format!("change {shown}"), phase, clauses, [algorithm, back]).why(why);
+    let mut step =
+        rule.altering(found, format!("modify column {shown}"), phase, clauses, [algorithm, back]).why(why);
     step.step.can_follow_release = !conversion::is_needed(there, made);
     if let Some(hazard) = stays_wider(change) {
         return Ok(on(found, vec![step.staying()]).with_hazard(hazard).of_columns(&[&there.name]));
@@ -170,7 +175,7 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
     step.finish = fill::only_not_null(found, there, new, rule.target.engine);
     step.require(forbids_null.then(|| found.no_null(&there.name)));
     if let Some(check) = new.check.as_ref().filter(|_| Attributes::of(there).check != Attributes::of(made).check) {
-        let name = format!("every row of {found} fulfils the check of {shown}");
+        let name = format!("every row of {found} satisfies the check of {shown}");
         step.require([found.no_row(name, format!("NOT ({check})"))]);
     }
     let may_hold_null = forbids_null
@@ -222,8 +227,8 @@ pub(crate) fn default(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str,
     }
     set_default(rule.target.engine, rule.table_mut(found), name, value);
     let clauses = [column::defaulting(&there.name, value), revert_clause::default(rule.target.engine, there)];
-    let name = format!("{} {shown}", if value.is_some() { "default" } else { "no default" });
-    let why = "A default counts for rows to come: no row is looked at.";
+    let name = format!("{} the default of {shown}", if value.is_some() { "set" } else { "drop" });
+    let why = "A default applies to new rows only: the table is not scanned.";
     let changed = rule.instant(found, name, Phase::Expand, clauses).why(why);
     let is_unused = there.nullable && rule.catalog.is_column_created_here(&found.name, &there.name);
     if value.is_some() || is_unused || there.default.is_none() {
@@ -242,9 +247,9 @@ pub(crate) fn default(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str,
 pub(crate) fn visibility(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_visible: bool) -> Planned {
     set_visibility(rule.table_mut(found), name, is_visible);
     let clauses = [rule.found(&found.name)?.column(name)?, found.column(name)?].map(revert_clause::visibility);
-    let step = rule.instant(found, format!("visibility of {}", found.display_name(name)), Phase::Expand, clauses);
-    Ok(on(found, vec![step.why("Changes the server's catalog only.")])
-        .with_hazard(hazard!(OtherColumns { table: found })))
+    let step =
+        rule.instant(found, format!("set the visibility of {}", found.display_name(name)), Phase::Expand, clauses);
+    Ok(on(found, vec![step.why("Only the catalog changes.")]).with_hazard(hazard!(OtherColumns { table: found })))
 }
 
 #[cfg(test)]

@@ -59,7 +59,7 @@ pub(crate) fn plan(change: &Redefinition<'_>) -> Planned {
     if !lost.is_empty() {
         let has_lost_label = format!("{} IN ({labels})", quote(&there.name));
         drafts.steps[0].require([found.no_row(format!("no row has {labels} in {shown}"), has_lost_label)]);
-        drafts.steps.insert(0, switch(Phase::SwitchWrites, format!("write no old label into {shown}")));
+        drafts.steps.insert(0, switch(Phase::SwitchWrites, format!("stop writing old labels to {shown}")));
         drafts.warn(hazard!(LabelsGoLater { name, labels }));
     }
     Ok(drafts.can_follow_release_if(true).with_hazards(is_reordered.then(|| hazard!(LabelsMoveLater { name }))))
@@ -226,10 +226,10 @@ fn are_equal(Redefinition { found, there, new, .. }: &Redefinition<'_>, other: &
     let (name, one) = (&there.name, quote(&there.name));
     if types::are_comparable(&there.data_type, &new.data_type) {
         let differs = unequal(there, new, other, &one);
-        return found.no_row(format!("every row has the same in both copies of {name}"), differs);
+        return found.no_row(format!("every row has the same value in both copies of {name}"), differs);
     }
     let differs = format!("({other} IS NULL) <> ({one} IS NULL)");
-    found.no_row(format!("every row has a value in both copies of {name}, or in none"), differs)
+    found.no_row(format!("every row has a value in both copies of {name}, or in neither"), differs)
 }
 
 /// A rollback goes on only if both forms have the same: before they change places, and after that.
@@ -243,7 +243,7 @@ fn came_back(change: &Redefinition<'_>, other: &str, is_set_by_server: bool) -> 
         false => unequal(there, new, &own, other),
     };
     shadow_column::came_back(found, &there.name, &differs)
-        .why("Nothing is done; a rollback goes on from here only if both columns have every value.")
+        .why("No-op; a rollback continues past this step only if both columns have every value.")
 }
 
 /// A condition that the two forms, `one` and `other` in any order, have different values.
@@ -281,7 +281,7 @@ fn swap(change: &Redefinition<'_>, coming: &NewColumn, going: &NewColumn) -> Dra
         found.no_row(format!("every row has a value in {shown}"), format!("{} IS NULL", quote(&coming.name)));
     draft.require(new.not_null.then_some(no_null));
     (draft.step.restores_at_once, draft.step.needs_approval) = (is_catalog_only, false);
-    let why = "Both names move in the same moment; the triggers keep the old column up to date for a rollback.";
+    let why = "Both columns are renamed atomically; the triggers keep the old column up to date for a rollback.";
     draft.goes_through(found.rows.filter(|_| !is_catalog_only)).why(why)
 }
 
@@ -314,7 +314,7 @@ fn hold_name(change: &Redefinition<'_>, Shadow { new, shown, triggers, .. }: &Sh
     let drop = [triggers.drop.clone(), vec![rule.drop_column(found, &new.name)]].concat();
     found
         .ddl(format!("add a placeholder for {shown}"), Phase::Contract, add, drop)
-        .adding(format!("a placeholder for {shown}"))
+        .adding(format!("the placeholder for {shown}"))
         .why("With a third column, readers of the binary log can follow the swap.")
         .restored_at_once()
         .unmerged()

@@ -119,17 +119,17 @@ fn without_column(rule: &RuleContext<'_>, found: &TableInfo, key: &Key, column: 
         [Algorithm::NoCopy; 2],
     )
     .role(Role::Hiding)
-    .why("It is built online, without the column.")
+    .why("The index is rebuilt online, without the column.")
 }
 
 /// Clients that no longer write the column must be able to leave it out.
 fn optional(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Draft {
     let shown = found.display_name(&column.name);
-    let why = "Clients that no longer write the column must be able to leave it out.";
+    let why = "Clients that no longer write the column must be able to omit it.";
     if let Some(value) = column::placeholder(rule.target.engine, column) {
         let clauses = [Some(&*value), None].map(|default| column::defaulting(&column.name, default));
-        return rule.instant(found, format!("default {shown}"), Phase::Expand, clauses).why(why);
+        return rule.instant(found, format!("set the default of {shown}"), Phase::Expand, clauses).why(why);
     }
     let clauses = [false, true].map(|not_null| NewColumn { not_null, ..as_restored(column) }.modifying());
-    rule.rewrite(found, format!("null allowed in {shown}"), Phase::Expand, clauses).why(why)
+    rule.rewrite(found, format!("drop NOT NULL on {shown}"), Phase::Expand, clauses).why(why)
 }

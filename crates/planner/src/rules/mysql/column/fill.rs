@@ -40,7 +40,7 @@ pub(crate) fn steps(
 
 /// After this step every client writes the column.
 pub(crate) fn written(shown: &str) -> Draft {
-    switch(Phase::SwitchWrites, format!("write {shown}"))
+    switch(Phase::SwitchWrites, format!("start writing {shown}"))
 }
 
 /// See [`Finish::Placeholder`].
@@ -60,11 +60,11 @@ pub(crate) fn not_null(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColum
     let (there, shown) = (found.column(&new.name)?, found.display_name(&new.name));
     rule.refuse_copied_not_null(&shown, &there.data_type)?;
     let clauses = [new.moving(), as_restored(there).modifying()];
-    let mut step = rule.rewrite(found, format!("not null {shown}"), Phase::Validate, clauses);
+    let mut step = rule.rewrite(found, format!("set NOT NULL on {shown}"), Phase::Validate, clauses);
     step.step.can_follow_release = types::are_of_one_family(&there.data_type, &new.data_type);
     step.finish = only_not_null(found, there, new, rule.target.engine);
     step.require([found.no_null(&new.name)]);
-    Ok(step.why("The table is rewritten online; the server stops where it meets a NULL."))
+    Ok(step.why("The table is rebuilt online; the step fails if the column contains a NULL."))
 }
 
 /// Fills the rows that have NULL, in batches.

@@ -67,11 +67,12 @@ pub(crate) fn around_swap(found: &TableInfo, there: &Column, other: &str) -> Opt
     let Triggers { create, drop } = rejecting(found, &there.name, &is_misfit, &message);
     let seal =
         found.ddl(format!("restrict {shown} to its old type"), Phase::Contract, create.clone(), drop.clone()).why(
-            "No write can fail yet; in a rollback, these triggers keep out values that the old column would lose.",
+            "No write can fail yet; during a rollback, \
+             these triggers reject values that the old column would lose.",
         );
     let open = found
-        .ddl(format!("take new values in {shown}"), Phase::Contract, drop, create)
-        .why("The old column is only kept for a rollback, and may lose a value that it cannot hold.");
+        .ddl(format!("allow wider values in {shown}"), Phase::Contract, drop, create)
+        .why("The old column is kept only for a rollback, and may lose a value that it cannot hold.");
     Some([seal, open].map(|draft| draft.restored_at_once().unmerged()))
 }
 

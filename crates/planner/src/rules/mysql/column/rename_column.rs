@@ -29,7 +29,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to
         let [forward, revert] = rule.rename(found, "COLUMN", &there.name, to);
         let step = found.ddl(format!("rename {}", found.display_name(from)), Phase::Expand, forward, revert);
         rename_column(rule.table_mut(found), from, to);
-        return Ok(on(found, vec![step.why("Names of columns have no case: no client can tell.")]));
+        return Ok(on(found, vec![step.why("Column names are case-insensitive, so no client notices.")]));
     }
     found.refuse_taken(to)?;
     let mut new = NewColumn { name: to.to_owned(), ..as_written(there) };
@@ -157,7 +157,7 @@ impl<'a> Both<'a> {
         built.add.require([shadow::all_known(&self.change, &there.name)]);
         second_key::await_decision(&mut built, &keys, shown);
         let shown_new = found.display_name(&new.name);
-        let name = format!("every row has the same in {} and {}", new.name, there.name);
+        let name = format!("every row has the same value in {} and {}", new.name, there.name);
         let are_equal = found.no_row(name, format!("NOT ({} <=> {})", quote(&new.name), self.using));
         let compare = shadow_column::compare(&shown_new, are_equal).goes_through(found.rows);
         let mut steps = built.introduce(compare, &shown_new);
@@ -244,7 +244,7 @@ impl<'a> Both<'a> {
             if let Some(seal) = seal {
                 seal.apply(&mut retired.drop);
             }
-            let why = "It cannot be hidden first: a rollback has to fill it again from the new column.";
+            let why = "The column cannot be hidden first: a rollback must backfill it from the new column.";
             retired.drop = retired.drop.why(why);
             return Ok(retired.steps(last).collect());
         }
@@ -286,7 +286,7 @@ impl<'a> Both<'a> {
             return Err(refusal!(DefaultOfSeveralColumns { column: found.display_name(name), other: other.name }));
         }
         let using = text::with_column(using, &there.name, there.default.as_deref().unwrap_or("NULL"));
-        let name = format!("the default of {name} is what the directive makes of that of {}", there.name);
+        let name = format!("the default of {name} equals the converted default of {}", there.name);
         Ok(Some(assertion(name, format!("SELECT {new} AS new_default FROM DUAL WHERE NOT ({using} <=> {new})"))))
     }
 
@@ -340,7 +340,7 @@ impl<'a> Both<'a> {
         let is_catalog_only = !new.not_null && there.nullable;
         let algorithm = if is_catalog_only { rule.catalog_only() } else { Algorithm::Inplace };
         let why = "No client needs the old column any more: it becomes optional, and the new column gets its final definition.";
-        let name = format!("settle {}", found.display_name(&new.name));
+        let name = format!("finalize column {}", found.display_name(&new.name));
         let mut draft = rule.altering(found, name, Phase::Contract, clauses, [algorithm; 2]);
         draft.require(new.not_null.then(|| found.no_null(&new.name)));
         // No trigger can tell a volatile default from a value that a client gave.

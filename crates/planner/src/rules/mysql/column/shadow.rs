@@ -52,7 +52,7 @@ impl Shadow<'_> {
         let unmake =
             [triggers.drop.clone(), early.dropping(rule, found), vec![rule.drop_column(found, &new.name)]]
                 .concat();
-        let why = "Adds the new column beside the old one; triggers keep them equal.";
+        let why = "The new column is added next to the old column; triggers keep the two in sync.";
         let add = found.ddl(format!("add {shown}"), Phase::Expand, make, unmake).why(why);
         let mut add = rule.with_room_for_versions(add.scaffolding().unmerged(), &found.name);
         for key in &early.foreign {
@@ -61,9 +61,12 @@ impl Shadow<'_> {
         let write = RowWrite::Set(fill::set(found, &new.name, using, moving));
         let fill = backfill::fill(found, &shown, found.batches(found.batch_key()?, write, Some(only_where)));
         let index = |key: &Key| {
-            let (name, clauses) = (format!("index {} of {found}", key.name), [key.adding(), key.dropping()]);
+            let (name, clauses) =
+                (format!("create index {} on {found}", key.name), [key.adding(), key.dropping()]);
             let why = "The new column gets the old column's index, built online.";
-            rule.altering(found, name, Phase::Validate, clauses, [Algorithm::NoCopy; 2]).why(why)
+            rule.altering(found, name, Phase::Validate, clauses, [Algorithm::NoCopy; 2])
+                .adding(format!("index {} of {found}", key.name))
+                .why(why)
         };
         let foreign = |key| constraint::trusted(rule, &found.name, key, &key.adding()).goes_through(found.rows);
         let attach = keys.indexes.iter().map(index).chain(keys.foreign.iter().map(foreign)).collect();
@@ -149,7 +152,7 @@ impl Keys {
                 forward,
                 revert,
             );
-            step.why("Keys get the names that the statement leaves them.").restored_at_once()
+            step.why("Indexes and constraints get their final names.").restored_at_once()
         })
     }
 }

@@ -16,10 +16,9 @@ use lockstep_sql::mysql::text::{self, quote, same};
 pub(crate) fn add(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key) -> Planned {
     let key = &keys::with_name(&found.table, key);
     let (name, columns) = (&key.name, key.columns());
-    let shown = format!("index {name} of {found}");
     match schema::index(&found.table, name) {
         Some(_) if key.if_not_exists => return Ok(nothing(found, notice!(Exists { kind: "index", name }))),
-        Some(_) => return Err(refusal!(NewNameExists { shown, name })),
+        Some(_) => return Err(refusal!(NewNameExists { shown: format!("index {name} of {found}"), name })),
         None => columns.iter().try_for_each(|column| found.column(column).map(drop))?,
     }
     refuse_blocking(rule, found, key)?;
@@ -35,11 +34,13 @@ pub(crate) fn add(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key) -> P
         false => constraint::unchecked(rule, &found.name, &clause),
     });
     let (phase, why) = match key.is_unique() {
-        true => (Phase::Validate, "Built online; the server stops where it meets two rows that are the same."),
-        false => (Phase::Expand, "Built online."),
+        true => (Phase::Validate, "The index is built online; the step fails if it finds a duplicate."),
+        false => (Phase::Expand, "The index is built online."),
     };
     let parents = given_up.iter().map(|(foreign, _)| &foreign.target).filter(|target| **target != found.name);
-    let step = step(shown, phase, forward, Vec::from_iter(revert)).goes_through(found.rows).why(why);
+    let step = step(format!("create index {name} on {found}"), phase, forward, Vec::from_iter(revert))
+        .goes_through(found.rows)
+        .why(why);
     let step = step.holds(found, ONLINE).holds_all(parents, EXCLUSIVE);
     let drafts = built(found, key, step).of_index(found.building(name, key.is_unique()));
     Ok(drafts.with_hazards(orders.then(|| hazard!(RollbackCopiesKeyless { table: found }))).of_columns(&[]))
@@ -144,7 +145,7 @@ pub(crate) fn dropped(rule: &RuleContext<'_>, found: &TableInfo, name: &str, kno
         // Nobody says an index's name but in a hint.
         step.step.requires = ClientRequirement::Nothing;
     }
-    step.why("Queries that used it may be slow from here on; a rollback builds it again.")
+    step.why("Queries that used the index may become slow; a rollback rebuilds it.")
 }
 
 /// Dropped and added under the same name, in one statement.
@@ -159,7 +160,7 @@ pub(crate) fn replaced(rule: &mut RuleContext<'_>, found: &TableInfo, key: &Key)
     let algorithms = [Algorithm::NoCopy, building(rule, found, known)];
     let step =
         rule.altering(found, format!("rebuild index {name} of {found}"), Phase::Validate, clauses, algorithms);
-    let step = step.why("The new one is built online, and replaces the old one atomically.");
+    let step = step.why("The new index is built online, and replaces the old index atomically.");
     // Upserts of the old release rely on the old key.
     let stays_unique = key.is_unique() && Key::of(known).is_some_and(|old| old.columns() == key.columns());
     if known.unique && !stays_unique {
@@ -174,8 +175,11 @@ pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, 
     keys::rename_index(rule.table_mut(found), from, to);
     let [forward, revert] = rule.rename(found, "INDEX", from, to);
     let (verb, why) = match from == to {
-        true => ("keep", "If the server made this index for a foreign key, it would drop it for a new key."),
-        false => ("rename", "Changes the server's catalog only; nobody says an index's name but in a hint."),
+        true => (
+            "keep",
+            "If the server created this index for a foreign key, it would drop the index when a new key is added.",
+        ),
+        false => ("rename", "Only the catalog changes; clients name an index only in hints."),
     };
     let step = found.ddl(format!("{verb} index {from} of {found}"), Phase::Expand, forward, revert);
     Ok(on(found, vec![step.can_follow_release().why(why)]).instead_of(EXCLUSIVE.on(found)))
@@ -201,11 +205,11 @@ pub(crate) fn add_primary(rule: &mut RuleContext<'_>, found: &TableInfo, key: &K
         Some(old) => (replace(key.adding()), replace(format!("ADD {}", old.definition))),
         None => (alter(key.adding()), format!("ALTER TABLE {} DROP PRIMARY KEY", found.sql())),
     };
-    let step = step(format!("primary key of {found}"), Phase::Validate, forward, revert)
+    let step = step(format!("set the primary key of {found}"), Phase::Validate, forward, revert)
         .holds(found, ONLINE)
         .with_precondition(constraint::duplicates(&found.name, &columns))
         .goes_through(found.rows)
-        .why("The table is rewritten online; the server stops where it meets two rows that are the same.");
+        .why("The table is rebuilt online; the step fails if it finds a duplicate.");
     let hazard = if old.is_some() {
         hazard!(UpsertDuplicates { name: "the old key" })
     } else {

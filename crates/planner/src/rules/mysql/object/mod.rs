@@ -26,9 +26,10 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, object: &CreateObject) -> Plann
         None => Some(vec![dropping(kind, name)]),
     };
     fold::object::create(rule.catalog, object)?;
-    let draft = step(format!("{kind} {name}"), Phase::Expand, format!("{verb} {}", object.definition), revert)
-        .makes(kind, name, None)
-        .why("No client uses a new object yet. An existing object is replaced in one statement.");
+    let draft =
+        step(format!("create {kind} {name}"), Phase::Expand, format!("{verb} {}", object.definition), revert)
+            .makes(kind, name, None)
+            .why("No client uses a new object yet. An existing object is replaced in one statement.");
     let had_definer = object.names_definer || old.is_some();
     let hazards = [
         had_definer.then(|| hazard!(AgentIsDefiner { kind, name })),
@@ -77,10 +78,11 @@ pub(crate) fn create_trigger(rule: &mut RuleContext<'_>, create: &CreateTrigger)
     }
     let verb = if object.or_replace { "CREATE OR REPLACE" } else { "CREATE" };
     let forward = format!("{verb} TRIGGER {} {text}", quote(name));
-    let draft = step(format!("trigger {name} of {table}"), Phase::Expand, forward, dropping("trigger", name))
-        .holds(table, EXCLUSIVE)
-        .makes("trigger", name, Some(table))
-        .why("The server notes it; rows that are there are not looked at.");
+    let draft =
+        step(format!("create trigger {name} on {table}"), Phase::Expand, forward, dropping("trigger", name))
+            .holds(table, EXCLUSIVE)
+            .makes("trigger", name, Some(table))
+            .why("Only the catalog changes; existing rows are not affected.");
     let is_in_use = rule.statement.is_of_upgrade() && !rule.catalog.is_created_here(table);
     Ok(anywhere(vec![draft])
         .with_hazards(is_in_use.then(|| hazard!(TriggerFiresForAll { table })))
@@ -115,10 +117,13 @@ fn drop_one(rule: &RuleContext<'_>, kind: &'static str, name: &str, old: Option<
     let back = rule.statement.directed_revert().or(back);
     let is_lost = back.is_none();
     let dropped = step(format!("drop {kind} {name}"), Phase::Contract, dropping(kind, name), back);
-    anywhere(vec![removal::do_without(format!("{kind} {name}")), dropped.why("No client is left that needs it.")])
-        .drop_object(kind, name, None)
-        .with_hazards((!is_lost && kind != "sequence").then(|| hazard!(AgentIsDefiner { kind, name })))
-        .with_hazards(is_lost.then(|| hazard!(ObjectLost { object: format!("{kind} {name}") })))
+    anywhere(vec![
+        removal::do_without(format!("{kind} {name}")),
+        dropped.why("No remaining client needs the object."),
+    ])
+    .drop_object(kind, name, None)
+    .with_hazards((!is_lost && kind != "sequence").then(|| hazard!(AgentIsDefiner { kind, name })))
+    .with_hazards(is_lost.then(|| hazard!(ObjectLost { object: format!("{kind} {name}") })))
 }
 
 fn drop_trigger(rule: &RuleContext<'_>, name: &str, table: Option<String>) -> Planned {
@@ -126,13 +131,13 @@ fn drop_trigger(rule: &RuleContext<'_>, name: &str, table: Option<String>) -> Pl
     let Some(table) = table else {
         let revert = rule.revert_of("trigger", name)?;
         let dropped = step(format!("drop trigger {name}"), Phase::Expand, drop, revert);
-        return Ok(anywhere(vec![dropped.why("It does no more from here on.")]));
+        return Ok(anywhere(vec![dropped.why("The trigger no longer fires.")]));
     };
     let back = trigger::restoring(rule.target.engine, &rule.catalog.schema.tables[&table], &table, name);
     let back = rule.statement.directed_revert().unwrap_or(back);
     let dropped = step(format!("drop trigger {name} of {table}"), Phase::Expand, drop, back)
         .holds(&table, EXCLUSIVE)
         .drops_object("trigger", name, Some(&table))
-        .why("It does no more from here on; rows that are there are not looked at.");
+        .why("The trigger no longer fires; existing rows are not affected.");
     Ok(anywhere(vec![dropped]).with_hazard(hazard!(RollbackNeedsDefiner { name })))
 }

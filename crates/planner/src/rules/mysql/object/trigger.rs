@@ -150,9 +150,9 @@ pub(crate) fn named(engine: Engine, table: &Table, name: &str, old: &str) -> Opt
         let on_old = trigger.create(engine, old, &place(table, trigger.when, trigger.number));
         revert.splice(0..0, [trigger.exchange(engine, name, trigger.name), on_old].concat());
     }
-    let why = "They fired for the copy under other names from the moment on at which it had the name.";
+    let why = "Since the swap, the triggers have fired on the new table under temporary names.";
     (!forward.is_empty()).then(|| {
-        let step = step(format!("triggers of {name}"), Phase::Contract, forward, revert);
+        let step = step(format!("rename the triggers of {name}"), Phase::Contract, forward, revert);
         step.holds(name, EXCLUSIVE).why(why).restored_at_once().unmerged()
     })
 }

@@ -133,7 +133,7 @@ fn by_state(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> Pla
     }
     // What would copy the table does it in no time where there are no rows. Other nodes may have some: they are asked.
     let mut drafts = at_once(rule, &found, &clauses)?;
-    let why = "It would rewrite the whole table, and is done only where the table is empty: then there is nothing to write.";
+    let why = "The statement rewrites the whole table, so it runs only where the table is empty.";
     let no_rows = assertion(format!("table {found} is empty"), format!("SELECT * FROM {} LIMIT 1", found.sql()));
     let guarded = |step: Draft| step.with_precondition(no_rows.clone()).why(why).unmerged();
     drafts.steps = drafts.steps.into_iter().map(guarded).collect();
@@ -229,7 +229,7 @@ fn at_once(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Clause]) ->
     }
     let revert = if undone.is_empty() { Action::Nothing } else { one_by_one(undone) };
     let step = found.ddl(format!("alter {found}"), Phase::Expand, rule.statement.sql.clone(), None);
-    let step = step.reverted_by(revert).why("The table is new: nobody waits for it.");
+    let step = step.reverted_by(revert).why("The table is new, so no client is blocked.");
     Ok(Drafts { touches, ..on(found, vec![step]) })
 }
 
@@ -337,7 +337,7 @@ fn refuse_locking_engine(found: &TableInfo, clause: &Clause, in_place: Drafts) -
 fn by_copy(rule: &mut RuleContext<'_>, name: &str, clauses: &[Clause], cause: Option<Refused>) -> Planned {
     let mut drafts = rebuild::plan(rule, &rule.found(name)?, clauses)?;
     if let (Some(first), Some([cause, _])) = (drafts.steps.first_mut(), cause.map(|cause| cause.sentences())) {
-        first.why = format!("It is not changed in place, because {cause}. {}", first.why);
+        first.why = format!("The table is not altered in place, because {cause}. {}", first.why);
     }
     Ok(drafts)
 }

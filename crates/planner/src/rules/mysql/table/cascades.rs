@@ -42,7 +42,7 @@ pub(super) fn renamed(rule: &RuleContext<'_>, found: &TableInfo, key: &ForeignKe
         constraint::unchecked(rule, &found.name, &clauses)
     });
     found
-        .ddl(format!("rename {} of {found}", key.name), Phase::Contract, forward, revert)
+        .ddl(format!("rename constraint {} of {found}", key.name), Phase::Contract, forward, revert)
         .holds(&key.target, EXCLUSIVE)
         .why("The key cascades until the swap, and is then dropped from the old table by this name.")
         .restored_at_once()

@@ -41,8 +41,14 @@ pub(crate) fn convert(rule: &mut RuleContext<'_>, found: &TableInfo, wanted: &st
         Vec::from_iter(texts().map(restore).chain(revert_clause::option(table, OptionKind::Charset))).join(", ");
     let clauses = [format!("CONVERT TO {}", column::with_charset(wanted)), back];
     let mut step = rule
-        .altering(found, format!("convert {found}"), Phase::Expand, clauses, [Algorithm::NoCopy, Algorithm::Copy])
-        .why("Every value stays unchanged: the server notes it, and rebuilds indexes on text online.");
+        .altering(
+            found,
+            format!("convert the character set of {found}"),
+            Phase::Expand,
+            clauses,
+            [Algorithm::NoCopy, Algorithm::Copy],
+        )
+        .why("No value changes: the server updates its catalog, and rebuilds indexes on text columns online.");
     let mut hazards =
         Vec::from_iter(texts().filter_map(|column| conversion::keys_merge(found, column, Some(wanted))));
     if !hazards.is_empty() {

@@ -212,9 +212,9 @@ impl Copy<'_> {
 
     /// Steps that make the second table, fill it, and prove that it holds the same.
     pub(crate) fn steps(&self, attach: Vec<Draft>) -> TableCopy {
-        let compare = Draft::proof(format!("compare a copy of {}", self.from), vec![self.is_whole()])
+        let compare = Draft::proof(format!("compare {} with its copy", self.from), vec![self.is_whole()])
             .goes_through(self.from.rows)
-            .why("Nothing goes on unless the copy holds every row exactly as it is.");
+            .why("The change continues only if the copy holds exactly the same rows.");
         TableCopy {
             make: self.made(),
             fill: self.filled(format!("LOCK IN SHARE MODE {}", self.on_duplicate(true))),
@@ -233,7 +233,7 @@ impl Copy<'_> {
         let drops = EVENTS.iter().rev().map(|event| format!("DROP TRIGGER {}", quote(&self.trigger_name(event))));
         let mut revert = Vec::from_iter(drops.chain(trigger::drop_probe(&self.from.table, from)));
         revert.push(format!("DROP TABLE {to}"));
-        let why = "A second table takes the other form while it is empty. Triggers bring every write over.";
+        let why = "An empty copy of the table gets the new definition. Triggers replicate every write to it.";
         self.from.ddl(format!("make a copy of {from}"), Phase::Expand, forward, revert).why(why).unmerged()
     }
 
@@ -246,8 +246,8 @@ impl Copy<'_> {
         let select = format!("{} SELECT {}", self.insert(&hint), self.list(|(from, _)| quote(&from.name)));
         let write = RowWrite::Insert { select, end };
         let batches = self.from.batches(self.key.clone(), write, None);
-        backfill::fill(self.from, &format!("a copy of {}", self.from), batches)
-            .why("Rows are copied in short transactions, each of a few rows in the order of the key.")
+        backfill::fill(self.from, &format!("the copy of {}", self.from), batches)
+            .why("Rows are copied in key order, in small batches, each in a short transaction.")
     }
 
     /// That the second table has every row as it is. That it has no other one is asserted once, before it takes the name.
@@ -262,7 +262,7 @@ impl Copy<'_> {
         let query = format!(
             "{select} {key} FROM {from} AS one WHERE {differs}NOT EXISTS (SELECT 1 FROM {to} AS other WHERE {is_row} AND {values})"
         );
-        assertion(format!("every row of {} is in {} as it is", self.from, self.to), query)
+        assertion(format!("every row of {} is in {}, unchanged", self.from, self.to), query)
     }
 
     /// A checksum of all rows of either table; `None` where equal values need not be equal as texts.

@@ -43,7 +43,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateTable) -> Planned 
     let is_in_use = |target: &&String| !rule.catalog.is_created_here(target) && !to_come.contains(target);
     let create = step(format!("create {name}"), Phase::Expand, forward, revert)
         .holds_all(targets.iter().filter(is_in_use), EXCLUSIVE)
-        .why("Nobody uses a table that was not there.")
+        .why("No client uses a new table yet.")
         .creates(name);
     rule.catalog.create_table(name, table);
     Ok(on(name, vec![create])

@@ -145,7 +145,7 @@ fn adding_keys(new: &NewColumn) -> impl Iterator<Item = String> {
 pub(super) fn conditions(found: &TableInfo, clauses: &[Clause]) -> impl Iterator<Item = Assertion> {
     clauses.iter().filter_map(move |clause| {
         let Clause::AddCheck { expression, is_enforced: true, .. } = clause else { return None };
-        Some(found.no_row(format!("every row of {found} fulfils the new check"), format!("NOT ({expression})")))
+        Some(found.no_row(format!("every row of {found} satisfies the new check"), format!("NOT ({expression})")))
     })
 }
 

@@ -66,7 +66,7 @@ fn obstacle(rule: &RuleContext<'_>, found: &TableInfo) -> Option<&'static str> {
     } else if schema::foreign_keys(&found.table).next().is_some() {
         Some("the table has a foreign key")
     } else if schema::foreign_keys_to(rule.catalog, &found.name).next().is_some() {
-        Some("a foreign key points at the table")
+        Some("a foreign key references the table")
     } else if found.table.columns.iter().any(|column| types::is_compressed(&column.data_type)) {
         Some("the table has a COMPRESSED column")
     } else {
@@ -185,7 +185,7 @@ fn build(copy: &Copy<'_>, names: &Names, deferred_indexes: Vec<String>) -> Vec<D
         let drop = spec.call(Task::DropIndexes(deferred_indexes.clone()));
         let build = spec.call(Task::BuildIndexes(deferred_indexes));
         forward.push(drop.clone());
-        let draft = step(format!("index a copy of {table}"), Phase::Validate, build, drop)
+        let draft = step(format!("index the copy of {table}"), Phase::Validate, build, drop)
             .goes_through(table.rows)
             .why("The non-unique indexes are built after the rows are copied, which is faster. No client uses the copy yet.");
         index = Some(draft.unmerged());
@@ -193,12 +193,12 @@ fn build(copy: &Copy<'_>, names: &Names, deferred_indexes: Vec<String>) -> Vec<D
     let revert = vec![format!("DROP TABLE {}", quote(&names.checkpoints)), format!("DROP TABLE {to}")];
     let mut make = step(format!("make a copy of {table}"), Phase::Expand, forward, revert)
         .role(Role::TableCopy)
-        .why("A second table gets the new definition while it is empty. The agent notes the position of the binary log.");
+        .why("An empty copy of the table gets the new definition. The agent records the binary log position.");
     make.add_targets(std::slice::from_ref(&table.name));
 
     // A row that collides with an outdated one has changed too, so the log brings it.
     let fill = copy.filled(format!("ON DUPLICATE KEY UPDATE {to}.{0} = {to}.{0}", quote(&copy.key[0])));
-    let compare = step(format!("compare a copy of {table}"), Phase::Validate, spec.call(Task::Compare), None)
+    let compare = step(format!("compare {table} with its copy"), Phase::Validate, spec.call(Task::Compare), None)
         .reverted_by(Action::Nothing)
         .goes_through(table.rows)
         .why("Rows that the binary log shows as changed are copied again, and checksums compare all rows.");

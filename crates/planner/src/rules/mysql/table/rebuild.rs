@@ -212,7 +212,9 @@ impl Names {
         let since = quote(&self.since);
         let (make, drop) = (format!("CREATE TABLE {since} (id int PRIMARY KEY)"), format!("DROP TABLE {since}"));
         step(format!("mark the copy of {} as complete", self.table), Phase::Validate, make, drop)
-            .why("Transactions that are older than this table would not see all rows of the copy.")
+            .why(
+                "Transactions that began before this marker table was created would not see all rows of the copy.",
+            )
             .unmerged()
     }
 
@@ -228,17 +230,21 @@ impl Names {
         };
         let (name, twin) = (&key.name, key.named(&own("child", &[child, &key.name])));
         let on_copy = ForeignKey { target: self.copy.clone(), ..twin.clone() };
-        let moved = exchange(format!("{name} of {child} points at the copy"), key, &on_copy)
-            .why("The copy has the same rows, and takes the key along when it gets the name.");
-        (moved, exchange(format!("name of {name} of {child}"), &twin, key).why("The key gets its name back."))
+        let moved = exchange(format!("point foreign key {name} of {child} at the copy"), key, &on_copy)
+            .why("The copy has the same rows, and the foreign key follows it through the swap.");
+        (
+            moved,
+            exchange(format!("restore the name of foreign key {name} of {child}"), &twin, key)
+                .why("The foreign key had a temporary name during the swap."),
+        )
     }
 
     fn swap(&self, come: &Copy<'_>) -> Draft {
         let Self { table, copy, old, .. } = self;
         let rename =
             format!("RENAME TABLE {} TO {}, {} TO {}", quote(table), quote(old), quote(copy), quote(table));
-        let why = "One statement: no client finds the name missing, and no write falls in between. What is written from then on is not \
-                   in the old table any more.";
+        let why = "The swap is one atomic statement: the name is never missing, and no write is lost. \
+            Later writes do not reach the old table.";
         let mut swap = self.for_good(&format!("swap {table} with its copy"), rename, why);
         swap.require([come.is_as_long(), self.nobody_reads_what_was()]);
         swap.step.is_point_of_no_return = true;
@@ -256,12 +262,13 @@ impl Names {
              CONVERT_TZ(CREATE_TIME, @@session.time_zone, 'SYSTEM') FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {})",
             literal(&self.since)
         );
-        let name = format!("no transaction is open since before the copy of {} was whole", self.table);
+        let name = format!("no open transaction began before the copy of {} was complete", self.table);
         catalog_assertion(name, violations_query)
     }
 
     fn gone(&self) -> Draft {
-        let why = "Nobody uses the old table; until this is approved, its rows are there as they were when the copy took the name.";
+        let why = "No client uses the old table; until this step is approved, \
+            it keeps its rows as they were at the swap.";
         let drop = format!("DROP TABLE {}, {}", quote(&self.old), quote(&self.since));
         self.for_good(&format!("drop the original of {}", self.table), drop, why)
     }

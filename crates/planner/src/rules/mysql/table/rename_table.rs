@@ -54,14 +54,20 @@ fn both_names(found: &TableInfo, to: &str) -> Planned {
     let aside = name::own("renamed", &[from, to]);
     let second = name::own("second", &[from, to]);
     let drop = |name: &str| format!("DROP VIEW {}", quote(name));
-    let introduced = step(format!("the name {to} for {from}"), Phase::Expand, view(to, from, &columns), drop(to))
-        .holds(from, EXCLUSIVE)
-        .why("Whoever says the new name reads and writes the same rows through a view.")
-        .scaffolding();
+    let introduced =
+        step(format!("create view {to} for {from}"), Phase::Expand, view(to, from, &columns), drop(to))
+            .holds(from, EXCLUSIVE)
+            .why("Clients that use the new name read and write the same rows through a view.")
+            .scaffolding();
     // The exchange is a step of its own: the revert of half a step must not run it.
     let prepared = found
-        .ddl(format!("view for the name {from}"), Phase::Contract, view(&aside, to, &columns), drop(&aside))
-        .why("It takes the old name when the table gets the new one.");
+        .ddl(
+            format!("prepare a view for the old name {from}"),
+            Phase::Contract,
+            view(&aside, to, &columns),
+            drop(&aside),
+        )
+        .why("The view takes over the old name when the table is renamed.");
     let rotate = |[first, second, third, last]: [&str; 4]| {
         format!(
             "RENAME TABLE {1} TO {0}, {2} TO {1}, {3} TO {2}",
@@ -74,12 +80,13 @@ fn both_names(found: &TableInfo, to: &str) -> Planned {
     let (forward, revert) = (rotate([&second, to, from, &aside]), rotate([&aside, from, to, &second]));
     let renamed = found
         .ddl(format!("rename {from}"), Phase::Contract, forward, revert)
-        .why("One statement: the table takes the view's place. No client is left that says the old name.");
+        .why("The table replaces the view in one atomic statement. No remaining client uses the old name.");
     let views = vec![view(from, to, &columns), view(&second, from, &columns)];
-    let dropped = step(format!("drop the name {from}"), Phase::Contract, vec![drop(&second), drop(from)], views)
-        .holds(to, EXCLUSIVE)
-        .why("Only views are dropped.");
-    let mut steps = vec![introduced, switch(Phase::SwitchReads, format!("use the name {to}"))];
+    let dropped =
+        step(format!("drop the old name {from}"), Phase::Contract, vec![drop(&second), drop(from)], views)
+            .holds(to, EXCLUSIVE)
+            .why("Only views are dropped.");
+    let mut steps = vec![introduced, switch(Phase::SwitchReads, format!("switch to the name {to}"))];
     steps.extend([prepared.restored_at_once(), renamed, dropped.restored_at_once()].map(Draft::unmerged));
     Ok(removal::of_name(found, from, steps).with_hazard(Hazard::NewNameIsView))
 }

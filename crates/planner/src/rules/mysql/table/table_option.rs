@@ -17,8 +17,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, option: &Table
     let undone = revert_clause::option(&found.table, option.kind).join(", ");
     let alter = |clause: String| rule.alter(found, clause, rule.catalog_only());
     let noted = |clause: String, revert: Option<Vec<String>>| {
-        let step = found.ddl(format!("options of {found}"), Phase::Expand, alter(clause), revert);
-        step.why("Changes the server's catalog only.")
+        let step = found.ddl(format!("set the options of {found}"), Phase::Expand, alter(clause), revert);
+        step.why("Only the catalog changes.")
     };
     let drafts = match option.kind {
         OptionKind::Engine if same(Options::of(&found.table).engine.unwrap_or("InnoDB"), plain) => {
@@ -40,8 +40,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, option: &Table
         }
         OptionKind::RowFormat | OptionKind::KeyBlockSize => {
             let clauses = [format!("{name}={value}"), undone];
-            let step = rule.rewrite(found, format!("{name} of {found}"), Phase::Expand, clauses);
-            on(found, vec![step.why("The table is rewritten online.")])
+            let step = rule.rewrite(found, format!("set the {name} of {found}"), Phase::Expand, clauses);
+            on(found, vec![step.why("The table is rebuilt online.")])
         }
         OptionKind::Other(_) => return Err(refused::unknown_clause(&format!("{name} = {value}"))),
     };
@@ -55,7 +55,7 @@ pub(crate) fn rebuilt(rule: &RuleContext<'_>, found: &TableInfo) -> Planned {
     let step =
         step(format!("rewrite {found}"), Phase::Expand, rule.alter(found, "FORCE", Algorithm::Inplace), None);
     let step = step.holds(found, ONLINE).goes_through(found.rows).reverted_by(Action::Nothing);
-    Ok(on(found, vec![step.why("The table is rewritten online; it holds the same as before.")]))
+    Ok(on(found, vec![step.why("The table is rebuilt online; its rows do not change.")]))
 }
 
 /// Partitions are added at an end without a row being moved; what moves rows or takes them away is refused.
@@ -77,7 +77,8 @@ pub(crate) fn partition(
     }
     let forward = format!("ALTER TABLE {} {text}", found.sql());
     let revert = format!("ALTER TABLE {} DROP PARTITION {}", found.sql(), quoted_list(names));
-    let added = found.ddl(format!("partition {} of {found}", names.join(", ")), Phase::Expand, forward, revert);
+    let added =
+        found.ddl(format!("add partition {} to {found}", names.join(", ")), Phase::Expand, forward, revert);
     let added = added.why("A new partition is empty: no row is moved.");
     Ok(on(found, vec![added]).with_hazard(Hazard::RollbackDropsPartitions))
 }

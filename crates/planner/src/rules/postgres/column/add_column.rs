@@ -121,7 +121,7 @@ fn rewriting(found: &TableInfo, new: &NewColumn) -> Draft {
 fn at_once(rule: &mut RuleContext<'_>, found: &TableInfo, new: &NewColumn, definition_sql: &str) -> Planned {
     fold::column::add(rule.catalog, &found.name, NOTED_REACH, new)?;
     let forward = found.name.alter(format!("ADD COLUMN {definition_sql}"));
-    let step = expand(found, new, vec![forward]).why("The table is new: nobody waits for it.");
+    let step = expand(found, new, vec![forward]).why("The table is new, so no client is blocked.");
     Ok(on(found, vec![step]))
 }
 
@@ -134,28 +134,35 @@ fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Ve
     };
     let default = new.default.as_ref().filter(|default| !is_none(default));
     let add_bare = |why| expand(found, new, add(found, new, "")).why(why);
-    let write = switch(Phase::SwitchWrites, format!("write {}", found.display_name(&new.name)))
-        .why("Rows that are written without the column from here on would stay without a value.");
+    let write = switch(Phase::SwitchWrites, format!("start writing {}", found.display_name(&new.name)))
+        .why("From this step on, a row that is written without the column would have no value.");
     Ok(match (default, directive) {
         (None, None) if new.not_null && found.is_empty_here() => {
-            let why = "The server notes the column in its catalog only. The table is empty here: no row needs a value yet.";
+            let why = "Only the catalog changes. The table is empty here, so no row needs a value yet.";
             vec![add_bare(why), write, not_null::step(found, &new.name)]
         }
         (None, None) if new.not_null => {
-            return Err(refusal!(NeedsBackfill { column: found.display_name(&new.name), quoted: quote_if_needed(&new.name) }));
+            return Err(refusal!(NeedsBackfill {
+                column: found.display_name(&new.name),
+                quoted: quote_if_needed(&new.name)
+            }));
         }
         (Some(default), _) if directive.is_some() || !volatility::is_stable(default) => {
             let default = default.to_string();
             let added = expand(found, new, vec![add(found, new, ""), found.name.set_default(&new.name, &default)])
-                .why("First without values, so that no row is written; the default counts for rows to come.");
+                .why(
+                    "The column is added without values, so that no row is written; \
+                    the default applies to new rows.",
+                );
             let filled = fill::backfill(rule, found, &new.name, directive.unwrap_or(&default))?;
             [added, filled].into_iter().chain(new.not_null.then(|| not_null::step(found, &new.name))).collect()
         }
         (_, None) => vec![expand(found, new, add_complete(found, new, default)).why(
-            "The server notes the column and its default in its catalog, and writes no row (from PostgreSQL 11 on).",
+            "Only the catalog changes: it records the column and its default, \
+             and no row is written (PostgreSQL 11 or later).",
         )],
         (_, Some(expression)) => {
-            let added = add_bare("The server notes the column in its catalog only.");
+            let added = add_bare("Only the catalog changes.");
             if new.not_null {
                 [vec![added], fill::steps(rule, found, &new.name, expression, Some(Action::Nothing))?].concat()
             } else {
@@ -178,8 +185,9 @@ fn numbered(
     by: &Numbering,
 ) -> Result<Vec<Draft>, Refused> {
     let set_default = found.name.set_default(&new.name, &by.next);
-    let added = expand(found, new, vec![by.create.clone(), add(found, new, ""), set_default, by.own.clone()])
-        .why("First without numbers, so that no row is written; rows to come get theirs from a sequence.");
+    let added = expand(found, new, vec![by.create.clone(), add(found, new, ""), set_default, by.own.clone()]).why(
+        "The column is added without values, so that no row is written; new rows get theirs from a sequence.",
+    );
     Ok(vec![added, fill::backfill(rule, found, &new.name, &by.next)?, not_null::step(found, &new.name)])
 }
 
@@ -206,9 +214,8 @@ fn with_identity(
     ];
     let resume = format!("SELECT pg_catalog.setval({}::regclass, nextval({theirs}), false)", literal(&ours.sql()));
     let revert = vec![create, resume, alter("DROP IDENTITY"), found.name.set_default(&new.name, &next), own];
-    let why =
-        "The sequence of the identity goes on where the first one stopped: the server changes its catalog only.";
-    let name = format!("identity {}", found.display_name(&new.name));
+    let why = "The identity continues where the temporary sequence stopped. Only the catalog changes.";
+    let name = format!("add an identity to {}", found.display_name(&new.name));
     steps.push(found.ddl(name, Phase::Validate, forward, revert).why(why));
     Ok(steps)
 }

@@ -57,7 +57,7 @@ pub(crate) fn plan(
         ColumnChange::DropIdentity { if_exists } => identity::drop(rule, found, column, *if_exists),
         ColumnChange::SetExpression(_) => Err(refusal!(SetExpression { column: found.display_name(column) })),
         ColumnChange::DropExpression { if_exists: true } if existing.generated.is_none() => {
-            Ok(nothing(found, notice!(AlreadySet { name: found.display_name(column), state: "not computed" })))
+            Ok(nothing(found, notice!(AlreadySet { name: found.display_name(column), state: "a plain column" })))
         }
         ColumnChange::DropExpression { .. } => column_option::no_longer_computed(rule, found, column),
         ColumnChange::Statistics(sql) => {
@@ -89,15 +89,15 @@ fn set_default(
         None => found.name.alter_column_within(reach, column, "DROP DEFAULT"),
     };
     let shown = found.display_name(column);
-    let verb = if value.is_some() { "default" } else { "no default" };
+    let verb = if value.is_some() { "set" } else { "drop" };
     let is_unused =
         found.is_new || (known.nullable && rule.catalog.is_column_created_here(&found.name.key(), column));
     let is_missed = value.is_none() && known.default.is_some() && !is_unused;
     let forward = change(value.map(ToString::to_string));
     let phase = if is_missed { Phase::Contract } else { Phase::Expand };
     let step = found
-        .ddl(format!("{verb} {shown}"), phase, forward, change(known.default))
-        .why("A default counts for rows to come: no row is looked at.");
+        .ddl(format!("{verb} the default of {shown}"), phase, forward, change(known.default))
+        .why("A default applies to new rows only: the table is not scanned.");
     if !is_missed {
         return Ok(on(found, vec![step]));
     }
@@ -106,7 +106,10 @@ fn set_default(
         Finish::NoDefault { table: found.to_string(), column: column.to_owned(), is_nullable: known.nullable };
     Ok(on(
         found,
-        vec![switch(Phase::SwitchWrites, format!("write {shown}")), step.restored_at_once().finishes(finish)],
+        vec![
+            switch(Phase::SwitchWrites, format!("start writing {shown}")),
+            step.restored_at_once().finishes(finish),
+        ],
     ))
 }
 
@@ -118,8 +121,8 @@ pub(crate) fn set_not_null(rule: &mut RuleContext<'_>, found: &TableInfo, column
     fold::not_null::set(rule.catalog, &found.name, NOTED_REACH, column, true);
     if found.is_new {
         let [set, drop] = ["SET NOT NULL", "DROP NOT NULL"].map(|change| found.name.alter_column(column, change));
-        let step = found.ddl(format!("not null {shown}"), Phase::Expand, set, drop);
-        return Ok(on(found, vec![step.why("The table is new: nobody waits for it.")]));
+        let step = found.ddl(format!("set NOT NULL on {shown}"), Phase::Expand, set, drop);
+        return Ok(on(found, vec![step.why("The table is new, so no client is blocked.")]));
     }
     dependents::refuse_composite(rule, found, known)?;
     let directive = rule.statement.backfill_of(column);

@@ -121,7 +121,7 @@ impl Retyping<'_> {
         fold::alter_column::set_type(rule.catalog, &found.name, NOTED_REACH, &existing.name, to, None);
         let given = |statements: &[Option<String>]| statements.iter().flatten().cloned().collect::<Vec<_>>();
         found.ddl(
-            format!("type of {}", found.display_name(&existing.name)),
+            format!("change the type of {}", found.display_name(&existing.name)),
             Phase::Expand,
             given(forward),
             given(revert),
@@ -262,7 +262,7 @@ fn at_once(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
         let value = if let NewDefault::Set(value) = change.default { Some(value) } else { None };
         fold::alter_column::set_default(rule.catalog, &found.name, NOTED_REACH, &existing.name, value);
     }
-    on(change.found, vec![step.why("The table is new: nobody waits for it.")])
+    on(change.found, vec![step.why("The table is new, so no client is blocked.")])
 }
 
 /// Every value of the old type is one of the new, bit by bit.
@@ -273,7 +273,7 @@ fn widened(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
     let revert = [Some(change.alter(format!("TYPE {}", existing.data_type))), change.old_default()];
     let step = change
         .step(rule, &[Some(change.forward())], &revert)
-        .why("Every value is valid in the new type: the server only changes its catalog.")
+        .why("Every value is valid in the new type, so only the catalog changes.")
         .awaits_decision(hazard!(PreparedResultType { column: shown }))
         .swaps(Swap::InPlace);
     if stays {

@@ -31,15 +31,15 @@ pub(crate) fn setting(
     setting: Setting,
     reach: Reach,
 ) -> Drafts {
-    let rows_to_come = "It counts for rows that are written from here on, or for the next ANALYZE.";
+    let rows_to_come = "The setting applies to new writes, or to the next ANALYZE.";
     let (lock, why) = match setting {
         Setting::Statistics => (SHARE_UPDATE_EXCLUSIVE, rows_to_come),
         Setting::Storage => (ACCESS_EXCLUSIVE, rows_to_come),
-        Setting::Parameters => (SHARE_UPDATE_EXCLUSIVE, "It counts from the next ANALYZE on."),
+        Setting::Parameters => (SHARE_UPDATE_EXCLUSIVE, "The setting applies from the next ANALYZE on."),
     };
     let statement = found.name.alter_column_within(reach, column, change);
     let (forward, revert) = undo_log::column(rule, &found.name, column, &statement);
-    let step = step(format!("settings of {}", found.display_name(column)), Phase::Expand, forward, revert);
+    let step = step(format!("set the options of {}", found.display_name(column)), Phase::Expand, forward, revert);
     on(found, vec![step.holds(found, lock).why(why)])
 }
 
@@ -79,11 +79,12 @@ pub(crate) fn collate(
     let before = Attributes::of(known).collation.unwrap_or("pg_catalog.\"default\"");
     let back = found.name.alter_column(column, format!("TYPE {} COLLATE {before}", known.data_type));
     let why = match is_empty {
-        true => "It is done only where the table is empty: then there is no index to build again.",
-        false => "No index or constraint uses the column: the server changes its catalog only.",
+        true => "The step runs only where the table is empty, so there is no index to rebuild.",
+        false => "No index or constraint uses the column, so only the catalog changes.",
     };
-    let mut step =
-        found.ddl(format!("type of {}", found.display_name(column)), Phase::Expand, forward, back).why(why);
+    let mut step = found
+        .ddl(format!("change the type of {}", found.display_name(column)), Phase::Expand, forward, back)
+        .why(why);
     step.require((is_empty && !found.is_new).then(|| found.without_rows()));
     fold::alter_column::set_type(rule.catalog, &found.name, NOTED_REACH, column, &printed, Some(collation));
     Ok(on(found, vec![step]))
@@ -95,9 +96,9 @@ pub(crate) fn no_longer_computed(rule: &mut RuleContext<'_>, found: &TableInfo, 
     fold::alter_column::drop_expression(rule.catalog, &found.name, NOTED_REACH, column);
     let forward = vec![found.name.alter_column(column, "DROP EXPRESSION")];
     let revert = rule.statement.directed_revert();
-    let told = switch(Phase::SwitchWrites, format!("write {shown}"))
-        .why("From here on clients compute the value; until then they must not write it.");
-    let step = found.ddl(format!("compute {shown} no longer"), Phase::Contract, forward, revert);
-    Ok(on(found, vec![step.why("The values stay as they are."), told])
+    let told = switch(Phase::SwitchWrites, format!("start writing {shown}"))
+        .why("From this step on, clients compute the value; until then they must not write it.");
+    let step = found.ddl(format!("drop the expression of {shown}"), Phase::Contract, forward, revert);
+    Ok(on(found, vec![step.why("Existing values do not change."), told])
         .with_hazard(hazard!(NoLongerComputed { column: shown })))
 }

@@ -39,8 +39,8 @@ pub(crate) fn keep_filled(
     let names = update.columns();
     let columns = Vec::from_iter(names.iter().filter_map(|name| found.column(name).ok()));
     let shown = joined(&names, ", ", |name| found.display_name(name));
-    let write = switch(Phase::SwitchWrites, format!("write {shown}"))
-        .why("Rows that are written without it from here on would stay as they are.");
+    let write = switch(Phase::SwitchWrites, format!("start writing {shown}"))
+        .why("From this step on, a row that is written without the column would not get the UPDATE's value.");
     let later = Later { statements: rule.later, found };
     let mut next_updates =
         (0..rule.later.len()).filter(|at| updates_any(&rule.later[*at], found, &names)).peekable();
@@ -224,7 +224,7 @@ fn trigger_steps(found: &TableInfo, shown: &str, trigger: &FillTrigger<'_>) -> [
     create.impact = SHARE_ROW_EXCLUSIVE.on(found);
     let stop =
         found.ddl(format!("drop the fill trigger of {shown}"), Phase::Validate, trigger.drop(), trigger.create());
-    [create, stop.can_follow_release().why("No client is left that leaves the column out.")]
+    [create, stop.can_follow_release().why("No remaining client omits the column.")]
 }
 
 /// The batches once more, for the rows that the old release has inserted since.
@@ -232,7 +232,7 @@ fn again(found: &TableInfo, columns: &[String], shown: &str, batches: Backfill) 
     let unfilled = joined(columns, " AND ", |column| format!("{} IS NULL", quote(column)));
     let only_where = batches.only_where.as_ref().map_or(unfilled.clone(), |own| format!("{unfilled} AND ({own})"));
     let batches = Action::Backfill(Backfill { only_where: Some(only_where), ..batches });
-    let step = found.dml(format!("fill {shown} again"), Phase::Backfill, batches).reverted_by(Action::Nothing);
+    let step = found.dml(format!("backfill {shown} again"), Phase::Backfill, batches).reverted_by(Action::Nothing);
     step.goes_through(found.rows)
         .can_follow_release()
         .why("Older releases have inserted rows without a value meanwhile.")

@@ -39,7 +39,9 @@ pub(crate) fn plan(
             (needs_value(&known) && filled.is_none()).then(|| hazard!(RollbackNeedsEmptyTable { table: found }));
         let revert = filled.unwrap_or_else(|| vec![add(found, &known)]);
         let step = found.ddl(format!("drop {}", found.display_name(&name)), Phase::Expand, drop, revert);
-        return Ok(on(found, vec![step.why("The table is new: nobody uses the column.")]).with_hazards(hazard));
+        return Ok(
+            on(found, vec![step.why("The table is new, so no client uses the column.")]).with_hazards(hazard)
+        );
     }
     refuse_dependents(rule, found, &known, cascade)?;
     let functions = dependents::functions_that_say(rule, found, &name, None)?;
@@ -169,7 +171,7 @@ fn steps(
 ) -> Result<Vec<Draft>, Refused> {
     let (table, column, shown) = (&found.name, &known.name, found.display_name(&known.name));
     let unused = dependents::no_trigger_uses(found, column);
-    let why = "Clients that no longer write the column must be able to leave it out.";
+    let why = "Clients that no longer write the column must be able to omit it.";
     let children = stricter_children(rule, found, known);
     let mut steps: Vec<Draft> = children.iter().map(|child| not_null::drop(child, column).why(why)).collect();
     let mut leave = removal::do_without(&shown);
@@ -177,8 +179,8 @@ fn steps(
         steps.push(not_null::drop(found, column).with_precondition(unused.clone()).why(why));
         // Rows that were written without the column get a value before it becomes NOT NULL again.
         if let Some(expression) = rule.statement.backfill_of(column) {
-            let step = found.dml(format!("rows without {shown}"), Phase::Expand, Action::Nothing);
-            let why = "Nothing is done; a rollback fills rows here that were written without the column.";
+            let step = found.dml(format!("backfill {shown} (rollback only)"), Phase::Expand, Action::Nothing);
+            let why = "No-op; a rollback backfills the rows that were written without the column.";
             steps.push(step.reverted_by(fill::batches(rule, found, column, expression)?).why(why));
         }
     } else {
@@ -219,5 +221,5 @@ fn no_heir_keeps(rule: &RuleContext<'_>, found: &TableInfo, column: &str) -> Opt
         literal(&found.sql()),
         literal(column)
     );
-    Some(catalog_assertion(format!("no heir keeps {}", found.display_name(column)), query))
+    Some(catalog_assertion(format!("no child table keeps {}", found.display_name(column)), query))
 }

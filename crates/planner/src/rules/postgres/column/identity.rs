@@ -19,7 +19,7 @@ use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, ColumnChange, ObjectKind};
 
 fn step(found: &TableInfo, name: &str, phase: Phase, forward: String, revert: String) -> Draft {
-    found.ddl(name, phase, forward, revert).why("The server changes its catalog only: no row is looked at.")
+    found.ddl(name, phase, forward, revert).why("Only the catalog changes: the table is not scanned.")
 }
 
 /// Which kind it is from here on, and from when clients must leave the column out.
@@ -27,11 +27,11 @@ fn kind(found: &TableInfo, column: &str, to: Generation) -> Vec<Draft> {
     let other = if to == Generation::Always { Generation::ByDefault } else { Generation::Always };
     let set = |kind: Generation| found.name.alter_column(column, format!("SET GENERATED {kind}"));
     let shown = found.display_name(column);
-    let name = format!("identity of {shown} {}", to.words());
+    let name = format!("make {shown} generated {}", to.words());
     if to != Generation::Always || found.is_new {
         return vec![step(found, &name, Phase::Expand, set(to), set(other))];
     }
-    let notify = switch(Phase::SwitchWrites, format!("leave {shown} out"));
+    let notify = switch(Phase::SwitchWrites, format!("stop writing {shown}"));
     vec![notify, step(found, &name, Phase::Contract, set(to), set(other))]
 }
 
@@ -58,7 +58,7 @@ pub(crate) fn add(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str, i
     let forward =
         found.name.alter_column(column, format!("ADD {}", Identity { generation, ..identity.clone() }.sql()));
     let revert = found.name.alter_column(column, "DROP IDENTITY");
-    let mut steps = vec![step(found, &format!("identity of {shown}"), Phase::Expand, forward, revert)];
+    let mut steps = vec![step(found, &format!("add an identity to {shown}"), Phase::Expand, forward, revert)];
     if generation != identity.generation {
         steps.extend(kind(found, column, Generation::Always));
     }
@@ -77,11 +77,12 @@ pub(crate) fn drop(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str, 
     };
     let mut steps =
         if identity == Generation::Always { kind(found, column, Generation::ByDefault) } else { Vec::new() };
-    steps.push(switch(Phase::SwitchWrites, format!("write {shown}")));
+    steps.push(switch(Phase::SwitchWrites, format!("start writing {shown}")));
     let revert = made_again(rule, found, &known)?;
     let forward = found.name.alter_column(column, "DROP IDENTITY");
-    let dropped = found.ddl(format!("no identity of {shown}"), Phase::Contract, forward, None);
-    let why = "No client is left that leaves the column out. A rollback makes it again behind the highest number.";
+    let dropped = found.ddl(format!("drop the identity of {shown}"), Phase::Contract, forward, None);
+    let why = "No remaining client omits the column. A rollback recreates the identity, \
+        starting after the highest value.";
     steps.push(dropped.reverted_by(one_by_one(revert)).why(why));
     fold::alter_column::drop_identity(rule.catalog, &found.name, column);
     Ok(on(found, steps))
@@ -163,8 +164,8 @@ pub(crate) fn from_serial(rule: &mut RuleContext<'_>, rest: &[ScriptStatement]) 
     ];
     revert.extend(restore);
     let step = found
-        .ddl(format!("identity of {}", found.display_name(&known.name)), Phase::Expand, forward, revert)
-        .why("The identity goes on where the sequence stopped: the server changes its catalog only.");
+        .ddl(format!("add an identity to {}", found.display_name(&known.name)), Phase::Expand, forward, revert)
+        .why("The identity continues where the sequence stopped. Only the catalog changes.");
     let mut steps = vec![step];
     if identity.generation == Generation::Always {
         steps.extend(kind(found, &known.name, Generation::Always));

@@ -134,7 +134,7 @@ pub(crate) fn steps(
     };
     let (going, coming) =
         (key.indexes("old_key", &old.name, &old.name), key.indexes("new_key", &old.name, &new.name));
-    let why = "A unique index on the old column, by which a rollback makes it the primary key again.";
+    let why = "A rollback needs this unique index to make the old column the primary key again.";
     let spares = going.iter().map(|index| index.step().why(why).in_contract());
 
     // Each way is one statement, and so one transaction. Run again, it finds no index to exchange and does nothing.
@@ -226,13 +226,13 @@ pub(crate) fn steps(
     }
     let before = on_new_partitions(found, &coming[0]);
     let after = on_new_partitions(found, &key.indexes("old_key", &old.name, &old_afterwards)[0]).reversed();
-    let after = after.why("Nothing is done; a rollback builds the old key's index on newer partitions here.");
+    let after = after.why("No-op; a rollback builds the old key's index on newer partitions here.");
     spares.chain([before, exchange, after.restored_at_once()]).collect()
 }
 
 /// Days may pass between the build of an index and the exchange, which would build the missing ones under its lock.
 fn on_new_partitions(found: &TableInfo, index: &KeyIndex) -> Draft {
-    let name = format!("index {} on new partitions", index.name);
+    let name = format!("create index {} on new partitions", index.name);
     Draft::new(name, Phase::Contract, one_by_one(index.build.clone()), Some(Action::Nothing))
         .holds(found, SHARE_UPDATE_EXCLUSIVE)
         .why("Partitions that were created in the meantime get the index too, online.")

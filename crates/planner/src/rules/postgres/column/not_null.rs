@@ -37,8 +37,8 @@ pub(crate) fn step_over(whole: &TableInfo, partitions: &[TableInfo], column: &st
     let mut revert = allow_null(&whole.name, column);
     let nullable = partitions.iter().filter(|part| part.column(column).is_ok_and(|column| column.nullable));
     revert.extend(nullable.map(|part| part.name.alter_column(column, "DROP NOT NULL")));
-    let name = format!("not null {}", whole.display_name(column));
-    let why = "A check that counts for new rows only, then its validation online; with that proof SET NOT NULL looks at no row.";
+    let name = format!("set NOT NULL on {}", whole.display_name(column));
+    let why = "A NOT VALID check is added and validated online, so that SET NOT NULL does not scan the table.";
     let step = Draft::new(&name, Phase::Validate, statements(&whole.name, column), Some(together(revert)))
         .can_follow_release()
         .finishes(Finish::NotNull { table: whole.to_string(), column: column.to_owned() });
@@ -73,8 +73,8 @@ pub(crate) fn exchange_names(found: &TableInfo, columns: [&str; 2]) -> String {
 
 /// DROP NOT NULL, which asks nothing of anybody.
 pub(crate) fn drop(found: &TableInfo, column: &str) -> Draft {
-    let name = format!("null allowed in {}", found.display_name(column));
+    let name = format!("drop NOT NULL on {}", found.display_name(column));
     let step = found.ddl(name, Phase::Expand, allow_null(&found.name, column), None);
     step.reverted_by(statements(&found.name, column))
-        .why("Allowing NULL looks at no row. Taking it back needs that no row has NULL by then.")
+        .why("DROP NOT NULL does not scan the table. A rollback requires that no row has NULL by then.")
 }

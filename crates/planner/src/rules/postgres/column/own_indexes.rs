@@ -63,9 +63,11 @@ impl OwnIndexes<'_, '_> {
             generator::query(&self.originals(columns), &[create]),
             generator::query(&self.twins(columns.other), &[drop]),
         );
-        let step = Draft::autocommit(format!("own indexes on {shown}"), Phase::Expand, forward, revert)
-            .holds(self.found, SHARE_UPDATE_EXCLUSIVE)
-            .why("Each node builds the indexes that only it has, online.");
+        let step =
+            Draft::autocommit(format!("create node-specific indexes on {shown}"), Phase::Expand, forward, revert)
+                .adding(format!("node-specific indexes on {shown}"))
+                .holds(self.found, SHARE_UPDATE_EXCLUSIVE)
+                .why("Each node builds the indexes that exist only on that node, online.");
         self.are_carried().then_some(step)
     }
 

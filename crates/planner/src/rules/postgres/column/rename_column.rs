@@ -27,7 +27,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to
         removal::rename_new(found, found.display_name(&from), forward, revert)
     } else if rule.catalog.is_column_created_here(&found.name.key(), &from) {
         let step = found.ddl(format!("rename {}", found.display_name(&from)), Phase::Expand, forward, revert);
-        on(found, vec![step.why("The column is new: nobody uses the old name.")])
+        on(found, vec![step.why("The column is new, so no client uses the old name.")])
     } else {
         in_place(rule, found, &there, &to)?
     };
@@ -165,8 +165,12 @@ fn names_exchanged(found: &TableInfo, [from, to]: [&str; 2], [before, after]: [V
         [vec![rename(one, &spare), rename(other, one), rename(&spare, other)], trigger].concat()
     };
     let name = format!("rename {} to {to}", found.display_name(from));
-    found.ddl(name, Phase::Contract, exchange(from, to, after), exchange(to, from, before))
-    .why("Both names are still there, and hold the same. The column with all that is on it has the new one from here on.")
+    found
+        .ddl(name, Phase::Contract, exchange(from, to, after), exchange(to, from, before))
+        .why(
+            "Both names still exist, with equal values. The original column, with its indexes and constraints, \
+        now has the new name.",
+        )
         .restored_at_once()
         .role(Role::Hiding)
 }

@@ -109,9 +109,8 @@ fn renamed(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     let mut steps = accepting_misfits(built, shadow::proof(found, &shown, [to, from], &differs), &shown);
     let [forward, revert] =
         [[there, wanted], [wanted, there]].map(|columns| move_default(found, columns, !is_stable));
-    let name = format!("{} of {shown}", if is_stable { "key and numbers" } else { "default" });
-    let why =
-        "What one of the two columns only can have goes to the new one: the server changes its catalog only.";
+    let name = format!("move the {} of {shown}", if is_stable { "key and sequence" } else { "default" });
+    let why = "Properties that only one column can have move to the new column. Only the catalog changes.";
     let mut moved = found.ddl(name, Phase::Contract, forward, revert).restored_at_once().why(why);
     shadow::hand_over(found, [&carried, &kept], &mut moved);
     own_indexes.exchange(&mut moved, onward, Columns { indexed: to, other: from });
@@ -235,7 +234,7 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         steps.push(
             strict
                 .role(Role::Restricting)
-                .why("Writes of other values fail from here on, so that the swap loses none."),
+                .why("From this step on, writes of other values fail, so that the swap loses no value."),
         );
         swap.require([search.check]);
         swap.append(search.drop, search.create);
@@ -256,7 +255,7 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     steps.extend(key_swap::steps(rule, found, [there, &new], swap));
 
     let came_back = sync::differs(&quote(name), &format!("({forth_from_old})::{to}"));
-    let why = "Nothing is done; a rollback goes on from here only if the old column has every value.";
+    let why = "No-op; a rollback continues past this step only if the old column has every value.";
     steps.push(shadow_column::came_back(found, name, &came_back).why(why));
     let again = ways.again.as_ref().map(|again| format!("({again})::{to}"));
     let fits = shadow::fits(found, name, &ways.back, &there.data_type, again.as_deref());
@@ -270,8 +269,8 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         steps.extend(retired.release.drain(..).map(Draft::restored_at_once));
         // A rollback compares the columns after this step's revert, and must miss no open transaction.
         let seal = misfits::seal(found, &after_swap);
-        let mut lenient = step(format!("take all of {to} in {shown}"), Phase::Contract, last.replace(), seal)
-            .why("The old column is only kept for a rollback, and gets NULL for a value that it cannot hold.");
+        let mut lenient = step(format!("allow wider values in {shown}"), Phase::Contract, last.replace(), seal)
+            .why("The old column is kept only for a rollback, and gets NULL for a value that it cannot hold.");
         lenient.add_targets(&with_descendants(rule.catalog, &found.name.key()));
         steps.push(lenient.restored_at_once());
         steps.extend(final_default(found, [wanted, in_the_end]));
@@ -282,8 +281,12 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     let duty = if only_widens {
         hazard!(WidensLater { column: shown, from: there.data_type, to })
     } else {
-        let ready = Draft::traceless(format!("{shown} is {to}"), Phase::Validate, Action::Nothing);
-        steps.push(ready.why("Nothing is done; a release that needs the new type may start from here on."));
+        let ready = Draft::traceless(
+            format!("mark the new definition of {shown} as ready"),
+            Phase::Validate,
+            Action::Nothing,
+        );
+        steps.push(ready.why("No-op; a release that needs the new type may start after this step."));
         hazard!(TypeChangesAtSwap { column: shown, from: there.data_type, to })
     };
     steps.extend(
@@ -324,7 +327,8 @@ fn final_default(found: &TableInfo, [interim, wanted]: [&Column; 2]) -> Option<D
     };
     let name = format!("set the default of {}", found.display_name(&wanted.name));
     let step = found.ddl(name, Phase::Contract, set(wanted), set(interim)).restored_at_once();
-    (interim.default != wanted.default).then(|| step.why("The old column need not hold it from here on."))
+    (interim.default != wanted.default)
+        .then(|| step.why("The old column no longer has to hold the default value."))
 }
 
 /// Both names move in one transaction, and the trigger with them. The old column is called `going` afterwards.
@@ -339,7 +343,7 @@ fn swap(found: &TableInfo, [old, new]: [&Column; 2], going: &str, [before, after
     forward.extend(after.replace().into_iter().chain([shadow::copy_of_grants(found, going, name)]));
     revert.extend(before.replace().into_iter().chain([shadow::copy_of_grants(found, coming, name)]));
     let why =
-        "Names move in the server's catalog only; the trigger keeps the old column up to date for a rollback.";
+        "The columns are renamed in the catalog only; the trigger keeps the old column up to date for a rollback.";
     found
         .ddl(format!("swap the columns of {}", found.display_name(name)), Phase::Contract, forward, revert)
         .swaps(Swap::Names)
@@ -355,7 +359,7 @@ fn distinct_as(found: &TableInfo, column: &str, to: &str) -> Vec<Assertion> {
     let distinct = |(name, parts): (&String, Vec<String>)| {
         let value = |part: &String| if part == column { format!("{}::{to}", quote(part)) } else { quote(part) };
         let query = build::duplicates_of(&found.name, &Vec::from_iter(parts.iter().map(value)), None, true);
-        assertion(format!("no two rows are equal by {name} as {to}"), query)
+        assertion(format!("no two rows are duplicates in {name} as {to}"), query)
     };
     keys.filter(|(_, parts)| parts.iter().any(|part| part == column)).map(distinct).collect()
 }

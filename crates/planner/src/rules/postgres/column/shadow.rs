@@ -330,10 +330,10 @@ pub(crate) fn build(
     unmake.push(table.alter_part("DROP COLUMN", &new.name));
     let add = Draft::new(format!("add {shown}"), Phase::Expand, make, Some(together(unmake)))
         .holds(found, ACCESS_EXCLUSIVE)
-        .why("Adds the new column beside the old one; a trigger keeps them equal.")
+        .why("The new column is added next to the old column; a trigger keeps the two in sync.")
         .scaffolding();
-    let mut not_null = not_null::step(found, &new.name).adding(format!("NOT NULL from {shown}"));
-    not_null.step.name = format!("not null {shown}");
+    let mut not_null = not_null::step(found, &new.name).adding(format!("NOT NULL on {shown}"));
+    not_null.step.name = format!("set NOT NULL on {shown}");
     let not_null = (!there.nullable).then_some(not_null);
     let Carried { indexes, keys, pointing, .. } = carried;
     let partitions = if indexes.is_empty() { Vec::new() } else { partition_index::partitions(rule, found)? };
@@ -364,7 +364,10 @@ pub(crate) fn build(
 
 /// Proof that both columns hold the same.
 pub(crate) fn proof(found: &TableInfo, shown: &str, [column, other]: [&str; 2], differs: &str) -> Draft {
-    shadow_column::compare(shown, found.no_row(format!("every row has the same in {column} and {other}"), differs))
+    shadow_column::compare(
+        shown,
+        found.no_row(format!("every row has the same value in {column} and {other}"), differs),
+    )
 }
 
 /// Renames the old column to a name that applications do not know. Its trigger goes on keeping it in sync.
@@ -475,7 +478,7 @@ pub(crate) fn renamed(
     }
     let draft = step(format!("rename the indexes and constraints of {found}"), Phase::Contract, forward, revert)
         .holds(found, if own.constraints.is_empty() { SHARE_UPDATE_EXCLUSIVE } else { ACCESS_EXCLUSIVE })
-        .why("Indexes and constraints get the names that the statement leaves them.");
+        .why("Indexes and constraints get their final names.");
     let others = wanted.pointing.iter().filter(|key| key.of != found.name);
     Some(draft.holds_all(others.map(|key| &key.of), ACCESS_EXCLUSIVE).restored_at_once())
 }

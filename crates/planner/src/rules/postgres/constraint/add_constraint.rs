@@ -44,12 +44,13 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, written: &sql:
             found,
             vec![at_once(found, &NewConstraint { definition: new.definition.clone() + not_valid, ..new.clone() })],
         ),
-        _ if written.not_enforced => {
-            on(found, vec![at_once(found, &new).why("It is not enforced: the server looks at no row.")])
-        }
+        _ if written.not_enforced => on(
+            found,
+            vec![at_once(found, &new).why("The constraint is not enforced, so the table is not scanned.")],
+        ),
         ConstraintKind::Check => {
             let broken = format!("NOT ({})", new.condition.as_deref().unwrap_or("true"));
-            let holds = found.no_row(format!("every row of {found} fulfils {}", new.name), broken);
+            let holds = found.no_row(format!("every row of {found} satisfies {}", new.name), broken);
             validated_later(found, &new, ACCESS_EXCLUSIVE, holds)
         }
         ConstraintKind::ForeignKey if found.table.is_partitioned() => {
@@ -61,7 +62,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, written: &sql:
         }
         // An exclusion constraint, or a temporal key, which the server builds like one.
         _ if found.is_empty_here() => {
-            let why = "Its index would be built while writes wait, and is built only where the table is empty: then there is nothing to build.";
+            let why =
+                "Building the constraint's index blocks writes, so the step runs only where the table is empty.";
             let step = at_once(found, &new).with_precondition(found.without_rows()).why(why);
             on(found, vec![step]).with_hazard(Hazard::OverlapsFail)
         }
@@ -86,8 +88,8 @@ fn at_once(found: &TableInfo, new: &NewConstraint) -> Draft {
             found.table.columns.iter().filter(|column| column.nullable && new.columns.contains(&column.name));
         drop.extend(nullable.map(|column| found.name.alter_column(&column.name, "DROP NOT NULL")));
     }
-    let step = found.ddl(format!("add {} of {found}", new.name), Phase::Expand, add, drop);
-    step.holds_all(parent, SHARE_ROW_EXCLUSIVE).why("The table is new: nobody waits for it.")
+    let step = found.ddl(format!("add constraint {} to {found}", new.name), Phase::Expand, add, drop);
+    step.holds_all(parent, SHARE_ROW_EXCLUSIVE).why("The table is new, so no client is blocked.")
 }
 
 /// Adds a check or foreign key as NOT VALID, and then validates it.
@@ -95,12 +97,12 @@ fn validated_later(found: &TableInfo, new: &NewConstraint, lock: Mode, holds: As
     let parent = new.refers_to.as_ref().map(|(target, _)| target);
     let add = found.name.add_constraint(&new.name, format!("{} NOT VALID", new.definition));
     let drop = found.name.drop_constraint(&new.name);
-    let add = step(format!("check {} for new rows", new.name), Phase::Validate, add, drop)
+    let add = step(format!("add constraint {} as NOT VALID", new.name), Phase::Validate, add, drop)
         .holds(found, lock)
         .holds_all(parent, lock)
         .with_precondition(holds)
         .makes("constraint", &new.name, Some(&found.name.key()))
-        .why("From here on the server checks rows as they are written; it looks at no other row.");
+        .why("From this step on, the server checks new writes; it does not scan existing rows.");
     let key_rules = foreign_key::rules(&new.definition);
     let add = Draft { parent: parent.map(ToString::to_string), key_rules, ..add.can_follow_release() };
     let drafts = on(found, vec![add, validation(found, &new.name, &new.definition)]).touching(parent);
@@ -128,7 +130,10 @@ fn partitioned_foreign_key(
     let step = drop_constraint::added_online(rule.catalog, found, &new.name, &key)
         .with_precondition(no_orphans(found, new)?)
         .can_follow_release()
-        .why("It is validated online for each partition; then the table adopts these keys, which reads no row.");
+        .why(
+            "The key is validated online on each partition; \
+            the partitioned table then adopts those keys without a scan.",
+        );
     Ok(on(found, vec![step])
         .touching(new.refers_to.iter().map(|(parent, _)| parent))
         .touching(partitions)
@@ -157,7 +162,7 @@ pub(crate) fn no_orphans(found: &TableInfo, key: &NewConstraint) -> Result<Asser
     let orphans = format!(
         "SELECT here.* FROM {table} AS here WHERE {filled} AND NOT EXISTS (SELECT FROM {parent} AS there WHERE {equal}{covers})"
     );
-    Ok(assertion(format!("every row of {found} has what {} points at", key.name), orphans))
+    Ok(assertion(format!("every row of {found} has a parent row for {}", key.name), orphans))
 }
 
 /// The step that validates a constraint. Its revert adds the constraint again as NOT VALID.
@@ -165,12 +170,12 @@ pub(crate) fn validation(found: &TableInfo, constraint: &str, definition: &str) 
     let forward = found.name.alter_part("VALIDATE CONSTRAINT", constraint);
     let not_valid = found.name.add_constraint(constraint, format!("{definition} NOT VALID"));
     let revert = vec![found.name.drop_constraint(constraint), not_valid];
-    let mut step = step(format!("validate {constraint}"), Phase::Validate, forward, revert)
+    let mut step = step(format!("validate constraint {constraint}"), Phase::Validate, forward, revert)
         .holds(found, SHARE_UPDATE_EXCLUSIVE)
         .scans(found.rows)
         .role(Role::Validation)
         .can_follow_release()
-        .why("Reads every row online.");
+        .why("The table is scanned without blocking reads or writes.");
     // What going back locks.
     let target = ForeignKey::read(definition).map(|key| key.target);
     step.step.targets.extend(target.filter(|target| *target != found.name.key()).map(str::to_owned));
@@ -217,7 +222,7 @@ fn key(rule: &RuleContext<'_>, found: &TableInfo, new: &NewConstraint, outgoing:
         _ if found.table.is_partitioned() => (partition_index::key(rule.catalog, found, &partitions, new), None),
         [] => {
             // One step, so that its revert leaves what was there before: the constraint takes its index along.
-            let why = "The index is built concurrently; then the constraint takes it over, which looks at no row.";
+            let why = "The index is built concurrently; the constraint then adopts it without scanning the table.";
             let mut step =
                 drop_constraint::added_online(rule.catalog, found, &new.name, &new.in_catalog()).why(why);
             step.step.forward = one_by_one(new.key_statements(found, &new.name, &new.name).to_vec());
@@ -225,7 +230,9 @@ fn key(rule: &RuleContext<'_>, found: &TableInfo, new: &NewConstraint, outgoing:
         }
         _ => by_swap(found, new, outgoing),
     };
-    steps.push(built.with_precondition(assertion(format!("no two rows are equal by {}", new.name), duplicates)));
+    steps.push(
+        built.with_precondition(assertion(format!("no two rows are duplicates in {}", new.name), duplicates)),
+    );
     steps.extend(swap);
     let is_plain = new.kind == ConstraintKind::Unique && outgoing.is_empty() && partitions.is_empty();
     let drafts = on(found, steps)
@@ -250,7 +257,7 @@ fn by_swap(found: &TableInfo, new: &NewConstraint, outgoing: &[Key]) -> (Draft, 
     let mut built = build::build(&found.name, create, &found.name.beside(index))
         .scans(found.rows)
         .scaffolding()
-        .why("The index of the new key is built concurrently, while the old key is in force.");
+        .why("The index of the new key is built concurrently, while the old key is still enforced.");
     built.step.phase = Phase::Validate;
     let incoming = Incoming { name: &new.name, index, build: &|other| over(other)[0].clone(), add };
     (built, Some(replace_key::swap(found, outgoing, incoming)))
@@ -276,9 +283,9 @@ fn using_index(found: &TableInfo, key: IndexAsKey<'_>, outgoing: &[Key]) -> Plan
     let add = found.name.add_constraint(name, format!("{head} USING INDEX {}{deferral}", quote(index)));
     steps.push(if outgoing.is_empty() {
         let revert = vec![found.name.drop_constraint(name), build::concurrently(&known.definition)];
-        Draft::autocommit(format!("add {name} of {found}"), Phase::Validate, add, revert)
+        Draft::autocommit(format!("add constraint {name} to {found}"), Phase::Validate, add, revert)
             .holds(found, ACCESS_EXCLUSIVE)
-            .why("The constraint takes the index over, which looks at no row.")
+            .why("The constraint adopts the index without scanning the table.")
     } else {
         let build = |other: &str| build::again_as(known, other);
         replace_key::swap(found, outgoing, Incoming { name, index, build: &build, add })

@@ -29,13 +29,13 @@ pub(crate) fn plan(
         let forward = found.name.alter(format!("ADD NOT NULL {} NOT VALID", quote(column)));
         let step = found
             .ddl(
-                format!("not null {shown} for new rows"),
+                format!("set NOT NULL on {shown} as NOT VALID"),
                 Phase::Validate,
                 forward,
                 found.name.alter_column(column, "DROP NOT NULL"),
             )
             .can_follow_release()
-            .why("From here on the server checks rows as they are written; it looks at no other row.");
+            .why("From this step on, the server checks new writes; it does not scan existing rows.");
         let notify = (!found.is_new).then(|| backfill::forbid_null(&shown));
         on(found, notify.into_iter().chain([step]).collect())
     } else {
@@ -45,8 +45,8 @@ pub(crate) fn plan(
     if let Some(name) = &written.name {
         // The server does not rename the constraint of a column that is NOT NULL already: it rejects another name.
         let nothing_to_do = || {
-            Draft::proof(format!("check {name} of {found}"), vec![exists(found, name)])
-                .why("The column is NOT NULL already.")
+            Draft::proof(format!("check constraint {name} of {found}"), vec![exists(found, name)])
+                .why("The column is already NOT NULL.")
         };
         drafts.steps.push(if is_nullable { naming(found, column, name) } else { nothing_to_do() });
         fold::not_null::set_name(rule.catalog, &found.name, column, Some(name));

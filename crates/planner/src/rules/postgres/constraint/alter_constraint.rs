@@ -20,8 +20,10 @@ pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, 
     fold::constraint::rename(rule.target, rule.catalog, &found.name, from, to);
 
     let (forward, revert) = (found.name.rename_constraint(from, to), found.name.rename_constraint(to, from));
-    let step = found.ddl(format!("name {to} of {found}"), Phase::Expand, forward, revert).can_follow_release();
-    Ok(on(found, vec![step.why("Only ON CONFLICT ON CONSTRAINT says a constraint's name.")]))
+    let step = found
+        .ddl(format!("rename constraint {from} of {found}"), Phase::Expand, forward, revert)
+        .can_follow_release();
+    Ok(on(found, vec![step.why("Clients name a constraint only in ON CONFLICT ON CONSTRAINT.")]))
 }
 
 /// Changes when a foreign key is checked, and whether it is.
@@ -51,8 +53,13 @@ fn defer(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, deferral: De
         found.name.alter(format!("ALTER CONSTRAINT {}{deferral}", quote(name)))
     };
     let step = found
-        .ddl(format!("when {name} is checked"), Phase::Expand, say(&after), say(&known.definition))
-        .why("The server notes it in its catalog: no row is looked at.")
+        .ddl(
+            format!("set the deferrability of constraint {name}"),
+            Phase::Expand,
+            say(&after),
+            say(&known.definition),
+        )
+        .why("Only the catalog changes: the table is not scanned.")
         .holds_all(target_of(known), ACCESS_EXCLUSIVE);
     Ok(on(found, vec![step]).with_hazard(hazard!(CheckedAtOtherTime { constraint: name })))
 }
@@ -78,10 +85,10 @@ fn enforce(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_enforce
         let mut revert = vec![for_new_rows];
         revert.extend(before.is_valid.then(|| found.name.alter_part("VALIDATE CONSTRAINT", name)));
         let step = found
-            .ddl(format!("stop enforcing {name} of {found}"), Phase::Expand, stop, None)
+            .ddl(format!("stop enforcing constraint {name} of {found}"), Phase::Expand, stop, None)
             .reverted_by(one_by_one(revert))
             .holds(parent, ACCESS_EXCLUSIVE)
-            .why("Less is checked from here on: no row is looked at.");
+            .why("Relaxing a constraint does not scan the table.");
         let acts = ForeignKey::of(known).is_some_and(|key| key.has_actions());
         return Ok(on(found, vec![step])
             .with_hazards(acts.then(|| hazard!(KeyActionsStop { name })))
@@ -92,11 +99,11 @@ fn enforce(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_enforce
         return Err(refusal!(ForeignKeyOverPartitions { table: found }));
     }
     let start = found
-        .ddl(format!("check {name} for new rows"), Phase::Validate, for_new_rows.clone(), stop)
+        .ddl(format!("enforce constraint {name} for new rows"), Phase::Validate, for_new_rows.clone(), stop)
         .holds(&parent, ACCESS_EXCLUSIVE)
         .with_precondition(add_constraint::no_orphans(found, &as_new(rule, found, name, &enforced)?)?)
         .can_follow_release()
-        .why("From here on the server checks rows as they are written; it looks at no other row.");
+        .why("From this step on, the server checks new writes; it does not scan existing rows.");
     let validation = add_constraint::validation(found, name, &enforced).reverted_by(together(for_new_rows));
     fold::constraint::set_enforced(rule.catalog, &found.name, name, true)?;
     Ok(on(found, vec![start, validation])

@@ -72,9 +72,9 @@ pub(crate) fn dropped(catalog: &Catalog, found: &TableInfo, name: &str, known: &
     let forward = vec![found.name.drop_constraint(name)];
     let phase = if is_key(known) { Phase::Contract } else { Phase::Expand };
     let mut step = found
-        .ddl(format!("drop {name} of {found}"), phase, forward, None)
+        .ddl(format!("drop constraint {name} of {found}"), phase, forward, None)
         .drops_object("constraint", name, Some(&found.name.key()))
-        .why("Less is checked from here on: no row is looked at.");
+        .why("Dropping a constraint does not scan the table.");
     step.parent = target_of(known).map(|target| target.key());
     step.key_rules = foreign_key::rules(&known.definition);
     if known.kind == ConstraintKind::PrimaryKey && !found.is_new {
@@ -121,8 +121,8 @@ pub(crate) fn added_online(catalog: &Catalog, found: &TableInfo, name: &str, con
                 .map(|part| format!("DROP INDEX CONCURRENTLY IF EXISTS {}", part.table.beside(&part.name).sql())),
         );
     }
-    let what = format!("{name} of {found}");
-    let step = Draft::autocommit(format!("add {what}"), Phase::Validate, add, revert).adding(what);
+    let step = Draft::autocommit(format!("add constraint {name} to {found}"), Phase::Validate, add, revert)
+        .adding(format!("constraint {name} of {found}"));
     // Made or dropped, a foreign key comes and goes with triggers on the table that it points at.
     step.holds(found, ACCESS_EXCLUSIVE).holds_all(target_of(constraint), ACCESS_EXCLUSIVE)
 }

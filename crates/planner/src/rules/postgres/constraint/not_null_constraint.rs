@@ -50,16 +50,16 @@ pub(crate) fn naming(found: &TableInfo, column: &str, name: &str) -> Draft {
         literal(&found.sql()),
         name = literal(name),
     ));
-    Draft::traceless(format!("name {name} of {found}"), Phase::Validate, together(rename))
+    Draft::traceless(format!("name constraint {name} of {found}"), Phase::Validate, together(rename))
         .holds(found, ACCESS_EXCLUSIVE)
         .can_follow_release()
-        .why("The NOT NULL constraint gets its name: the server changes its catalog only.")
+        .why("The NOT NULL constraint gets its name. Only the catalog changes.")
 }
 
 /// VALIDATE CONSTRAINT. It only proves what is so, and a rollback keeps the proof.
 pub(crate) fn validate(found: &TableInfo, name: &str) -> Drafts {
     let step = Draft::traceless(
-        format!("validate {name}"),
+        format!("validate constraint {name}"),
         Phase::Validate,
         together(found.name.alter_part("VALIDATE CONSTRAINT", name)),
     )
@@ -67,7 +67,7 @@ pub(crate) fn validate(found: &TableInfo, name: &str) -> Drafts {
     .scans(found.rows)
     .with_precondition(exists(found, name))
     .can_follow_release()
-    .why("Reads every row online.");
+    .why("The table is scanned without blocking reads or writes.");
     on(found, vec![step])
 }
 
@@ -86,10 +86,10 @@ pub(crate) fn drop(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if
     revert.extend(validate_again);
 
     let mut step = found
-        .ddl(format!("drop {name} of {found}"), Phase::Expand, forward, None)
+        .ddl(format!("drop constraint {name} of {found}"), Phase::Expand, forward, None)
         .reverted_by(one_by_one(revert))
         .role(Role::AnyColumn)
-        .why("Where a NOT NULL constraint has this name, it is dropped: no row is looked at.");
+        .why("If a NOT NULL constraint has this name, it is dropped without scanning the table.");
     step.require((!if_exists).then(|| exists(found, name)));
     step.require(spares_altered_columns(rule, found, name, &this));
 
@@ -130,5 +130,5 @@ fn spares_altered_columns(
         joined(&columns, ", ", |column| literal(column))
     );
     (!columns.is_empty() && !found.is_new)
-        .then(|| catalog_assertion(format!("{name} is on no column that the file alters"), query))
+        .then(|| catalog_assertion(format!("{name} is not on a column that the file alters"), query))
 }

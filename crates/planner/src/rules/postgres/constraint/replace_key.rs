@@ -165,7 +165,10 @@ pub(crate) fn swap(found: &TableInfo, outgoing: &[Key], new: Incoming<'_>) -> Dr
     revert.push(unless(&format!("{} IS NULL", regclass(found, &spare)), &back));
     let old = name::joined(outgoing, " and ", |(name, _)| name.clone());
     found
-        .ddl(format!("replace {old} of {found}"), Phase::Contract, forward, None)
+        .ddl(format!("replace constraint {old} of {found}"), Phase::Contract, forward, None)
         .reverted_by(one_by_one(revert))
-        .why("The old key goes and the new one takes over its index in one transaction, which looks at no row.")
+        .why(
+            "In one transaction, the old key is dropped and the new key adopts its index, \
+            without scanning the table.",
+        )
 }

@@ -24,7 +24,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterObject) -> Planned {
         ObjectChange::Rename(to) => {
             table.iter().for_each(|table| fold::index::rename(rule.catalog, &table.name, &name.name, to));
             let (forward, revert) = (name.rename_index(to), name.beside(to).rename_index(&name.name));
-            let why = "No statement of a client says an index's name.";
+            let why = "No client statement names an index.";
             let steps = online(expand(format!("rename index {name}"), forward, revert, why));
             Ok(on(table.map_or(EVERYTHING.to_owned(), |table| table.name.key()), steps))
         }
@@ -32,8 +32,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterObject) -> Planned {
         ObjectChange::SetTablespace => Err(refusal!(RewritesTable { form: "SET TABLESPACE" })),
         ObjectChange::Parameters { .. } => {
             let (forward, revert) = undo_log::settings(rule, "INDEX", &name, &alter.change_sql);
-            let why = "It counts for what is written from here on.";
-            Ok(anywhere(online(expand(format!("settings of index {name}"), forward, revert, why))))
+            let why = "The setting applies to new writes.";
+            Ok(anywhere(online(expand(format!("set the options of index {name}"), forward, revert, why))))
         }
         _ => Err(Unreadable),
     }
@@ -56,6 +56,6 @@ pub(crate) fn reindex(rule: &mut RuleContext<'_>, target: &ReindexTarget) -> Pla
     let step = Draft::traceless(format!("reindex {name}"), Phase::Validate, one_by_one(forward))
         .holds_all([&found].into_iter().chain(&parts), SHARE_UPDATE_EXCLUSIVE)
         .can_follow_release()
-        .why("Rebuilt online; a build that stopped half-way leaves an invalid index named *_ccnew.");
+        .why("The index is rebuilt online; an interrupted build leaves an invalid index named *_ccnew.");
     Ok(anywhere(vec![step]))
 }

@@ -14,7 +14,8 @@ use lockstep_sql::postgres::{CreateIndex, IndexStorage};
 /// One concurrent build.
 pub(crate) fn build(table: &Name, forward: String, index: &Name) -> Draft {
     let revert = format!("DROP INDEX CONCURRENTLY {}", index.sql());
-    Draft::autocommit(format!("index {index}"), Phase::Expand, forward, revert)
+    Draft::autocommit(format!("create index {index}"), Phase::Expand, forward, revert)
+        .adding(format!("index {index}"))
         .holds(table, SHARE_UPDATE_EXCLUSIVE)
 }
 

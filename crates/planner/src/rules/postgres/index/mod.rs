@@ -78,7 +78,7 @@ fn rebuilt(rule: &mut RuleContext<'_>, found: &TableInfo, index: &Name, known: &
     let step = Draft::traceless(format!("rebuild index {index}"), Phase::Expand, one_by_one(forward))
         .holds(found, SHARE_UPDATE_EXCLUSIVE)
         .scans(found.rows)
-        .why("The index exists, but its build did not finish. It is built again online.");
+        .why("The index exists, but its build did not finish. It is rebuilt online.");
     on(found, vec![step])
 }
 
@@ -93,13 +93,14 @@ fn drafts(
     if found.is_new {
         let forward = build::statement(written, index, &found.name, Manner::Plain);
         let revert = format!("DROP INDEX {}", index.sql());
-        let step = step(format!("index {index}"), Phase::Expand, forward, revert).role(Role::Attribute);
-        return on(found, vec![step.holds(found, SHARE).why("The table is new: nobody waits for it.")]);
+        let step = step(format!("create index {index}"), Phase::Expand, forward, revert).role(Role::Attribute);
+        return on(found, vec![step.holds(found, SHARE).why("The table is new, so no client is blocked.")]);
     }
     let as_written = (!written.is_concurrent).then(|| SHARE.scanning(found, found.rows));
 
     let mut step = if !found.table.is_partitioned() {
-        let why = "Built concurrently: writes go on while it is built. A build that stopped half-way is dropped and begun again.";
+        let why = "The index is built concurrently, without blocking writes. \
+            An interrupted build is dropped and restarted.";
         build::build(&found.name, build::statement(written, index, &found.name, Manner::Concurrent), index)
             .scans(found.rows)
             .why(why)
@@ -113,7 +114,9 @@ fn drafts(
         .collect();
     let condition = written.predicate.as_ref().map(|predicate| format!("({predicate})"));
     let duplicates = duplicates_of(&found.name, &keys, condition, written.nulls_distinct);
-    step.require(written.is_unique.then(|| assertion(format!("no two rows are equal by {index}"), duplicates)));
+    step.require(
+        written.is_unique.then(|| assertion(format!("no two rows are duplicates in {index}"), duplicates)),
+    );
     let mut drafts = on(found, vec![step]);
     if uniqueness::of_index(made).is_some_and(|columns| uniqueness::implies_key(&found.table, &columns)) {
         let is_wider = !uniqueness::has_equal_key(&found.table, made);
@@ -148,7 +151,7 @@ pub(crate) fn drop(rule: &mut RuleContext<'_>, index: &Name, if_exists: bool, is
     }
     let (forward, revert) = (format!("DROP INDEX CONCURRENTLY {}", index.sql()), rule.revert_of("index", index)?);
     let step = Draft::autocommit(format!("drop index {index}"), Phase::Contract, forward, revert);
-    Ok(anywhere(vec![step.why("Dropped online.")]))
+    Ok(anywhere(vec![step.why("The index is dropped online.")]))
 }
 
 fn drop_known(rule: &mut RuleContext<'_>, found: &TableInfo, index: &Name, known: &Index) -> Planned {
@@ -163,7 +166,7 @@ fn drop_known(rule: &mut RuleContext<'_>, found: &TableInfo, index: &Name, known
     fold::index::drop(rule.catalog, &found.name, &index.name);
     let is_redundant = uniqueness::has_equal_key(rule.table_mut(found), known);
     let name = format!("drop index {index}");
-    let why = "Dropped online. Queries that used it may be slow from here on; a rollback builds it again.";
+    let why = "The index is dropped online. Queries that used it may become slow; a rollback rebuilds it.";
     let online = |step: Draft| step.holds(found, SHARE_UPDATE_EXCLUSIVE).why(why);
     let mut step = if found.is_new {
         online(step(&name, Phase::Expand, format!("DROP INDEX {}", index.sql()), known.definition.clone()))

@@ -71,10 +71,10 @@ struct Part {
 fn built(whole: &TableInfo, index: &Name, is_key: bool, head: String, parts: &[Part]) -> Draft {
     let (name, phase, unmake, [of_whole, of_parts]) = if is_key {
         let unmake = whole.name.alter_part("DROP CONSTRAINT IF EXISTS", &index.name);
-        (format!("add {} of {whole}", index.name), Phase::Validate, unmake, [ACCESS_EXCLUSIVE; 2])
+        (format!("add constraint {} to {whole}", index.name), Phase::Validate, unmake, [ACCESS_EXCLUSIVE; 2])
     } else {
         let unmake = format!("DROP INDEX IF EXISTS {}", index.sql());
-        (format!("index {index}"), Phase::Expand, unmake, [SHARE, SHARE_UPDATE_EXCLUSIVE])
+        (format!("create index {index}"), Phase::Expand, unmake, [SHARE, SHARE_UPDATE_EXCLUSIVE])
     };
     let mut forward = vec![head];
     // The whole takes those along that were there before it.
@@ -93,8 +93,10 @@ fn built(whole: &TableInfo, index: &Name, is_key: bool, head: String, parts: &[P
             revert.push(format!("DROP INDEX CONCURRENTLY IF EXISTS {}", part.index.sql()));
         }
     }
-    let why = "Over the whole it is made without the partitions, which takes a moment; for each partition it is built online, and taken in.";
-    let step = Draft::autocommit(name, phase, forward, revert).holds(whole, of_whole);
+    let why = "The index is created on the partitioned table alone, which is quick; \
+        each partition's index is then built online and attached.";
+    let step =
+        Draft::autocommit(name, phase, forward, revert).adding(format!("index {index}")).holds(whole, of_whole);
     step.holds_all(parts.iter().map(|part| &part.table), of_parts).why(why)
 }
 
@@ -211,21 +213,21 @@ pub(crate) fn like(
 pub(crate) fn create_only(whole: &TableInfo, index: &Name, written: &CreateIndex) -> Drafts {
     let revert = vec![format!("DROP INDEX {}", index.sql())];
     let step = step(
-        format!("index {index}"),
+        format!("create index {index}"),
         Phase::Expand,
         build::statement(written, index, &whole.name, Manner::Only),
         revert,
     )
     .holds(&whole.name, SHARE)
-    .why("Over the whole alone it reads no row.");
+    .why("An index on ONLY the partitioned table scans no rows.");
     on(whole, vec![step]).with_hazard(hazard!(IndexIncomplete { index }))
 }
 
 /// `ALTER INDEX ... ATTACH PARTITION`. Nothing but dropping the whole takes it out again.
 pub(crate) fn attach(rule: &RuleContext<'_>, whole: &Name, part: &Name) -> Planned {
     let revert = rule.statement.revert_or(refusal!(AttachIndex { part, whole }))?;
-    let step = step(format!("attach {part} to {whole}"), Phase::Validate, attaching(whole, part), revert)
-        .why("The server compares the two definitions, and reads no row.");
+    let step = step(format!("attach index {part} to {whole}"), Phase::Validate, attaching(whole, part), revert)
+        .why("The server compares the two definitions, and scans no rows.");
     let tables = [whole, part].into_iter().filter_map(|index| rule.table_of_index(index));
     Ok(anywhere(vec![step.holds_all(tables, SHARE_UPDATE_EXCLUSIVE)]))
 }
@@ -276,7 +278,7 @@ pub(crate) fn drop(
         );
     }
     let why =
-        "The server drops it from all partitions at once, and reads no row. A rollback builds it again, online.";
+        "The server drops the index from all partitions at once, without a scan. A rollback rebuilds it online.";
     let step =
         whole.ddl(format!("drop index {index}"), Phase::Contract, format!("DROP INDEX {}", index.sql()), None);
     Ok(step.reverted_by(one_by_one(revert)).holds_all(partitions, ACCESS_EXCLUSIVE).why(why))

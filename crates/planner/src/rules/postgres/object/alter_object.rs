@@ -29,7 +29,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterObject) -> Planned {
     let forward = old.alter(&alter.change_sql);
     let drafts = match (old.kind, &alter.change) {
         (_, ObjectChange::SetOwner(_)) => {
-            one_step(format!("owner of {old}"), forward, rule.statement.directed_revert(), NOTED)
+            one_step(format!("change the owner of {old}"), forward, rule.statement.directed_revert(), NOTED)
         }
         (_, ObjectChange::Rename(to)) => renamed(rule, old, &Object { name: old.name.beside(to), ..old.clone() }),
         // Clients name the schema, or find it by their search path: a move is like a rename.
@@ -41,10 +41,13 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterObject) -> Planned {
         (ObjectKind::Type, change) => user_type::alter(rule, old, change, forward),
         (ObjectKind::View, ObjectChange::RenameColumn) => Err(refusal!(RenameViewColumn { name: old.key() })),
         (ObjectKind::View, ObjectChange::ColumnDefault | ObjectChange::Parameters { .. }) => {
-            let why =
-                "The server notes it in its catalog. It counts for what is written through the view from here on.";
-            let step =
-                object::expand(format!("settings of {old}"), forward, rule.revert_of("view", old.key())?, why);
+            let why = "Only the catalog changes. The option applies to new writes through the view.";
+            let step = object::expand(
+                format!("set the options of {old}"),
+                forward,
+                rule.revert_of("view", old.key())?,
+                why,
+            );
             Ok(anywhere(vec![old.made_by(step)]))
         }
         _ => Err(Unreadable),
@@ -61,7 +64,7 @@ fn renamed(rule: &mut RuleContext<'_>, old: &Object, new: &Object) -> Planned {
         false => from.alter(format!("RENAME TO {}", quote(&to.name.name))),
     };
     let renamed = step(format!("rename {old}"), Phase::Contract, rename(old, new), rename(new, old))
-        .why("No client is left that says the old name.");
+        .why("No remaining client uses the old name.");
     let drafts = if old.is_unused(rule) {
         anywhere(vec![new.made_by(renamed.at_once())])
     } else if old.kind == ObjectKind::Type && !is_moved {
@@ -79,16 +82,20 @@ fn with_both_names(old: &Object, new: &Object, [forward, back]: [String; 2]) -> 
     let make = format!("CREATE DOMAIN {} AS {}", old.name.sql(), new.name.sql());
     let unmake = format!("DROP DOMAIN {}", old.name.sql());
     let (forward, back) = (vec![forward, make.clone()], vec![unmake.clone(), back]);
-    let why =
-        "Columns follow by themselves; whoever casts to the old name casts to a domain over the same values.";
+    let why = "Columns follow the rename automatically; \
+        a cast to the old name becomes a cast to a domain over the same type.";
     let both = object::expand(format!("rename {old}, and keep the old name"), forward, back, why);
     let both = both.awaits_decision(hazard!(ArrayNeedsCast { name: old.name, after: new.name }));
     let dropped = step(format!("drop the old name of {old}"), Phase::Contract, unmake, make)
         .finishes(Finish::OldTypeName { old: old.key(), new: new.key() })
-        .why("No client is left that says the old name.");
-    anywhere(vec![both, switch(Phase::SwitchReads, format!("use the name {new}")), dropped.restored_at_once()])
-        .with_hazards([
-            hazard!(ArrayNeedsCast { name: old.name, after: new.name }),
-            hazard!(RollbackDropsTypeName { name: old.name }),
-        ])
+        .why("No remaining client uses the old name.");
+    anywhere(vec![
+        both,
+        switch(Phase::SwitchReads, format!("switch to the name {new}")),
+        dropped.restored_at_once(),
+    ])
+    .with_hazards([
+        hazard!(ArrayNeedsCast { name: old.name, after: new.name }),
+        hazard!(RollbackDropsTypeName { name: old.name }),
+    ])
 }

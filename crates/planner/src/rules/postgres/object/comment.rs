@@ -16,13 +16,12 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, target: &CommentTarget) -> Planne
     let is_new = table.as_ref().is_some_and(|table| rule.catalog.is_created_here(&table.key()));
     let is_kept = (is_new || is_shared) && rule.statement.directed_revert().is_none();
     let step = if is_kept {
-        Draft::traceless("comment", Phase::Expand, together(rule.sql()))
+        Draft::traceless("set a comment", Phase::Expand, together(rule.sql()))
     } else {
         let (forward, revert) = undo_log::comment(rule, &rule.sql());
-        step("comment", Phase::Expand, forward, revert)
+        step("set a comment", Phase::Expand, forward, revert)
     };
-    let step =
-        step.why("A remark for people: it changes nothing else.").can_follow_release().role(Role::Attribute);
+    let step = step.why("A comment does not affect clients.").can_follow_release().role(Role::Attribute);
     Ok(anywhere(vec![step.holds_all(table, SHARE_UPDATE_EXCLUSIVE)])
         .with_hazards((is_kept && is_shared).then_some(Hazard::RollbackKeepsComment)))
 }

@@ -55,7 +55,7 @@ fn drafts(rule: &mut RuleContext<'_>, create: &CreateObject) -> Planned {
         Definition::Other if new.is_optional && !rule.catalog.is_complete => return Err(Unreadable),
         // Introspection does not list collations. One that may have been there before is not dropped by a rollback.
         Definition::Other if new.is_optional && new.kind == ObjectKind::Collation => {
-            let step = Draft::traceless(new, Phase::Expand, together(rule.sql())).why(UNUSED);
+            let step = Draft::traceless(format!("create {new}"), Phase::Expand, together(rule.sql())).why(UNUSED);
             return Ok(anywhere(vec![step]));
         }
         // Nor does it list the other kinds, so IF NOT EXISTS stays.
@@ -63,21 +63,21 @@ fn drafts(rule: &mut RuleContext<'_>, create: &CreateObject) -> Planned {
         _ => {}
     }
 
-    Ok(object::one_step(new, forward, new.drop(), UNUSED)?
+    Ok(object::one_step(format!("create {new}"), forward, new.drop(), UNUSED)?
         .with_hazards((new.kind == ObjectKind::Extension).then_some(Hazard::ExtensionFiles)))
 }
 
 /// CREATE CAST. `types` has its brackets.
 pub(crate) fn cast(rule: &mut RuleContext<'_>, types: &str) -> Planned {
     fold::create_object::cast(rule.catalog, types);
-    Ok(object::one_step(format!("cast {types}"), rule.sql(), format!("DROP CAST {types}"), UNUSED)?
+    Ok(object::one_step(format!("create cast {types}"), rule.sql(), format!("DROP CAST {types}"), UNUSED)?
         .with_hazard(Hazard::CastApplies))
 }
 
 /// A table of another server. Servers and mappings of users are made by hand on each node.
 fn foreign_table(new: &Object, forward: String) -> Drafts {
     let key = new.key();
-    let why = "Nobody uses a table that was not there; no row is read.";
+    let why = "No client uses a new table yet; no row is read.";
     on(&key, vec![object::expand(format!("create {key}"), forward, new.drop(), why).creates(&key)])
         .with_hazard(Hazard::ForeignServer)
 }

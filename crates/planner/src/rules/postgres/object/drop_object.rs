@@ -68,10 +68,13 @@ fn foreign_table(rule: &mut RuleContext<'_>, old: &Object) -> Drafts {
     fold::drop::relation(rule.catalog, &old.name);
     let drop = |phase, revert| step(format!("drop {key}"), phase, old.drop(), revert);
     if rule.catalog.is_created_here(&key) {
-        return on(&key, vec![drop(Phase::Expand, None).why("The table is new: nobody uses it.").drops(&key)]);
+        return on(
+            &key,
+            vec![drop(Phase::Expand, None).why("The table is new, so no client uses it.").drops(&key)],
+        );
     }
     let lost = reverts.is_none().then(|| hazard!(ObjectLost { object: key }));
-    let step =
-        drop(Phase::Contract, reverts).why("No client is left that needs it. The rows stay on the other server.");
+    let step = drop(Phase::Contract, reverts)
+        .why("No remaining client needs the table. Its rows stay on the foreign server.");
     on(&key, vec![removal::do_without(&key), step]).with_hazards(lost)
 }

@@ -39,8 +39,12 @@ pub(crate) fn replace(rule: &mut RuleContext<'_>, own: &Object, labels: &[String
     let (mut after, _) = replaced(&mut RuleContext { catalog: &mut late, ..*rule }, &columns, [&going, own])?;
 
     let create = |of: &Object, labels: &[String]| format!("CREATE {} AS ENUM ({})", of.sql(), labels.join(", "));
-    let mut new_type =
-        object::expand(format!("new labels of {own}"), create(&coming, labels), coming.drop(), object::NOTED);
+    let mut new_type = object::expand(
+        format!("create the new labels of {own}"),
+        create(&coming, labels),
+        coming.drop(),
+        object::NOTED,
+    );
     new_type.require(columns.iter().filter(|_| !lost.is_empty()).map(|column| is_unused(rule, column, &lost)));
     let (keep, restore) = undo_log::keeping(rule, &going.drop(), vec![create(&going, &old_labels)]);
     let drop = step(
@@ -53,7 +57,7 @@ pub(crate) fn replace(rule: &mut RuleContext<'_>, own: &Object, labels: &[String
     drop.step.needs_approval = false;
 
     let mut steps =
-        vec![switch(Phase::SwitchWrites, format!("write no old label of {own}")), new_type.scaffolding()];
+        vec![switch(Phase::SwitchWrites, format!("stop writing old labels of {own}")), new_type.scaffolding()];
     steps.extend(before.before());
     steps.push(swapped([own, &coming, &going], [&before.swaps, &after.swaps]).ok_or(Unreadable)?);
     steps.extend(after.after());
@@ -135,5 +139,5 @@ fn swapped([own, coming, going]: [&Object; 3], [early, late]: [&[Draft]; 2]) -> 
     };
     let parts = Vec::from_iter([forward].into_iter().chain(early.iter().zip(late).map(swap)).chain([back]));
     let step = swap::fused(format!("swap the labels of {own}"), Phase::Contract, &parts)?;
-    Some(step.role(Role::ColumnsOfType).why("The columns and the types change their names in one transaction."))
+    Some(step.role(Role::ColumnsOfType).why("The columns and the types are renamed in one transaction."))
 }

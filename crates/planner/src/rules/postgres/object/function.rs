@@ -16,8 +16,9 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, create: &CreateOb
     let revert =
         new.replaced(rule, replaces)?.map_or_else(|| new.unmade(rule, replaces), |old| Ok(Some(vec![old])))?;
 
-    let why = "A function is looked up each time that it is called: the one before and this one must both suit every client.";
-    Ok(anywhere(vec![new.made_by(expand(new, sql, revert, why))]))
+    let why =
+        "A function is resolved on every call, so both the old and the new definition must work for every client.";
+    Ok(anywhere(vec![new.made_by(expand(format!("create {new}"), sql, revert, why))]))
 }
 
 pub(crate) fn drop(rule: &mut RuleContext<'_>, old: &Object, cascade: bool) -> Planned {

@@ -35,7 +35,7 @@ use std::fmt::Display;
 type Back = Option<Vec<String>>;
 
 /// Why a step is harmless.
-pub(crate) const NOTED: &str = "The server notes it in its catalog.";
+pub(crate) const NOTED: &str = "Only the catalog changes.";
 
 impl Object {
     /// Its kind and its name, as a statement writes them.
@@ -128,7 +128,7 @@ pub(crate) fn dropping(rule: &mut RuleContext<'_>, what: impl Display, forward: 
 pub(crate) fn dropping_by(what: impl Display, forward: Vec<String>, back: Back) -> Drafts {
     let is_lost = back.is_none();
     let dropped =
-        step(format!("drop {what}"), Phase::Contract, forward, back).why("No client is left that needs it.");
+        step(format!("drop {what}"), Phase::Contract, forward, back).why("No remaining client needs the object.");
     anywhere(vec![removal::do_without(&what), dropped])
         .with_hazards(is_lost.then(|| hazard!(ObjectLost { object: what })))
 }

@@ -53,8 +53,8 @@ pub(crate) fn of_new(rule: &RuleContext<'_>, statement: &sql::Statement) -> Opti
     let (owned, role) = handed_over(rule, statement)?;
     (is_new(rule, &owned) && rule.statement.directed_revert().is_none()).then_some(())?;
     let (key, forward) = (&owned.key(), together(owned.alter(format!("OWNER TO {}", role.sql))));
-    let step = Draft::traceless(format!("owner of {key}"), Phase::Expand, forward)
-        .why("This change created it: a rollback drops it, whoever owns it.")
+    let step = Draft::traceless(format!("change the owner of {key}"), Phase::Expand, forward)
+        .why("This change created the object, so a rollback drops it whoever owns it.")
         .role(Role::Attribute);
     Some(if owned.is_table() {
         on(key, vec![step.holds(key, ACCESS_EXCLUSIVE)])

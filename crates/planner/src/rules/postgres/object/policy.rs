@@ -15,7 +15,7 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, create: &CreatePolicy) -> Plann
 
     let forward = create.sql.clone();
     let revert = found.name.on_table("DROP POLICY", policy);
-    let step = found.ddl(format!("policy {policy} of {found}"), Phase::Expand, forward, revert).why(NOTED);
+    let step = found.ddl(format!("create policy {policy} on {found}"), Phase::Expand, forward, revert).why(NOTED);
     Ok(anywhere(vec![step.makes("policy", policy, Some(&found.name.key()))]).with_hazard(Hazard::OtherRowsVisible))
 }
 
@@ -38,6 +38,6 @@ pub(crate) fn alter(rule: &mut RuleContext<'_>, alter: &AlterPolicy) -> Planned 
     } else {
         rule.revert_of("policy", policy)?
     };
-    let step = found.ddl(format!("policy {policy} of {found}"), Phase::Expand, forward, revert).why(NOTED);
+    let step = found.ddl(format!("alter policy {policy} of {found}"), Phase::Expand, forward, revert).why(NOTED);
     Ok(anywhere(vec![step]).with_hazard(Hazard::OtherRowsVisible))
 }

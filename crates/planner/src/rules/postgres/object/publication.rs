@@ -10,8 +10,12 @@ use lockstep_sql::postgres::{AlterPublication, QualifiedName};
 
 pub(crate) fn create(rule: &mut RuleContext<'_>, name: &str, tables: &[QualifiedName]) -> Planned {
     let revert = format!("DROP PUBLICATION {}", quote(name));
-    let step =
-        expand(format!("publication {name}"), rule.sql(), revert, "Nobody subscribes to what was not there.");
+    let step = expand(
+        format!("create publication {name}"),
+        rule.sql(),
+        revert,
+        "A new publication has no subscribers yet.",
+    );
     let named = tables.iter().map(Name::of);
     Ok(anywhere(vec![step.holds_all(named, SHARE_UPDATE_EXCLUSIVE)]).with_hazard(Hazard::PublishedWithoutKey))
 }
@@ -24,10 +28,10 @@ pub(crate) fn alter(rule: &mut RuleContext<'_>, alter: &AlterPublication) -> Pla
     let revert = rule.statement.directed_revert().or(is_reversible.then(|| vec![change("DROP")]));
 
     let step = expand(
-        format!("publication {}", alter.name),
+        format!("alter publication {}", alter.name),
         change(verb),
         revert,
-        "Subscribers see it at their next refresh.",
+        "Subscribers see the change at their next refresh.",
     );
     Ok(anywhere(vec![step.holds_all(alter.tables.iter().map(Name::of), SHARE_UPDATE_EXCLUSIVE)])
         .with_hazards((!alter.is_add).then_some(Hazard::SubscribersMissRows)))

@@ -16,8 +16,8 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, created: &TableObject) -> Plann
     }
     fold::trigger::attach(rule.catalog, ObjectKind::Rule, created, &rule.statement.sql);
     let drop = found.name.on_table("DROP RULE", name);
-    let step = found.ddl(format!("rule {name} of {found}"), Phase::Expand, rule.sql(), drop);
-    Ok(anywhere(vec![step.why("The table is new: nobody waits for it.")]))
+    let step = found.ddl(format!("create rule {name} on {found}"), Phase::Expand, rule.sql(), drop);
+    Ok(anywhere(vec![step.why("The table is new, so no client is blocked.")]))
 }
 
 pub(crate) fn drop(rule: &mut RuleContext<'_>, dropped: &TableObject, if_exists: bool) -> Planned {

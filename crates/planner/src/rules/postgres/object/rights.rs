@@ -46,21 +46,27 @@ fn on_objects(
     let objects = qualified(named).unwrap_or_else(|| objects_sql.to_owned());
     let verb = if written.is_revoke { "REVOKE" } else { "GRANT" };
     let statement = format!("{verb} {} ON {objects} {}", written.privileges, written.grantees_sql);
-    let name = format!("rights of {}", written.grantees.roles);
+    let roles = &written.grantees.roles;
+    let name = match written.is_revoke {
+        true => format!("revoke privileges from {roles}"),
+        false => format!("grant privileges to {roles}"),
+    };
     let is_wide = matches!(written.objects.scope, PrivilegeScope::AllInSchemas(_));
     let role = if is_wide { Role::SchemaRights } else { Role::Attribute };
 
     let step = if let Some(new) = named.iter().find_map(|object| new_key(rule, object)) {
         let step = Draft::traceless(name, Phase::Expand, together(statement));
-        Draft { effect: Some(Effect::Protects(new)), ..step }.why("What is new has its rights from the start.")
+        Draft { effect: Some(Effect::Protects(new)), ..step }
+            .why("A new object gets its privileges from the start.")
     } else {
         let (forward, revert) = undo_log::rights(rule, &statement);
         if written.is_revoke {
-            let mut drafts = object::dropping_by(format!("{name} on {objects}"), forward, Some(revert));
+            let mut drafts =
+                object::dropping_by(format!("the privileges of {roles} on {objects}"), forward, Some(revert));
             drafts.steps[1].role = is_wide.then_some(role);
             return drafts.with_hazards(is_wide.then_some(Hazard::RevokeWaits));
         }
-        object::expand(name, forward, revert, "More is allowed from here on: nobody fails.")
+        object::expand(name, forward, revert, "A grant only allows more, so no client fails.")
     };
     let is_for_all = !written.is_revoke && written.grantees.includes_public;
     anywhere(vec![step.role(role)])
@@ -91,8 +97,8 @@ fn new_key(rule: &RuleContext<'_>, written: &ObjectName) -> Option<String> {
 pub(crate) fn defaults(rule: &mut RuleContext<'_>, grantees: &Grantees, statement: &str) -> Planned {
     refuse_cascade(grantees)?;
     let (forward, revert) = undo_log::rights(rule, statement);
-    let name = format!("rights of {} on what is made from here on", grantees.roles);
-    let why = "It counts for objects to come: nobody has them yet.";
+    let name = format!("alter the default privileges of {}", grantees.roles);
+    let why = "Default privileges apply only to objects that are created later.";
     Ok(object::one_step(name, forward, revert, why)?.with_hazard(Hazard::DefaultRightsOfAgent))
 }
 
@@ -107,7 +113,7 @@ fn refuse_scope(scope: &PrivilegeScope) -> Result<(), Refused> {
             Err(Refused::OwnSchema)
         }
         // Of these no notes are kept.
-        PrivilegeScope::Server => Err(refusal!(OfTheServer { what: "a right on this kind of object" })),
+        PrivilegeScope::Server => Err(refusal!(OfTheServer { what: "a privilege on this kind of object" })),
         _ => Ok(()),
     }
 }

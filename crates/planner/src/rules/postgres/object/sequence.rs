@@ -22,8 +22,8 @@ pub(crate) fn alter(
     let known = rule.catalog.sequence(&key).filter(|_| !is_restart && !options.contains(&SequenceOption::Other));
     let back = known.map(|was| vec![sequence.alter(format!("AS {} {}", was.data_type, was.options()))]);
     let phase = if is_restart { Phase::Backfill } else { Phase::Expand };
-    let step = step(sequence, phase, forward, rule.statement.directed_revert().or(back))
-        .why("It counts for the numbers that are given from here on.");
+    let step = step(format!("alter {sequence}"), phase, forward, rule.statement.directed_revert().or(back))
+        .why("The change applies to values that the sequence issues from this step on.");
     Ok(anywhere(vec![step])
         .can_follow_release_if(matches!(options, [SequenceOption::Type(_)]))
         .with_hazards(is_restart.then(|| hazard!(SequenceRestarts { name: key }))))

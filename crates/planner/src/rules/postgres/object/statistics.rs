@@ -85,8 +85,12 @@ pub(crate) fn of(
 }
 
 pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, table: &QualifiedName) -> Planned {
-    let step =
-        object::expand(new, rule.sql(), new.drop(), "The server notes it in its catalog; ANALYZE fills it.");
+    let step = object::expand(
+        format!("create {new}"),
+        rule.sql(),
+        new.drop(),
+        "Only the catalog changes; ANALYZE collects the statistics.",
+    );
 
     Ok(anywhere(vec![step.can_follow_release().holds(Name::of(table), SHARE_UPDATE_EXCLUSIVE)]))
 }
@@ -100,7 +104,7 @@ pub(crate) fn drop(rule: &mut RuleContext<'_>, old: &Object) -> Planned {
         }
         _ => (Vec::new(), rule.revert_of("statistics object", old.key())?),
     };
-    let why = "The server plans queries without them from here on; after a rollback ANALYZE fills them again.";
+    let why = "The server plans queries without these statistics; after a rollback, ANALYZE collects them again.";
     object::one_step(format!("drop {old}"), [keep, vec![old.drop()]].concat(), back, why)
 }
 
@@ -109,7 +113,7 @@ pub(crate) fn analyze(tables: &[AnalyzedTable]) -> Planned {
     let one = |table: &AnalyzedTable| {
         let (forward, name) = (format!("ANALYZE {}", table.sql), Name::of(&table.name));
         let step = Draft::traceless(format!("analyze {name}"), Phase::Validate, one_by_one(forward))
-            .why("The server looks at a sample of the rows, online.");
+            .why("The server samples the rows, online.");
         Ok(on(&name, vec![step.holds(&name, SHARE_UPDATE_EXCLUSIVE).can_follow_release()]))
     };
     if tables.is_empty() { Err(Refused::AnalyzeAll) } else { tables.iter().map(one).collect() }

@@ -22,8 +22,8 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, create: &CreateTrigger) -> Plan
     };
 
     fold::trigger::put(rule.catalog, &found.name, create)?;
-    let why = "From here on it fires for every client, whatever release it is of.";
-    let step = expand(format!("trigger {trigger} of {found}"), create.sql.clone(), revert, why)
+    let why = "From this step on, the trigger fires for the clients of every release.";
+    let step = expand(format!("create trigger {trigger} on {found}"), create.sql.clone(), revert, why)
         .holds(&found, SHARE_ROW_EXCLUSIVE);
     Ok(anywhere(vec![step.makes("trigger", trigger, Some(&found.name.key()))])
         .with_hazards((!found.is_new).then(|| hazard!(TriggerFiresForAll { table: found }))))
@@ -54,7 +54,7 @@ pub(crate) fn without(rule: &mut RuleContext<'_>, found: &TableInfo, trigger: &s
     let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
     let drop = found.name.on_table("DROP TRIGGER", trigger);
     let step = found.ddl(format!("drop trigger {trigger} of {found}"), phase, drop, revert);
-    let why = "From here on it fires for nobody: what it did, clients must do themselves.";
+    let why = "The trigger no longer fires: clients must do its work themselves.";
     anywhere(vec![step.drops_object("trigger", trigger, Some(&found.name.key())).why(why)])
 }
 
@@ -63,7 +63,7 @@ pub(crate) fn rename(rule: &mut RuleContext<'_>, renamed: &TableObject, to: &str
     let (from, found) = (&renamed.name, rule.table_of(renamed)?);
     fold::trigger::rename(rule.catalog, &found.name, from, to);
     let rename = |from: &str, to: &str| found.name.on_table("ALTER TRIGGER", from) + " RENAME TO " + &quote(to);
-    let why = "No client says a trigger's name. Triggers fire in the order of their names.";
+    let why = "No client statement names a trigger. Triggers fire in the order of their names.";
     let step = expand(format!("rename trigger {from} of {found}"), rename(from, to), rename(to, from), why);
     let lock = if found.is_new { SHARE_ROW_EXCLUSIVE } else { ACCESS_EXCLUSIVE };
     Ok(anywhere(vec![step.holds(&found, lock).can_follow_release()]))
@@ -90,7 +90,8 @@ pub(crate) fn switch(
         Some(_) if !revert.is_empty() => {}
         Some(_) => revert.push(say(if after == State::Enabled { State::Disabled } else { State::Enabled })),
     }
-    let step = expand(format!("trigger {written} of {found}"), say(after), revert, NOTED);
+    let verb = after.keywords().to_lowercase();
+    let step = expand(format!("{verb} trigger {written} of {found}"), say(after), revert, NOTED);
     let (fires, stops) =
         (hazard!(TriggerFiresForAll { table: found }), hazard!(TriggersOff { triggers: written, table: found }));
     let (step, hazard) = match after {

@@ -46,7 +46,7 @@ pub(crate) fn domain(
                 refuse_used(rule, name, |user| refusal!(CheckOnUsedDomain { user, name }))?;
             }
             let drafts = one_step(
-                format!("{check} of {domain}"),
+                format!("add constraint {check} to {domain}"),
                 forward,
                 back(&format!("DROP CONSTRAINT {}", quote(check))),
                 NOTED,
@@ -72,7 +72,7 @@ pub(crate) fn domain(
             rule.revert_of("domain", name)?
         }
     };
-    one_step(domain, forward, revert, NOTED)
+    one_step(format!("alter {domain}"), forward, revert, NOTED)
 }
 
 /// ALTER TYPE. `forward` is the statement.
@@ -84,7 +84,7 @@ pub(crate) fn alter(rule: &mut RuleContext<'_>, of: &Object, change: &ObjectChan
         ObjectChange::RenameValue { from, to } => value_renamed(rule, of, from, to),
         ObjectChange::AddAttribute(attribute) => {
             let back = of.alter(format!("DROP ATTRIBUTE {}", quote(attribute)));
-            Ok(one_step(format!("attribute {attribute} of {key}"), forward, back, NOTED)?.with_hazards([
+            Ok(one_step(format!("add attribute {attribute} to {key}"), forward, back, NOTED)?.with_hazards([
                 hazard!(RowNeedsAttribute { name: key }),
                 hazard!(RollbackDropsAttribute { attribute }),
             ]))
@@ -93,7 +93,7 @@ pub(crate) fn alter(rule: &mut RuleContext<'_>, of: &Object, change: &ObjectChan
             let back = of.alter(format!("RENAME ATTRIBUTE {} TO {}", quote(to), quote(from)));
             let what = format!("attribute {from} of {key}");
             let step = step(format!("rename {what}"), Phase::Contract, forward, back).restored_at_once();
-            Ok(anywhere(vec![removal::do_without(what), step.why("No client is left that says the old name.")]))
+            Ok(anywhere(vec![removal::do_without(what), step.why("No remaining client uses the old name.")]))
         }
         ObjectChange::DropAttribute(attribute) => {
             Ok(object::dropping(rule, format!("attribute {attribute} of {key}"), forward, None))
@@ -112,7 +112,9 @@ fn value_added(rule: &mut RuleContext<'_>, of: &Object, value: &str, forward: St
     let revert = rule.statement.directed_revert().map(together);
     let stays = revert.is_none() && !rule.catalog.rollback_needs_reverts;
     let mut draft = Draft::autocommit(format!("add label {value} to {key}"), Phase::Expand, forward, None)
-        .why("A value that nobody writes yet. It counts from its commit on, so it stands alone.")
+        .why(
+            "No client writes the new label yet. It is usable only after its commit, so it has a step of its own.",
+        )
         .reverted_by(revert);
     draft.step.stays_after_rollback = stays;
     anywhere(vec![draft]).with_hazards(stays.then(|| hazard!(LabelStays { name: key, value })))
@@ -129,13 +131,13 @@ fn with_if_not_exists(statement: &str) -> String {
 
 /// No client can say both labels at once: the rename waits until older releases have left.
 fn value_renamed(rule: &mut RuleContext<'_>, of: &Object, from: &str, to: &str) -> Planned {
-    let (key, what) = (of.key(), format!("value {from} of {}", of.key()));
+    let (key, what) = (of.key(), format!("label {from} of {}", of.key()));
     let rename = |from: &str, to: &str| of.alter(format!("RENAME VALUE {from} TO {to}"));
-    let step = step(format!("value {to} of {key}"), Phase::Contract, rename(from, to), rename(to, from));
+    let step = step(format!("rename label {from} of {key}"), Phase::Contract, rename(from, to), rename(to, from));
     if of.is_new(rule) {
         return Ok(anywhere(vec![step.at_once()]));
     }
-    let step = step.why("No older release is left. Rows keep their values: only the label changes.");
+    let step = step.why("No older release remains. Rows keep their values: only the label changes.");
     let functions = rule.catalog.objects("function").filter(|(_, text)| text.contains(from));
     Ok(anywhere(vec![removal::do_without(&what), step, shadow_column::in_effect(&format!("type {key}"))])
         .with_hazards([hazard!(BreaksClients { name: from }), hazard!(LabelChangesLater { name: key, from, to })])

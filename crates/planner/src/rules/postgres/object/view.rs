@@ -31,8 +31,8 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, create: &CreateOb
     let revert =
         if old.is_some() { directed.unwrap_or(Some(revert)) } else { new.unmade(rule, create.or_replace)? };
     forward.push(create.sql.clone());
-    let why = "A view holds no rows. Columns that were there stay: the server sees to it.";
-    let mut made = new.made_by(expand(new, forward, revert, why));
+    let why = "A view holds no rows. The server ensures that a replaced view keeps its existing columns.";
+    let mut made = new.made_by(expand(format!("create {new}"), forward, revert, why));
     made.require(recreated.iter().skip(1).map(may_recreate));
     Ok(anywhere(vec![made])
         .with_hazards(recreated.first().map(|view| hazard!(RollbackRecreatesView { name: view }))))
@@ -50,8 +50,8 @@ fn may_recreate(view: &Name) -> Assertion {
 }
 
 pub(crate) fn materialized(rule: &mut RuleContext<'_>, new: &Object, create: &CreateObject) -> Planned {
-    let why = "Its query blocks neither reads nor writes; all in one transaction.";
-    let made = new.made_by(expand(new, create.sql.clone(), new.drop(), why));
+    let why = "The view is populated in one transaction; its query blocks neither reads nor writes.";
+    let made = new.made_by(expand(format!("create {new}"), create.sql.clone(), new.drop(), why));
     let waiting = rule.catalog.dropped.contains(&new.drop()).then(|| hazard!(ReadersWait { view: new.name }));
     Ok(anywhere(vec![made]).with_hazard(waiting.unwrap_or(Hazard::LongTransaction)))
 }
@@ -133,11 +133,12 @@ pub(crate) fn refresh(rule: &mut RuleContext<'_>, name: &QualifiedName) -> Plann
     let (label, sql) = (format!("refresh {view}"), view.sql());
     let step = if view.is_new {
         // One without data cannot be refreshed concurrently.
-        expand(&label, format!("REFRESH MATERIALIZED VIEW {sql}"), None, "Nobody reads a view that was not there.")
+        expand(&label, format!("REFRESH MATERIALIZED VIEW {sql}"), None, "No client reads a new view yet.")
             .role(Role::Attribute)
     } else if view.table.indexes.values().any(|index| index.unique) {
         let forward = format!("REFRESH MATERIALIZED VIEW CONCURRENTLY {sql}");
-        Draft::autocommit(&label, Phase::Backfill, forward, None).why("Refreshed beside readers.")
+        Draft::autocommit(&label, Phase::Backfill, forward, None)
+            .why("The view is refreshed concurrently, without blocking reads.")
     } else {
         return Err(refusal!(RefreshBlocks { name: view }));
     };

@@ -119,7 +119,7 @@ fn formless(rule: &mut RuleContext<'_>, name: &Name, drafts: Drafts, step: Draft
 
 fn creating(name: &Name, forward: impl Sql) -> Draft {
     let step = step(format!("create {name}"), Phase::Expand, forward, format!("DROP TABLE {}", name.sql()));
-    step.why("Nobody uses a table that was not there.").creates(&name.key())
+    step.why("No client uses a new table yet.").creates(&name.key())
 }
 
 /// Adds the locks on the tables that the new one references, or belongs to.

@@ -28,10 +28,10 @@ pub(crate) fn attach(
 ) -> Planned {
     let child = rule.found(Name::of(partition))?;
     let attaching =
-        |forward, revert| Draft::autocommit(format!("attach {child}"), Phase::Validate, forward, revert);
+        |forward, revert| Draft::autocommit(format!("attach partition {child}"), Phase::Validate, forward, revert);
     let step = if child.is_new || child.is_empty_here() {
         let step = attaching(vec![attached(found, &child, &bound.sql)], vec![detached(found, &child)])
-            .why("The partition is empty: there is no row that its bounds could be compared with.");
+            .why("The partition is empty, so no row has to be checked against its bounds.");
         if child.is_new { step } else { step.with_precondition(child.without_rows()) }
     } else {
         refuse_without_indexes(found, &child)?;
@@ -42,7 +42,7 @@ pub(crate) fn attach(
             vec![detached(found, &child), without_check(&child)],
         )
         .with_precondition(child.no_row(name, format!("({condition}) IS NOT TRUE")))
-        .why("The bounds are proven online first: with that proof the server looks at no row.")
+        .why("The bounds are validated online first, so that ATTACH PARTITION does not scan the partition.")
     };
     let step =
         with_default(rule, found, step.holds(found, SHARE_UPDATE_EXCLUSIVE).holds(&child, ACCESS_EXCLUSIVE));
@@ -152,10 +152,13 @@ pub(crate) fn detach(rule: &mut RuleContext<'_>, found: &TableInfo, partition: &
         vec![detached(found, &child)]
     };
     let mode = if is_concurrent { SHARE_UPDATE_EXCLUSIVE } else { ACCESS_EXCLUSIVE };
-    let step = Draft::autocommit(format!("detach {child}"), Phase::Contract, forward, back)
+    let step = Draft::autocommit(format!("detach partition {child}"), Phase::Contract, forward, back)
         .holds(found, mode)
         .holds(&child.name, ACCESS_EXCLUSIVE)
-        .why("No client is left that looks for its rows in the whole. A rollback proves its bounds before it takes it in again.");
+        .why(
+            "No remaining client reads these rows through the partitioned table. \
+            A rollback validates the bounds before it attaches the partition again.",
+        );
     fold::table::detach(rule.catalog, &child.name)?;
     let told = removal::do_without(format!("{child} in {found}"));
     Ok(on(found, vec![told, step]).touching([&child]))

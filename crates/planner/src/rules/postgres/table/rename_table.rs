@@ -66,7 +66,10 @@ fn both_names(
     let reason = format!("{from} becomes a view, and not every statement of a running release works on a view");
     let mut renamed = step(format!("rename {from}, and keep the old name"), Phase::Expand, forward, back)
         .holds(from, ACCESS_EXCLUSIVE)
-        .why("One transaction: whoever says the old name reads and writes the same rows through a view.")
+        .why(
+            "The rename is one transaction: \
+            clients that use the old name read and write the same rows through a view.",
+        )
         .scaffolding()
         .awaits_decision(Hazard::OldNameIsView);
     renamed.step.approval_reason = reason;
@@ -77,8 +80,8 @@ fn both_names(
         .holds(from, ACCESS_EXCLUSIVE)
         .drops_object("view", &from.key(), None)
         .finishes(Finish::OldTableName { old: from.key(), new: to.key() })
-        .why("No client is left that says the old name.");
-    let steps = vec![renamed, switch(Phase::SwitchReads, format!("use the name {to}")), dropped];
+        .why("No remaining client uses the old name.");
+    let steps = vec![renamed, switch(Phase::SwitchReads, format!("switch to the name {to}")), dropped];
     Ok(functions.note_in(removal::of_name(found, from, steps)).with_hazard(Hazard::OldNameIsView))
 }
 
@@ -91,7 +94,7 @@ fn read_whole(table: &Name) -> Assertion {
          AND NOT attisdropped AND one.privilege_type = 'SELECT' AND NOT pg_catalog.has_table_privilege(one.grantee, attrelid, 'SELECT')",
         literal(&table.sql())
     );
-    catalog_assertion(format!("whoever reads {table} may read all its columns"), query)
+    catalog_assertion(format!("every role that reads {table} may read all its columns"), query)
 }
 
 /// Defaults of a table, for the view under its old name. The table's would apply anyway, but an ORM that reads the view's columns, and finds

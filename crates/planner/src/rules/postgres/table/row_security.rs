@@ -30,10 +30,12 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, change: RowSec
     let (forward, revert) = (say(verb), say(if is_so_already { verb } else { opposite }));
 
     let phase = if found.is_new { Phase::Expand } else { Phase::Contract };
-    let why = "From here on the policies decide which rows a client sees.";
-    let mut step = found.ddl(format!("row security of {found}"), phase, forward, revert).why(why);
+    let why = "From this step on, the new setting decides whether policies limit the rows that a client sees.";
+    let name = format!("{} row-level security on {found}", verb.to_lowercase());
+    let mut step = found.ddl(name, phase, forward, revert).why(why);
     step.effect = found.is_new.then(|| Effect::Protects(found.name.key()));
-    let notify = (!found.is_new).then(|| switch(Phase::SwitchReads, format!("see only allowed rows of {found}")));
+    let notify = (!found.is_new)
+        .then(|| switch(Phase::SwitchReads, format!("announce the row-level security change on {found}")));
     Ok(on(found, notify.into_iter().chain([step]).collect()))
 }
 

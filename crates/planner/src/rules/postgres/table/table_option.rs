@@ -12,19 +12,15 @@ use lockstep_sql::postgres::{self as sql, ReplicaIdentity};
 /// CLUSTER ON and SET WITHOUT CLUSTER, as written.
 pub(crate) fn cluster(rule: &RuleContext<'_>, found: &TableInfo, change: &str) -> Planned {
     let revert = rule.revert_of("the clustering of", found)?;
-    let step = expand(format!("settings of {found}"), found.name.alter(change), revert, NOTED);
+    let step = expand(format!("set the clustering index of {found}"), found.name.alter(change), revert, NOTED);
     Ok(on(found, vec![step.holds(found, SHARE_UPDATE_EXCLUSIVE)]))
 }
 
 /// `SET (...)` and `RESET (...)`, as written.
 pub(crate) fn parameters(rule: &mut RuleContext<'_>, found: &TableInfo, change: &str) -> Planned {
     let (forward, revert) = undo_log::settings(rule, "TABLE", &found.name, change);
-    let step = expand(
-        format!("settings of {found}"),
-        forward,
-        revert,
-        "It counts for rows that are written from here on.",
-    );
+    let step =
+        expand(format!("set the options of {found}"), forward, revert, "The setting applies to new writes.");
     Ok(on(found, vec![step.holds(found, SHARE_UPDATE_EXCLUSIVE)]))
 }
 
@@ -34,7 +30,10 @@ pub(crate) fn owner(rule: &RuleContext<'_>, found: &TableInfo, role: &sql::Role)
         revert => revert?,
     };
     let forward = found.name.alter(format!("OWNER TO {}", role.sql));
-    Ok(on(found, vec![found.ddl(format!("owner of {found}"), Phase::Expand, forward, revert).why(NOTED)]))
+    Ok(on(
+        found,
+        vec![found.ddl(format!("change the owner of {found}"), Phase::Expand, forward, revert).why(NOTED)],
+    ))
 }
 
 pub(crate) fn replica_identity(
@@ -54,9 +53,11 @@ pub(crate) fn replica_identity(
     };
     let revert =
         rule.statement.directed_revert().unwrap_or_else(|| vec![say(Options::of(&found.table).replica_identity)]);
-    let why = "It counts for what is written to the log from here on; subscribers must be able to read it.";
+    let why = "The replica identity applies to new WAL records; subscribers must be able to read them.";
     Ok(on(
         found,
-        vec![found.ddl(format!("replica identity of {found}"), Phase::Expand, say(after), revert).why(why)],
+        vec![
+            found.ddl(format!("set the replica identity of {found}"), Phase::Expand, say(after), revert).why(why),
+        ],
     ))
 }

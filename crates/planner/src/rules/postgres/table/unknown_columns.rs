@@ -19,8 +19,8 @@ pub(crate) fn as_written(
     revert: impl Revert,
     targets: Vec<Name>,
 ) -> Drafts {
-    let step = found.ddl(format!("complete {found}"), Phase::Expand, rule.sql(), revert);
-    let step = step.holds_all(targets, SHARE_ROW_EXCLUSIVE).why("The table is new: nobody waits for it.");
+    let step = found.ddl(format!("alter {found}"), Phase::Expand, rule.sql(), revert);
+    let step = step.holds_all(targets, SHARE_ROW_EXCLUSIVE).why("The table is new, so no client is blocked.");
     on(found, vec![step]).touching([EVERYTHING])
 }
 

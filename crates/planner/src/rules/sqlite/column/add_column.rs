@@ -41,9 +41,9 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, new: &NewColumn) -> 
     let add =
         found.step(format!("add {shown}"), Phase::Expand, rule.statement.sql.clone(), found.drop_column(name));
     let mut add = if is_tested {
-        add.scans(found.rows).why("SQLite tests every row against the new condition while writes wait.")
+        add.scans(found.rows).why("Writes are blocked while SQLite checks every row against the new constraint.")
     } else {
-        add.why("Only the definition is written; rows that are there get the default when they are read.")
+        add.why("Only the definition changes; existing rows get the default when they are read.")
     };
     unknown_objects::guard_added_column(rule, &found, name, &mut add);
     let fill = rule.backfill_of(name).map(|value| fill(&found, column, value)).transpose()?;
@@ -78,8 +78,8 @@ fn through_a_copy(rule: &RuleContext<'_>, mut found: TableInfo, column: &Column,
         // Releases that know the column must be able to write it before all others are gone.
         let optional = Column { nullable: true, ..column.clone() };
         let (add, drop) = (statement(&found, &optional)?, found.drop_column(name));
-        let why = "Old releases insert rows without it, new ones with it: for a while it may be missing.";
-        steps.push(found.ddl(format!("add {shown}, optional"), Phase::Expand, add, drop).why(why));
+        let why = "Older releases insert rows without the column, so it starts as nullable.";
+        steps.push(found.ddl(format!("add {shown} as nullable"), Phase::Expand, add, drop).why(why));
         unknown_objects::guard_added_column(rule, &found, name, &mut steps[0]);
         found.table.columns.push(optional);
         format!("coalesce({}, {filled})", quote(name))

@@ -26,7 +26,11 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, column: &str) -> Pla
     check_users(rule.catalog, &found, &known.name)?;
     let steps = if found.is_new {
         let (name, revert) = (format!("drop {found}.{}", known.name), add_column::statement(&found, &known)?);
-        vec![found.step(name, Phase::Expand, found.drop_column(&known.name), revert).why("The table is new.")]
+        vec![
+            found
+                .step(name, Phase::Expand, found.drop_column(&known.name), revert)
+                .why("The table is new, so no client uses the column."),
+        ]
     } else {
         steps(rule, &found, &known)?
     };
@@ -68,7 +72,7 @@ fn steps(rule: &RuleContext<'_>, found: &TableInfo, known: &Column) -> Result<Ve
     let drop = found.ddl(format!("drop {shown}"), Phase::Contract, found.drop_column(&name), again);
     let mut drop = Draft { is_of_own, ..drop }.goes_through(found.rows).housekeeping();
     drop.impact.rewrites = known.generated.is_none();
-    let why = "Its values are gone for good after this. SQLite rewrites the table: all other writes wait for it.";
+    let why = "The column's values are lost permanently. SQLite rewrites the table, which blocks all writes.";
     if let Some(hide) = &mut hide {
         removal::guard_column(rule, found, [&known.name, &name], [hide, &mut drop]);
     }
@@ -102,7 +106,7 @@ fn give_default(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> R
     for other in becomes.columns.iter_mut().filter(|other| other.name == column.name) {
         (other.default, other.nullable) = (default.map(str::to_owned), default.is_none());
     }
-    let purpose = format!("give {found}.{} a default", column.name);
+    let purpose = format!("set the default of {found}.{}", column.name);
     Redefinition { found, added: Vec::new(), becomes: &becomes, values: values_with_rowid(&found.table), purpose }
         .steps()
 }

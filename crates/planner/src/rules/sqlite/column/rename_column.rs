@@ -63,7 +63,7 @@ fn rename_all(rule: &mut RuleContext<'_>, table: &str, renames: &[ColumnRename])
     let back = Vec::from_iter(renamed.iter().rev().map(|(column, to)| found.rename_column(to, &column.name)));
     // Nobody uses the table; or only the spelling changes, which SQLite does not tell apart.
     let drafts = if found.is_new || renames.iter().all(changes_case_only) {
-        on(found, vec![found.step(title, Phase::Expand, forth, back).why("Only the definition is written.")])
+        on(found, vec![found.step(title, Phase::Expand, forth, back).why("Only the definition changes.")])
     } else {
         let mut hazards = Vec::new();
         for (column, to) in &renamed {
@@ -154,7 +154,7 @@ impl Rename<'_> {
         let forward = [filling.stop(), same_sequence(&found.table, name, both), swap, keep.clone()].concat();
         let swap_back = rename_silently(&[(name, both), (aside, name)]);
         let revert = [drop_equalizers, keeping.drop_triggers(), swap_back, filling.start()].concat();
-        let why = "The copy has both columns, which triggers keep equal: releases of both kinds find theirs.";
+        let why = "The copy has both columns, which triggers keep in sync, so each release finds its column.";
         let stand_in =
             found.ddl(format!("swap in {name} with old and new columns"), Phase::Expand, forward, revert).why(why);
 
@@ -162,8 +162,8 @@ impl Rename<'_> {
         let fill = [vec![self.forth(aside, both).insert("")], same_sequence(&found.table, aside, both)].concat();
         let (go_aside, take_name) = (rename_silently(&[(name, aside)]), rename_silently(&[(both, name)]));
         let revert = [back, go_aside, make.clone(), fill, take_name, keep];
-        let why = "The original table, which was kept in sync, comes back with the new name. The old column cannot be \
-            hidden: a rollback copies the table again.";
+        let why = "The original table, which was kept in sync, returns with the new column name. \
+            The old column cannot be hidden: a rollback copies the table again.";
         let come_back = keeping.last_step(found, title, [Vec::new(), forward.concat()], revert.concat()).why(why);
 
         let offers = copy::offers(&joined(names, ", ", |(_, new)| found.display_name(new)));

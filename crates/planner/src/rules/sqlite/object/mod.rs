@@ -19,7 +19,7 @@ pub(crate) fn create_view(rule: &mut RuleContext<'_>, view: &CreateView) -> Plan
         return Ok(nothing_at_all(notice));
     }
     let create = step(format!("create view {name}"), Phase::Expand, sql.clone(), object.drop_sql());
-    let create = create.makes("view", name, None).why("A view is a definition only; nobody uses it yet.");
+    let create = create.makes("view", name, None).why("A view holds no rows, and no client uses it yet.");
     Ok(on_all(touches, vec![create]).touching([name]))
 }
 
@@ -52,7 +52,9 @@ pub(crate) fn create_trigger(rule: &mut RuleContext<'_>, trigger: &CreateTrigger
         let found = rule.table(table)?;
         create = create.holds_all((!found.is_new).then_some(found), LOCK);
     }
-    let create = create.makes("trigger", name, Some(table)).why("A trigger is a definition only.");
+    let create = create
+        .makes("trigger", name, Some(table))
+        .why("Only the definition is written; existing rows are not affected.");
     let touches = touched(rule.catalog, sql);
     let is_in_use = !rule.catalog.is_complete || touches.iter().any(|table| !rule.catalog.is_created_here(table));
     Ok(on_all(touches, vec![create]).with_hazards(is_in_use.then(|| hazard!(TriggerFiresForAll { table }))))
@@ -81,7 +83,7 @@ pub(crate) fn drop_steps(
     let phase = if leave.is_some() { Phase::Contract } else { Phase::Expand };
     let drop = step(format!("drop {what}"), phase, object.drop_sql(), revert)
         .holds_all(table.filter(|table| !table.is_new), LOCK)
-        .why("No rows are lost: a rollback creates it again from its definition.");
+        .why("No rows are lost: a rollback recreates the object from its definition.");
     leave.map(|phase| switch(phase, format!("stop using {what}"))).into_iter().chain([drop]).collect()
 }
 

@@ -212,7 +212,8 @@ impl Copy {
     pub(crate) fn steps(&self, found: &TableInfo, make: Vec<String>) -> TableCopy {
         let forward = [make, self.start()].concat();
         let revert = [self.stop(), vec![format!("DROP TABLE {}", quote(&self.to))]].concat();
-        let why = "SQLite cannot do it in place: a copy has the other form. Triggers bring every write over.";
+        let why = "SQLite cannot make this change in place, so a copy gets the new definition. \
+            Triggers replicate every write to it.";
         let mut make = found.ddl(format!("make a copy of {found}"), Phase::Expand, forward, revert).why(why);
         make.require(whole_key(found));
         // For a rename, clients have used the copy.
@@ -224,11 +225,11 @@ impl Copy {
             format!("NOT EXISTS (SELECT 1 FROM {} WHERE {})", quote(&self.to), is_row(&self.key, &view.sql()));
         let only_where = (self.key == ["rowid"]).then_some(is_missing);
         let batches = view.batches(self.key.clone(), RowWrite::Set(format!("{COPIED} = 1")), only_where);
-        let fill = Draft::traceless(format!("fill the copy of {found}"), Phase::Backfill, batches)
+        let fill = Draft::traceless(format!("backfill the copy of {found}"), Phase::Backfill, batches)
             .goes_through(found.rows)
-            .why("Rows that are there are copied in small batches, between which others write.");
-        let compare = Draft::proof(format!("check the copy of {found}"), self.equality(&found.name))
-            .why("Nothing goes on unless the copy holds exactly the same rows.");
+            .why("Existing rows are copied in small batches; clients can write between batches.");
+        let compare = Draft::proof(format!("compare {found} with its copy"), self.equality(&found.name))
+            .why("The change continues only if the copy holds exactly the same rows.");
         TableCopy { make, fill, attach: Vec::new(), compare }
     }
 
@@ -277,7 +278,7 @@ impl Copy {
             format!(" AND ((+{copied}) COLLATE BINARY IS +{original} OR {as_text})")
         });
         let complete = assertion(format!("every row of {name} is in its copy"), self.missing(&from, &to, &equal));
-        vec![complete, assertion(format!("the copy has no other row than {name}"), self.missing(&to, &from, ""))]
+        vec![complete, assertion(format!("the copy has no row that {name} lacks"), self.missing(&to, &from, ""))]
     }
 }
 
@@ -306,7 +307,7 @@ pub(crate) fn identity(found: &TableInfo, key: &[String]) -> Vec<String> {
 /// Clients may write and read a new name from here on; none has to yet.
 pub(crate) fn offers(name: &str) -> Vec<Draft> {
     let mut steps =
-        shadow_column::switches(name).map(|step| step.why("Clients may use the new name from here on."));
+        shadow_column::switches(name).map(|step| step.why("Clients may use the new name from this step on."));
     steps.iter_mut().for_each(|draft| draft.step.requires = ClientRequirement::Nothing);
     steps.into()
 }

@@ -18,5 +18,5 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateTable) -> Planned 
     }
     add_missing(&mut touches, full_text::sources(rule.catalog, name));
     let create = step(format!("create {name}"), Phase::Expand, sql.clone(), object.drop_sql()).creates(name);
-    Ok(on_all(touches, vec![create.why("Nobody uses a table that is not there yet.")]).touching([name]))
+    Ok(on_all(touches, vec![create.why("No client uses a new table yet.")]).touching([name]))
 }

@@ -34,13 +34,16 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, object: &Object) -> Planned {
         });
     }
     let (title, drop) = (format!("drop {name}"), |table: &str| format!("DROP TABLE {}", quote(table)));
-    let why = "Its rows are gone for good after this: approve it when nobody missed the table for long enough.";
+    let why = "The rows are lost permanently: approve this step when the table has been unused for long enough.";
     let gone = |table: &str| TableInfo::unknown(table.to_owned()).contract(&title, drop(table), None).why(why);
     let steps = if found.is_new {
         let create =
             found.table.options.get("virtual").cloned().map_or_else(|| write_table(name, &found.table), Ok)?;
         let revert = [vec![create], definition::belongings(&found.table)].concat();
-        vec![step(&title, Phase::Expand, drop(name), revert).why("The same change made it: nobody uses it.")]
+        vec![
+            step(&title, Phase::Expand, drop(name), revert)
+                .why("This change created the table, so no client uses it."),
+        ]
     } else if Options::of(&found.table).is_virtual {
         vec![removal::do_without(name), gone(name)]
     } else {

@@ -26,5 +26,5 @@ pub(crate) fn none(catalog: &Catalog, table: &str, key: &Constraint) -> Option<A
         quote(table),
         quote(parent)
     );
-    Some(assertion(format!("every row of {table} passes {}", shown(key)), query))
+    Some(assertion(format!("every row of {table} satisfies {}", shown(key)), query))
 }

@@ -57,7 +57,8 @@ impl Redefinition<'_> {
         let copy = Copy { replaces, ..Copy::new(name, &copy_name(name), &key, self.values.clone(), "forth") };
         let (tighter, mut steps) = (self.tighter(), Vec::new());
         if !tighter.is_empty() {
-            let why = format!("Clients write only what the new definition takes: {}.", tighter.join(", "));
+            let why =
+                format!("Clients write only values that the new definition accepts: {}.", tighter.join(", "));
             steps.push(switch(Phase::SwitchWrites, format!("switch writes to the new {name}")).why(why));
         }
         let mut made = copy.steps(self.found, vec![create.clone()]);
@@ -68,7 +69,7 @@ impl Redefinition<'_> {
         made.make.require(self.checks_hold(&key));
         steps.extend(made.steps());
         if !self.is_harmless() {
-            let why = "Clients must be at home with both definitions when the one takes the other's place.";
+            let why = "Clients must work with both definitions when the copy replaces the table.";
             steps.push(switch(Phase::SwitchReads, format!("switch reads to the new {name}")).why(why));
         }
         steps.push(self.swap(&copy, create, attach));
@@ -213,11 +214,11 @@ impl Redefinition<'_> {
             }
             draft.step.requires = ClientRequirement::Nothing;
         }
-        let why = "The copy takes the table's place in one transaction";
+        let why = "The copy replaces the table in one transaction";
         if self.becomes.indexes.is_empty() {
-            return draft.why(format!("{why}; readers see the one or the other."));
+            return draft.why(format!("{why}; readers see either the old or the new table."));
         }
-        draft.scans(self.found.rows).why(format!("{why}. Its indexes are built in it, under their names."))
+        draft.scans(self.found.rows).why(format!("{why}, which also builds its indexes under their final names."))
     }
 
     /// The way back from the new definition to the old one; `None` if values are lost. It fails on a row that violates a [former
@@ -383,7 +384,7 @@ impl Redefinition<'_> {
         checks.filter(can_be_asked).map(move |check| {
             let condition = text::executable(&check.definition);
             let query = format!("SELECT {} FROM {} WHERE NOT ({condition})", quoted_list(key), quote(name));
-            assertion(format!("every row of {name} passes {}", definition::shown(check)), query)
+            assertion(format!("every row of {name} satisfies {}", definition::shown(check)), query)
         })
     }
 

@@ -66,7 +66,7 @@ fn rename(rule: &mut RuleContext<'_>, table: &str, name: &str, columns: &[Column
         let [forward, revert] = [(&*found.name, name), (name, &found.name)]
             .map(|(from, to)| rename_silently(&[(from, &aside), (&aside, to)]));
         let draft = found.step(format!("rename {found}"), Phase::Expand, forward, revert).can_follow_release();
-        on(&found, vec![draft.why("The case of a name matters to no statement.")])
+        on(&found, vec![draft.why("Table names are case-insensitive, so no client notices.")])
     } else if found.is_new {
         let forward = renaming(&found.name, name);
         // The children must go on pointing at the name.
@@ -76,7 +76,7 @@ fn rename(rule: &mut RuleContext<'_>, table: &str, name: &str, columns: &[Column
             vec![renaming(name, &found.name)]
         };
         let draft = found.step(format!("rename {found}"), Phase::Expand, forward, revert);
-        on(&found, vec![draft.why("Only the definition is written.")])
+        on(&found, vec![draft.why("Only the definition changes.")])
     } else {
         let reacts = !found.table.triggers.is_empty() || keys_to(rule.catalog, &found.name).next().is_some();
         let hazard = reacts.then(|| hazard!(ReplaceActsAsUpdate { table: name }));
@@ -108,16 +108,16 @@ fn with_both_names(found: &TableInfo, to: &str, columns: &[ColumnRename]) -> Res
 
     let forward = [filling.stop(), show.clone()].concat();
     let revert = [of_table.drop_triggers(), of_copy.drop_triggers(), vec![renaming(to, &copy)], filling.start()];
-    let why = "Each of the two tables brings every write to the other: releases of both kinds find theirs.";
+    let why = "Triggers replicate every write between the two tables, so each release finds its table.";
     let both =
-        found.ddl(format!("sync {name} and {to} by triggers"), Phase::Expand, forward, revert.concat()).why(why);
+        found.ddl(format!("sync {name} and {to} with triggers"), Phase::Expand, forward, revert.concat()).why(why);
 
     let forth = columns.iter().map(|column| renamed.rename_column(&column.from, &column.to));
     let back = columns.iter().map(|column| renamed.rename_column(&column.to, &column.from));
     let replace = [format!("DROP TABLE {}", quote(to)), renaming(name, to)];
     let forward = [of_table.drop_triggers(), replace.into_iter().chain(forth).collect()];
     let revert = [back.collect(), vec![renaming(to, name)], make.clone(), vec![filling.insert("")], show];
-    let why = "Nobody uses the old name any more: the copy goes, and the table itself is renamed.";
+    let why = "No client uses the old name any more: the copy is dropped, and the original table is renamed.";
     let rename = of_copy.last_step(found, &format!("rename {name}"), forward, revert.concat()).why(why);
     Ok([filling.steps(found, make).steps(), vec![both], offers(to), vec![rename]].concat())
 }

@@ -122,7 +122,7 @@ impl<'a, D: Dialect> KnownObjects<'a, D> {
         }
         rows.extend(self.selected.iter().map(|query| format!(" AND name NOT IN ({query})")));
         let query = Query { problem: &problem, remedy: &literal(self.remedy), rows: &rows };
-        catalog_assertion(format!("the plan knows all that depends on {shown}"), query.to_string())
+        catalog_assertion(format!("the plan knows every object that depends on {shown}"), query.to_string())
     }
 }
 
