@@ -315,7 +315,7 @@ async fn triggers_fire_once_and_in_order_for_older_transactions() -> Result<()> 
     let mut actions = Vec::new();
     for step in &plan.change.steps {
         actions.push((step.name.clone(), &step.forward));
-        if step.name == "triggers of t" {
+        if step.name == "rename the triggers of t" {
             actions.push((format!("revert {}", step.name), step.revert.as_ref().context("a revert")?));
             actions.push((format!("{} again", step.name), &step.forward));
         }
@@ -387,7 +387,7 @@ async fn a_failing_backfill_expression_refuses_no_write_on_mariadb() {
     );
     let (mut stand, plan) = golden.stand(&ground, "failing").await.expect("there is a plan");
     let client = stand.application().await.expect("clients get in");
-    for step in plan.change.steps.iter().take_while(|step| !step.name.starts_with("write ")) {
+    for step in plan.change.steps.iter().take_while(|step| !step.name.starts_with("start writing ")) {
         stand.execute(&step.name, &step.forward).await.expect("the step works");
     }
     let insert =

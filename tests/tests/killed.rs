@@ -10,10 +10,10 @@ use lockstep_tests::golden_killed::run;
 const EXCHANGES: [(&str, &str); 6] = [
     ("alter_type_primary_key", "swap the columns of public.users.id"),
     ("alter_type_identity_key", "swap the columns of public.users.id"),
-    ("rename_column_of_key", "index public.lockstep_second_key_public_users_users_pkey"),
+    ("rename_column_of_key", "create index public.lockstep_second_key_public_users_users_pkey"),
     ("add_primary_key", "add"),
     ("add_unique", "add"),
-    ("create_index_partitioned_there", "index"),
+    ("create_index_partitioned_there", "create index"),
 ];
 
 #[tokio::test(flavor = "multi_thread")]

@@ -21,9 +21,12 @@ fn check_on(target: Target, text: &str, expected: &str) {
 fn what_needs_no_facts_is_planned() {
     check("ALTER TABLE users ADD COLUMN age int", "add public.users.age");
     check("ALTER TABLE users ADD age int NOT NULL DEFAULT 0", "add public.users.age");
-    check("CREATE INDEX users_by_age ON users (age)", "index public.users_by_age");
-    check("ALTER TABLE users ADD CONSTRAINT old CHECK (age > 0)", "check old for new rows; validate old");
-    check("ALTER TABLE users ADD CONSTRAINT mail_once UNIQUE (mail)", "add mail_once of public.users");
+    check("CREATE INDEX users_by_age ON users (age)", "create index public.users_by_age");
+    check(
+        "ALTER TABLE users ADD CONSTRAINT old CHECK (age > 0)",
+        "add constraint old as NOT VALID; validate constraint old",
+    );
+    check("ALTER TABLE users ADD CONSTRAINT mail_once UNIQUE (mail)", "add constraint mail_once to public.users");
     check("CREATE TABLE notes (id int PRIMARY KEY, text text)", "create public.notes");
     check("DROP TABLE users", "stop using public.users; hide public.users; drop public.users");
 }
@@ -38,12 +41,12 @@ fn what_needs_facts_is_refused_with_what_to_give() {
         "ALTER TABLE users ALTER COLUMN age SET DEFAULT 1",
         "CREATE INDEX ON users (age)",
     ] {
-        check(text, "nothing is known of table public.users, and a safe plan depends on what it is like");
+        check(text, "the definition of table public.users is not known, and a safe plan depends on it");
     }
     // What the first statement said of it does not make the table known.
     check(
         "ALTER TABLE users ADD COLUMN age int; ALTER TABLE users RENAME COLUMN age TO years",
-        "nothing is known of table",
+        "the definition of table public.users is not known",
     );
     check("ALTER TABLE users ADD COLUMN age int DEFAULT random()", "no primary key");
 }
@@ -56,18 +59,18 @@ fn mysql_and_mariadb_plan_without_a_catalog_too() {
         let check = |text, expected| check_on(target, text, expected);
         check(
             "ALTER TABLE `users` ADD COLUMN `age` int NULL, ADD INDEX `by_age` (`age`)",
-            "add users.age; index by_age of users",
+            "add users.age; create index by_age on users",
         );
         check(
             "ALTER TABLE users ADD score int NOT NULL",
-            "add users.score; write users.score; no default for users.score",
+            "add users.score; start writing users.score; drop the default of users.score",
         );
-        check("CREATE UNIQUE INDEX mail_once ON users (mail(20))", "index mail_once of users");
+        check("CREATE UNIQUE INDEX mail_once ON users (mail(20))", "create index mail_once on users");
         check("CREATE TABLE notes (id int PRIMARY KEY, text text) ENGINE=InnoDB", "create notes");
         check("DROP TABLE users", "stop using users; hide users; drop users");
         check(
             "CREATE TRIGGER t BEFORE INSERT ON users FOR EACH ROW BEGIN SET NEW.a = 1; SET NEW.b = 2; END; INSERT INTO users VALUES (1)",
-            "trigger t of users; insert into users",
+            "create trigger t on users; insert into users",
         );
         for text in [
             "ALTER TABLE users MODIFY age bigint",
@@ -76,7 +79,7 @@ fn mysql_and_mariadb_plan_without_a_catalog_too() {
             "RENAME TABLE users TO people",
             "UPDATE users SET age = 1",
         ] {
-            check(text, "nothing is known of table users, and a safe plan depends on what it is like");
+            check(text, "the definition of table users is not known, and a safe plan depends on it");
         }
     }
 }

@@ -115,7 +115,7 @@ fn mysql_statements_keep_their_meaning() {
         ("CREATE DEFINER = a@127.0.0.1 FUNCTION f() RETURNS int RETURN 1", "[\"CREATE FUNCTION f() RETURNS"),
         ("CREATE DEFINER = CURRENT_USER() PROCEDURE p() DO 1", "[\"CREATE PROCEDURE p() DO 1\"]"),
         ("ALTER VIEW v AS SELECT 1", "there is no view v"),
-        ("ALTER TABLE users MODIFY id int NOT NULL PRIMARY KEY", "has a primary key already"),
+        ("ALTER TABLE users MODIFY id int NOT NULL PRIMARY KEY", "already has a primary key"),
         ("ALTER TABLE users ADD a int CHECK (a > 0) CHECK (a < 9)", "does not understand"),
         ("DELETE FROM users WHERE age > 1 RETURNING id", "only_where: Some(\"age > 1\")"),
         ("UPDATE users SET age = 1 WHERE age > 1 ORDER BY id", "batches follow the key, not ORDER BY"),
@@ -141,7 +141,7 @@ fn late_writes_are_compared_after_an_approval() {
         ALTER TABLE t DROP name;";
     for (engine, version) in [(Engine::Postgres, 15), (Engine::Mariadb, 1011)] {
         let steps = planned(Target { engine, version }, "change", file).unwrap().change.steps;
-        let comparison = steps.iter().find(|step| step.name.ends_with("with its copy")).unwrap();
+        let comparison = steps.iter().find(|step| step.name.ends_with("for late writes")).unwrap();
         assert!(comparison.needs_approval, "{engine}");
     }
 }

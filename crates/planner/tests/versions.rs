@@ -94,6 +94,6 @@ fn an_object_in_pg_temp_is_temporary() {
         let mut catalog = Catalog::of(Default::default(), Default::default());
         let planned =
             plan(Target { engine: Engine::Postgres, version: 15 }, "change.sql", "change", change, &mut catalog);
-        assert!(planned.unwrap_err().to_string().contains("is gone with the session"), "{change}");
+        assert!(planned.unwrap_err().to_string().contains("disappears with the session"), "{change}");
     }
 }

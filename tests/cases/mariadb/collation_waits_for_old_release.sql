@@ -1,5 +1,5 @@
 -- To the old release, two names stay two rows, although the new collation takes them for one.
--- hazard: other values for duplicates
+-- hazard: other values as duplicates
 CREATE TABLE people (id int PRIMARY KEY, name varchar(9) CHARSET latin1 COLLATE latin1_bin, UNIQUE KEY one_name (name));
 INSERT INTO people VALUES (1, 'Bar');
 -- change

@@ -1,5 +1,5 @@
 -- The new values would point at other rows.
--- refused: is about the old values
+-- refused: depends on the old values
 CREATE TABLE prices (price int PRIMARY KEY);
 CREATE TABLE items (id int PRIMARY KEY, price int, CONSTRAINT priced FOREIGN KEY (price) REFERENCES prices (price));
 -- change

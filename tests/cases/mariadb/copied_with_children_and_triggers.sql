@@ -1,5 +1,5 @@
 -- A table that is copied keeps its triggers, which fire once a write, and the keys that point at it, which go on cascading.
--- hazard: DELETE IGNORE that would break it fails
+-- hazard: DELETE IGNORE that would violate it fails
 CREATE TABLE audit (id int AUTO_INCREMENT PRIMARY KEY, what varchar(80));
 CREATE TABLE teams (id int NOT NULL PRIMARY KEY, name varchar(40), fee decimal(6, 2) CHECK (fee >= 0));
 CREATE TABLE users (id int AUTO_INCREMENT PRIMARY KEY, team int NOT NULL, CONSTRAINT of_team FOREIGN KEY (team) REFERENCES teams (id) ON DELETE CASCADE ON UPDATE CASCADE);

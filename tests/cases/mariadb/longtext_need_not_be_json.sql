@@ -1,5 +1,5 @@
 -- To MariaDB `json` is another type than the `longtext` that it shows.
--- refused: need not be JSON
+-- refused: may write invalid JSON
 CREATE TABLE prices (id INT AUTO_INCREMENT PRIMARY KEY, data LONGTEXT COLLATE utf8mb4_bin);
 -- change
 ALTER TABLE prices MODIFY data JSON;

@@ -1,5 +1,5 @@
 -- Values that the new column cannot hold are accepted, and keep the old column from being dropped.
--- blocked later: is one of smallint
+-- blocked later: fits smallint
 CREATE TABLE parts (id int PRIMARY KEY, code varchar(20));
 INSERT INTO parts VALUES (1, '7');
 -- change

@@ -1,5 +1,5 @@
 -- The rollback of an INSERT does not change the rows that applications have attached to it.
--- no way back: refers to the new rows
+-- no way back: references the new rows
 CREATE TABLE plans (id int PRIMARY KEY);
 CREATE TABLE subscriptions (id serial PRIMARY KEY, plan int, FOREIGN KEY (plan) REFERENCES plans (id) ON DELETE SET NULL);
 -- change

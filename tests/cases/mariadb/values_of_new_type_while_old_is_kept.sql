@@ -1,6 +1,6 @@
 -- Once the new type has the column's name, clients write what only that can hold. A rollback then does not begin, and they go on.
 -- no way back: values of visits.hits
--- hazard: takes values that do not fit int(11) only after the swap
+-- hazard: accepts values that do not fit int(11) only after the swap
 CREATE TABLE visits (id INT AUTO_INCREMENT PRIMARY KEY, hits INT NOT NULL, note TEXT);
 INSERT INTO visits (hits) VALUES (1), (2);
 -- change

@@ -1,6 +1,6 @@
 -- A trigger and a view leave a secret out of the row, which has it twice for a while: the plan names both.
--- hazard: public.audit() may take public.users.pin out of a whole row
--- hazard: public.profiles may take public.users.pin out of a whole row
+-- hazard: public.audit() may remove public.users.pin from a whole row
+-- hazard: public.profiles may remove public.users.pin from a whole row
 CREATE TABLE users (id int PRIMARY KEY, pin int);
 CREATE TABLE trail (entry jsonb);
 CREATE FUNCTION audit() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN INSERT INTO trail VALUES (to_jsonb(NEW) - 'pin'); RETURN NULL; END $$;

@@ -1,5 +1,5 @@
 -- PostgreSQL casts text to citext by itself; no directive is needed.
--- blocked: no two rows are equal
+-- blocked: no two rows are duplicates
 
 -- administrator: CREATE EXTENSION citext;
 CREATE TABLE accounts (id int PRIMARY KEY, mail text NOT NULL UNIQUE);

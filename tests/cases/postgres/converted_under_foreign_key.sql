@@ -1,5 +1,5 @@
 -- The new values would point at other rows.
--- refused: foreign key items_price_fkey is about the old values
+-- refused: foreign key items_price_fkey depends on the old values
 CREATE TABLE prices (price int PRIMARY KEY);
 CREATE TABLE items (id int PRIMARY KEY, price int REFERENCES prices);
 -- change

@@ -1,5 +1,5 @@
 -- Other rows point at the old values.
--- refused: foreign key items_price_fkey is about the old values
+-- refused: foreign key items_price_fkey depends on the old values
 CREATE TABLE prices (id int PRIMARY KEY, price int UNIQUE);
 CREATE TABLE items (id int PRIMARY KEY, price int REFERENCES prices (price));
 -- change

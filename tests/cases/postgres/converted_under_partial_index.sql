@@ -1,5 +1,5 @@
 -- The copy of the index would guard other rows.
--- refused: index one is about the old values
+-- refused: index one depends on the old values
 CREATE TABLE items (id int PRIMARY KEY, name text, price numeric(10, 2));
 CREATE UNIQUE INDEX one ON items (name) WHERE price = 1;
 -- change

@@ -1,5 +1,5 @@
 -- The running release may rely on a cascade.
--- hazard: actions of of_tenant go with it
+-- hazard: actions of of_tenant stop when it is dropped
 CREATE TABLE tenants (id int PRIMARY KEY);
 CREATE TABLE invoices (id int PRIMARY KEY, tenant int, CONSTRAINT of_tenant FOREIGN KEY (tenant) REFERENCES tenants (id) ON DELETE CASCADE);
 -- change

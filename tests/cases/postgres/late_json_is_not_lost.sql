@@ -1,5 +1,5 @@
 -- A document that is no valid jsonb, written after the comparison, stops the swap.
--- blocked later: is one of jsonb
+-- blocked later: fits jsonb
 CREATE TABLE events (id int PRIMARY KEY, body json);
 -- change
 ALTER TABLE events ALTER body TYPE jsonb;

@@ -1,5 +1,5 @@
 -- A document that is no valid jsonb is not lost under a new name.
--- blocked later: is one of jsonb
+-- blocked later: fits jsonb
 CREATE TABLE events (id int PRIMARY KEY, body json NOT NULL);
 -- change
 -- lockstep: as payload using body::jsonb back payload::json

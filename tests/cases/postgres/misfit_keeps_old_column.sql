@@ -1,5 +1,5 @@
 -- A value that makes the expression fail is accepted, and keeps the old column from being hidden.
--- blocked later: is one of integer
+-- blocked later: fits integer
 CREATE TABLE parts (id int PRIMARY KEY, code text);
 INSERT INTO parts VALUES (1, '7');
 -- change

@@ -1,5 +1,5 @@
 -- Under one name, too, a value that does not fit is accepted, and stops the swap.
--- blocked later: is one of character varying(5)
+-- blocked later: fits character varying(5)
 CREATE TABLE words (id int PRIMARY KEY, word varchar(20));
 INSERT INTO words VALUES (1, 'abc');
 -- change

@@ -1,5 +1,5 @@
 -- The rights of a new object do not overtake those of its whole schema.
--- hazard: also for what this file creates
+-- hazard: even for objects that this file creates
 
 -- change
 CREATE FUNCTION pay() RETURNS int LANGUAGE sql AS $$ SELECT 1 $$;

@@ -1,5 +1,5 @@
 -- Where the rights of a new table have to wait behind the drop of a column, the plan says so.
--- hazard: what line 1 creates is usable long before
+-- hazard: the object from line 1 is usable long before
 -- one way
 
 CREATE TABLE docs (id int PRIMARY KEY, body text);

@@ -1,6 +1,6 @@
 -- Once the new type has the column's name, clients write what only that can hold. A rollback then does not begin, and they go on.
 -- no way back: values of public.visits.hits
--- hazard: takes values that do not fit integer only after the swap
+-- hazard: accepts values that do not fit integer only after the swap
 CREATE TABLE visits (id serial PRIMARY KEY, hits int NOT NULL, note text);
 INSERT INTO visits (hits) VALUES (1), (2);
 -- change

@@ -1,5 +1,5 @@
 -- Neither an alias nor a later statement on the child table hides the orphans.
--- blocked: no row of members points at a deleted row
+-- blocked: no row of members references a deleted row
 CREATE TABLE teams (id integer PRIMARY KEY, parent integer REFERENCES teams (id), closed integer);
 CREATE TABLE members (id integer PRIMARY KEY, team integer REFERENCES teams ON DELETE CASCADE);
 INSERT INTO teams VALUES (1, NULL, 1), (2, 1, 1), (3, NULL, 0);

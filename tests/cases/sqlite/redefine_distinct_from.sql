@@ -1,5 +1,5 @@
 -- The FROM of IS DISTINCT FROM does not end the values of a rebuild, so rows that are written meanwhile are kept.
--- hazard: are taken together
+-- hazard: are planned as one rebuild
 -- one way
 CREATE TABLE t (id INTEGER PRIMARY KEY, a TEXT, b TEXT);
 INSERT INTO t VALUES (1, 'x', NULL), (2, NULL, NULL);

@@ -108,7 +108,7 @@ impl Scene {
                 let remedies = step
                     .preconditions
                     .iter()
-                    .filter_map(|one| one.name.split_once("carry such rows over, then: "));
+                    .filter_map(|one| one.name.split_once("copy such rows by hand, then: "));
                 for (_, remedy) in remedies {
                     node.agent.batch(remedy.trim_end_matches(')')).await?;
                 }

@@ -188,7 +188,7 @@ pub(crate) async fn a_file_as_written_that_breaks_the_old_release_needs_a_pause(
         (empty, "empties table"),
         (&swap, "drops or renames table"),
         (&hidden_swap, " table "),
-        ("UPDATE users SET mail = 'x'", "changes an answer"),
+        ("UPDATE users SET mail = 'x'", "changes a query's result"),
         ("ALTER TABLE users DROP COLUMN mail", "drops or renames column"),
     ] {
         shop.write("0001_breaks", &format!("{DIRECTIVE}{sql};"));

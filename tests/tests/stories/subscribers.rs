@@ -250,7 +250,7 @@ async fn a_step_that_would_stop_a_subscriber_or_lose_its_values_waits() {
         settle(&cluster, &name).await;
     }
     cluster.client().await.rollback("3_change", "test", false).await.unwrap();
-    wait_blocker(&cluster, "came back").await;
+    wait_blocker(&cluster, "is in both columns").await;
     cluster.sql(SUBSCRIBER, "UPDATE items SET a = a + 1 WHERE id = -1").await;
     approve_until(&cluster, "3_change", |status| status == Status::RolledBack).await;
 

@@ -215,7 +215,7 @@ pub(crate) async fn code_is_planned_as_the_statements_that_it_executes(engine: E
 
     shop.write("0001_index", &block("to_regclass('users_mail') IS NULL"));
     let plan = shop.cluster.client().await.plan_upgrade(&shop.upgrade()).await.expect("a plan");
-    assert_eq!(plan.change.expect("it is planned").steps[0].name, "index public.users_mail");
+    assert_eq!(plan.change.expect("it is planned").steps[0].name, "create index public.users_mail");
     shop.run("release prepare shop 2 FOLDER", 0).await;
     assert_eq!(shop.query("SELECT 1 FROM pg_indexes WHERE indexname = 'users_mail'").await.len(), 1);
     shop.cluster.finish().await;
@@ -231,7 +231,7 @@ pub(crate) async fn finish_fails_while_a_copy_lacks_a_late_write(engine: Engine)
     shop.query("UPDATE users SET mail = 'late'").await;
     shop.run("release deployed shop 2", 0).await;
     let said = shop.run("release finish shop 2 --now --reason stable", BLOCKED).await;
-    assert!(said.contains("carry such rows over"), "{said}");
+    assert!(said.contains("copy such rows by hand"), "{said}");
     shop.run("change cancel upgrade-1_notes --reason later", 0).await;
     shop.cluster.finish().await;
 }

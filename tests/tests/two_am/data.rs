@@ -23,7 +23,8 @@ async fn duplicate_rows(cluster: &Cluster) {
     let shard = cluster.shards.connect(&node(2)).await;
     shard.batch("UPDATE users SET name = 'the same' WHERE id IN (7, 8)").await.expect("it takes writes");
     apply(cluster, "0002_unique_names", "CREATE UNIQUE INDEX users_name ON users (name);").await;
-    wait_and_look(cluster, "duplicate_rows", "0002_unique_names", &[("shard-2", "no two rows are equal")]).await;
+    wait_and_look(cluster, "duplicate_rows", "0002_unique_names", &[("shard-2", "no two rows are duplicates")])
+        .await;
     shard.batch("UPDATE users SET name = concat('user ', id) WHERE id IN (7, 8)").await.expect("it takes writes");
     cluster.wait_for("0002_unique_names", Status::Settled).await;
 }
@@ -35,7 +36,8 @@ async fn orphan_rows(cluster: &Cluster) {
     shard.batch("INSERT INTO orders (id, user_id) VALUES (1, 999999)").await.expect("it takes writes");
     let sql = "ALTER TABLE orders ADD CONSTRAINT orders_user FOREIGN KEY (user_id) REFERENCES users (id);";
     apply(cluster, "0004_orders_user", sql).await;
-    wait_and_look(cluster, "orphan_rows", "0004_orders_user", &[("shard-1", "orders_user points at")]).await;
+    wait_and_look(cluster, "orphan_rows", "0004_orders_user", &[("shard-1", "a parent row for orders_user")])
+        .await;
     give_up(cluster, "0004_orders_user").await;
     shard.batch("DELETE FROM orders").await.expect("it takes writes");
 }

@@ -192,7 +192,7 @@ fn a_missing_or_taken_name_fails() {
         ("CREATE INDEX by_c ON t (c)", "has no column `c`"),
         ("CREATE INDEX by_b ON t (b)", "index by_b of t already exists"),
         ("DROP INDEX by_c ON t", "has no index by_c"),
-        ("ALTER TABLE t ADD PRIMARY KEY (b)", "has a primary key already"),
+        ("ALTER TABLE t ADD PRIMARY KEY (b)", "already has a primary key"),
         ("ALTER TABLE child DROP FOREIGN KEY other", "has no constraint other"),
         ("CREATE VIEW v AS SELECT 1", "view v already exists"),
     ] {

@@ -1,5 +1,5 @@
 -- A view that an earlier file has recreated is still in use.
--- writes before: index
+-- writes before: create index
 CREATE TABLE users (id int PRIMARY KEY, name text, mail text);
 CREATE VIEW people AS SELECT id, name FROM users;
 GRANT SELECT ON people TO shop_app;

@@ -1,5 +1,5 @@
 -- A trigger cannot keep a grouped copy up to date.
--- refused: no row-by-row copy
+-- refused: not a row-by-row copy
 CREATE TABLE teams (id integer PRIMARY KEY, name text);
 CREATE TABLE users (id integer PRIMARY KEY, team_id integer REFERENCES teams (id));
 -- file

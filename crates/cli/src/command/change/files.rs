@@ -257,7 +257,7 @@ mod tests {
         let path = |name: &str| folder.path().join(name);
         assert!(shown(&[path("bytes")], None).contains("0001_a.sql is not UTF-8 text: byte 8"));
         assert!(shown(&[path("deep")], None).contains("fits no layout"));
-        assert!(shown(&[path("none")], None).contains("has no change in it"));
+        assert!(shown(&[path("none")], None).contains("contains no change"));
         assert!(Path::new(&shown(&[path("gone")], None)).to_string_lossy().contains("cannot read the plan"));
     }
 }
