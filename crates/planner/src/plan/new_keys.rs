@@ -4,6 +4,7 @@
 use crate::catalog::Catalog;
 use crate::draft::{Drafted, Drafts, EVERYTHING, NewKey, Role};
 use crate::name::{has_word, is_listed, is_same};
+use crate::rules::constraint_label;
 use crate::rules::outline::{KeyOutline, Outline, TableWrite, is_table};
 use crate::script::ScriptStatement;
 use crate::wording::{Hazard, hazard};
@@ -150,5 +151,9 @@ fn blocked_deletes(
     is_in_use: impl Fn(&str) -> bool,
 ) -> Option<Hazard> {
     let key = KeyOutline::of(engine, constraint).filter(|key| is_in_use(&key.parent) && !key.follows_deletes)?;
-    Some(hazard!(NewKeyBlocksDeletes { name, table, parent: key.parent }))
+    Some(hazard!(NewKeyBlocksDeletes {
+        name: constraint_label(engine, name, constraint),
+        table,
+        parent: key.parent
+    }))
 }

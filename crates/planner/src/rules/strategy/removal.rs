@@ -2,6 +2,7 @@
 //! rollback can still bring everything back.
 
 use crate::draft::{Draft, Drafts, Role, Sql, switch};
+use crate::rules::constraint_label;
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{RuleContext, TableInfo, on};
 use crate::rules::strategy::guard;
@@ -228,7 +229,8 @@ pub(crate) fn with_constraints_named<D: Dialect>(
     mut drafts: Drafts,
 ) -> Drafts {
     for name in in_force(found, column) {
-        drafts.warn(hazard!(ActsWhileHidden { name }));
+        let label = found.table.constraints.get(&name).map(|known| constraint_label(D::ENGINE, &name, known));
+        drafts.warn(hazard!(ActsWhileHidden { name: label.unwrap_or(name) }));
         drafts.steps.iter_mut().for_each(|draft| draft.step.is_housekeeping = false);
     }
     drafts
