@@ -4,10 +4,9 @@
 use crate::catalog::Catalog;
 use crate::draft::{Drafted, Drafts, EVERYTHING, NewKey, Role};
 use crate::name::{has_word, is_listed, is_same};
-use crate::rules::constraint_label;
 use crate::rules::outline::{KeyOutline, Outline, TableWrite, is_table};
 use crate::script::ScriptStatement;
-use crate::wording::{Hazard, hazard};
+use crate::wording::{Hazard, constraint, hazard};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Constraint};
 use lockstep_core::step::Action;
@@ -152,7 +151,7 @@ fn blocked_deletes(
 ) -> Option<Hazard> {
     let key = KeyOutline::of(engine, constraint).filter(|key| is_in_use(&key.parent) && !key.follows_deletes)?;
     Some(hazard!(NewKeyBlocksDeletes {
-        name: constraint_label(engine, name, constraint),
+        name: constraint::label(engine, name, constraint),
         table,
         parent: key.parent
     }))

@@ -31,7 +31,7 @@ use crate::rules::rule::Planned;
 use crate::script::ScriptStatement;
 use crate::wording::{Notice, refusal};
 use lockstep_core::Engine;
-use lockstep_core::schema::{Column, Constraint};
+use lockstep_core::schema::Column;
 use lockstep_sql::token::{Token, tokens};
 use lockstep_sql::{Kind, Piece, Write};
 use std::collections::BTreeSet;
@@ -83,11 +83,6 @@ pub(crate) fn plan(target: Target, rest: &[ScriptStatement], catalog: &mut Catal
         calls::ask_before(target.engine, catalog, &rest[..taken], drafts);
     }
     (taken, planned)
-}
-
-/// A constraint as a message names it. SQLite's catalog has a definition in the place of its name.
-pub(crate) fn constraint_label(engine: Engine, name: &str, constraint: &Constraint) -> String {
-    if engine == Engine::Sqlite { sqlite::table::definition::shown(constraint) } else { name.to_owned() }
 }
 
 /// True for code that executes the same statements on a copy of the schema as on every node, and has no other effect.

@@ -40,6 +40,7 @@ macro_rules! messages {
     };
 }
 
+pub(crate) mod constraint;
 mod gaps;
 mod hazards;
 mod kinds;

@@ -14,7 +14,7 @@ mod object;
 pub(super) mod outline;
 mod refused;
 pub(super) mod rewrite;
-pub(super) mod table;
+mod table;
 mod touched;
 
 pub(crate) use table::definition::collation;

@@ -2,12 +2,11 @@
 //! rollback can still bring everything back.
 
 use crate::draft::{Draft, Drafts, Role, Sql, switch};
-use crate::rules::constraint_label;
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{RuleContext, TableInfo, on};
 use crate::rules::strategy::guard;
 use crate::rules::strategy::unknown_objects::{self, KnownObjects};
-use crate::wording::{Hazard, hazard};
+use crate::wording::{Hazard, constraint, hazard};
 use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::{Assertion, Phase};
 use lockstep_sql::token::plain_words;
@@ -229,7 +228,7 @@ pub(crate) fn with_constraints_named<D: Dialect>(
     mut drafts: Drafts,
 ) -> Drafts {
     for name in in_force(found, column) {
-        let label = found.table.constraints.get(&name).map(|known| constraint_label(D::ENGINE, &name, known));
+        let label = found.table.constraints.get(&name).map(|known| constraint::label(D::ENGINE, &name, known));
         drafts.warn(hazard!(ActsWhileHidden { name: label.unwrap_or(name) }));
         drafts.steps.iter_mut().for_each(|draft| draft.step.is_housekeeping = false);
     }

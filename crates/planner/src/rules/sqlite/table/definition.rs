@@ -187,17 +187,6 @@ fn write_constraint(constraint: &Constraint) -> Result<String, Refused> {
     })
 }
 
-/// A constraint as a message names it. The catalog has no names for them.
-pub(crate) fn shown(constraint: &Constraint) -> String {
-    let columns = constraint.columns.join(", ");
-    match constraint.kind {
-        PrimaryKey => format!("PRIMARY KEY ({columns})"),
-        Unique => format!("UNIQUE ({columns})"),
-        Check => format!("CHECK {}", text::executable(&constraint.definition)),
-        _ => format!("the foreign key on {columns}"),
-    }
-}
-
 fn write_references(constraint: &Constraint) -> Result<String, Refused> {
     let key = References::of(constraint).ok_or_else(|| refusal!(Unwritable { what: constraint.definition }))?;
     let columns = if key.columns.is_empty() { String::new() } else { format!(" ({})", quoted_list(&key.columns)) };

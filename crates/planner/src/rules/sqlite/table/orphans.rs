@@ -4,7 +4,8 @@ use crate::catalog::Catalog;
 use crate::draft::assertion;
 use crate::fold::sqlite::lookup::{column_of, named};
 use crate::name::{joined, quote};
-use crate::rules::sqlite::table::definition::{primary_key, shown};
+use crate::rules::sqlite::table::definition::primary_key;
+use crate::wording::constraint;
 use lockstep_core::schema::Constraint;
 use lockstep_core::step::Assertion;
 use lockstep_sql::sqlite::references::References;
@@ -26,5 +27,5 @@ pub(crate) fn none(catalog: &Catalog, table: &str, key: &Constraint) -> Option<A
         quote(table),
         quote(parent)
     );
-    Some(assertion(format!("every row of {table} satisfies {}", shown(key)), query))
+    Some(assertion(format!("every row of {table} satisfies {}", constraint::unnamed(key)), query))
 }

@@ -13,7 +13,7 @@ use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
 use crate::rules::sqlite::table::interim::{acts_on_delete, only_clears};
 use crate::rules::sqlite::table::key_clauses;
 use crate::rules::strategy::shadow_column;
-use crate::wording::{Hazard, Refused, hazard, refusal};
+use crate::wording::{Hazard, Refused, constraint, hazard, refusal};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
 use lockstep_core::step::{Assertion, ClientRequirement, Phase};
 use lockstep_sql::sqlite::object::CreateIndex;
@@ -94,11 +94,11 @@ impl Redefinition<'_> {
         let is_replaced = |key: &Constraint| started.iter().any(|new| new.columns == key.columns);
         let stopped = new_constraints(new, old)
             .filter(|key| acts_on_delete(key) && !is_replaced(key))
-            .map(definition::shown);
+            .map(constraint::unnamed);
         let start = |key: &&Constraint| {
             let References { parent, on_delete, .. } = References::of(key)?;
             Some(hazard!(KeyActionStarts {
-                name: definition::shown(key),
+                name: constraint::unnamed(key),
                 table: self.found,
                 parent,
                 action: on_delete.to_uppercase()
@@ -176,7 +176,7 @@ impl Redefinition<'_> {
     /// The new foreign keys that bind nobody until the old release has left.
     pub(crate) fn late_keys(&self) -> impl Iterator<Item = Hazard> {
         let late = self.new_foreign_keys().filter(|_| !self.is_harmless() && !self.found.is_new);
-        late.map(|key| hazard!(KeyComesLate { name: format!("{} of {}", definition::shown(key), self.found) }))
+        late.map(|key| hazard!(KeyComesLate { name: format!("{} of {}", constraint::unnamed(key), self.found) }))
     }
 
     /// The old release may leave a column NULL that becomes NOT NULL here.
@@ -243,7 +243,7 @@ impl Redefinition<'_> {
                 && column_of(new, &column.name).is_some_and(|now| now.nullable && !is_row_id(new, now))
         };
         let columns = old.columns.iter().filter(allows_null).map(|column| format!("{} NOT NULL", column.name));
-        let constraints = old.constraints.values().filter(|one| !is_implied(one, new)).map(definition::shown);
+        let constraints = old.constraints.values().filter(|one| !is_implied(one, new)).map(constraint::unnamed);
         let options = key_clauses::effective_options(old).into_keys();
         let options = options.filter(|option| !key_clauses::effective_options(new).contains_key(option));
         columns.chain(constraints).chain(options).collect()
@@ -384,7 +384,7 @@ impl Redefinition<'_> {
         checks.filter(can_be_asked).map(move |check| {
             let condition = text::executable(&check.definition);
             let query = format!("SELECT {} FROM {} WHERE NOT ({condition})", quoted_list(key), quote(name));
-            assertion(format!("every row of {name} satisfies {}", definition::shown(check)), query)
+            assertion(format!("every row of {name} satisfies {}", constraint::unnamed(check)), query)
         })
     }
 
@@ -394,7 +394,7 @@ impl Redefinition<'_> {
             |constraint: &&Constraint| !self.spares_old_release(constraint) && !acts_on_delete(constraint);
         let constraints =
             self.becomes.constraints.values().filter(|one| !is_implied(one, &self.found.table)).filter(binds_them);
-        let mut tighter = Vec::from_iter(constraints.map(definition::shown));
+        let mut tighter = Vec::from_iter(constraints.map(constraint::unnamed));
         tighter.extend(self.must_be_filled().map(|(column, _)| format!("{column} NOT NULL")));
         let is_strict = |table: &Table| table.options.contains_key("strict");
         tighter.extend((is_strict(self.becomes) && !is_strict(&self.found.table)).then(|| "strict".to_owned()));
