@@ -12,7 +12,7 @@ fn a_revert_that_cannot_succeed_has_a_way_out() {
         all ready v1                 | ok; v1 -> executing
         failed shard-1 v1            | ok; v1 -> reverting
         all stuck v1                 | ok
-        why                          | users/expand reverting: shard-1: cannot revert, retrying: disk full; shard-2: cannot revert, retrying: disk full // orders/expand queued: users: is before it: step expand is reverting
+        why                          | users/expand reverting: shard-1: cannot revert, retrying: disk full; shard-2: cannot revert, retrying: disk full // orders/expand queued: users: runs first: step expand is reverting
         remedies                     | users/expand reverting: shard-1: fix what it names; if it cannot be fixed: lockstep change accept users --reason ... (ends the step and leaves every database as it is); shard-2: fix what it names; if it cannot be fixed: lockstep change accept users --reason ... (ends the step and leaves every database as it is) // orders/expand queued: users: lockstep change show users
         cancel users                 | ok
         as client: accept users      | no: client may not accept change users as it is: that needs the role operator, and it has the role client
@@ -20,10 +20,10 @@ fn a_revert_that_cannot_succeed_has_a_way_out() {
         accept users                 | ok; v1 -> accepting
         audit                        | operator: accept change users as it is [because] overrode [shard-1 (cannot revert, retrying: disk full), shard-2 (cannot revert, retrying: disk full)]
         accept users                 | no change: it is being accepted as it is by operator: because
-        why                          | users/expand accepting: shard-1: has not written its ledger yet; shard-2: has not written its ledger yet // orders/expand queued: users: is before it: step expand is accepting
+        why                          | users/expand accepting: shard-1: has not written its ledger yet; shard-2: has not written its ledger yet // orders/expand queued: users: runs first: step expand is accepting
         status users                 | reverting: expand in_flight v1, backfill cancelled
         stuck shard-1 v1             | ok
-        why                          | users/expand accepting: shard-1: cannot write its ledger, retrying: disk full; shard-2: has not written its ledger yet // orders/expand queued: users: is before it: step expand is accepting
+        why                          | users/expand accepting: shard-1: cannot write its ledger, retrying: disk full; shard-2: has not written its ledger yet // orders/expand queued: users: runs first: step expand is accepting
         all reverted v1              | ok; v1 -> accepted; v2 -> preparing
         status users                 | accepted: expand accepted v1, backfill cancelled
         all ready v2                 | ok; v2 -> executing

@@ -185,7 +185,7 @@ fn a_held_change_holds_those_behind_it() {
         pause users          | ok
         submit orders expand | ok
         ready shard-1 v1     | ok
-        why                  | users/expand preparing: users: paused by operator (operator): because // orders/expand queued: users: is before it: step expand is preparing
+        why                  | users/expand preparing: users: paused by operator (operator): because // orders/expand queued: users: runs first: step expand is preparing
         cancel users         | ok; v1 -> reverting; v1 -> reverted; v2 -> preparing
         why                  | orders/expand preparing: shard-1: has not reported whether it is ready
         "#,

@@ -145,7 +145,7 @@ fn an_urgent_change_does_not_pass_a_step_in_flight() {
         cluster 1                         | shard-1 v0
         submit one expand on users        | ok; v1 -> preparing
         submit two expand on users urgent | ok
-        why two                           | two/expand queued: one: is before it: step expand is preparing
+        why two                           | two/expand queued: one: runs first: step expand is preparing
         "#,
     );
 }

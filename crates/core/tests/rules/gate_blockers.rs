@@ -117,9 +117,9 @@ fn a_change_behind_another_one_says_which_that_is() {
         cluster 1            | shard-1 v0
         submit users expand  | ok; v1 -> preparing
         submit orders expand | ok
-        why                  | users/expand preparing: shard-1: has not reported whether it is ready // orders/expand queued: users: is before it: step expand is preparing
+        why                  | users/expand preparing: shard-1: has not reported whether it is ready // orders/expand queued: users: runs first: step expand is preparing
         why users            | users/expand preparing: shard-1: has not reported whether it is ready
-        why orders           | orders/expand queued: users: is before it: step expand is preparing
+        why orders           | orders/expand queued: users: runs first: step expand is preparing
         remedies orders      | orders/expand queued: users: lockstep change show users
         cancel users         | ok; v1 -> reverting; v1 -> reverted; v2 -> preparing
         why users            | nothing to do

@@ -58,15 +58,15 @@ fn what_has_something_in_common_or_is_not_known_waits_and_lets_nobody_pass() {
         submit users expand? on users      | ok
         submit both expand on orders,users | ok
         submit orders expand on orders     | ok
-        why                                | users/expand awaiting_approval: users: step expand needs an operator's approval: the plan requires it // both/expand queued: users: is before it: step expand is awaiting approval // orders/expand queued: both: is before it: step expand is queued
-        why both                           | both/expand queued: users: is before it: step expand is awaiting approval
-        why orders                         | orders/expand queued: both: is before it: step expand is queued
+        why                                | users/expand awaiting_approval: users: step expand needs an operator's approval: the plan requires it // both/expand queued: users: runs first: step expand is awaiting approval // orders/expand queued: both: runs first: step expand is queued
+        why both                           | both/expand queued: users: runs first: step expand is awaiting approval
+        why orders                         | orders/expand queued: both: runs first: step expand is queued
         submit items expand on items       | ok; v1 -> preparing
         pass v1                            | ok; v1 -> settling; clients are told v1; v1 -> settled
         submit view expand                 | ok
         submit late expand on late         | ok
-        why view                           | view/expand queued: users: is before it: step expand is awaiting approval
-        why late                           | late/expand queued: view: is before it: step expand is queued
+        why view                           | view/expand queued: users: runs first: step expand is awaiting approval
+        why late                           | late/expand queued: view: runs first: step expand is queued
         approve users                      | ok; v2 -> preparing
         pass v2                            | ok; v2 -> settling; clients are told v2; v2 -> settled; v3 -> preparing
         pass v3                            | ok; v3 -> settling; clients are told v3; v3 -> settled; v4 -> preparing
@@ -116,7 +116,7 @@ fn a_change_that_failed_is_tried_again_after_others_passed_it() {
         retry users                               | ok
         why users                                 | users/more awaiting_approval: users: step more needs an operator's approval: the plan requires it
         submit view expand                        | ok
-        why view                                  | view/expand queued: users: is before it: step more is awaiting approval
+        why view                                  | view/expand queued: users: runs first: step more is awaiting approval
         approve users                             | ok; v3 -> preparing
         pass v3                                   | ok; v3 -> settling; clients are told v3; v3 -> settled; v4 -> preparing
         pass v4                                   | ok; v4 -> settling; clients are told v4; v4 -> settled

@@ -237,6 +237,6 @@ mod tests {
 
     #[test]
     fn text_that_is_no_text_is_named() {
-        check(Engine::Postgres, "SELECT\n 1\0", "line 2: a NUL character");
+        check(Engine::Postgres, "SELECT\n 1\0", "line 2: the line contains a NUL character");
     }
 }
