@@ -247,17 +247,9 @@ pub(crate) struct Draft {
     pub(crate) finish: Option<Finish>,
     /// Set when it gives a column its new type.
     pub(crate) swap: Option<Swap>,
-    /// The new columns that its batches fill, if they can share their pass with others.
-    pub(crate) first_values: Vec<FirstValues>,
-}
-
-/// The values of a new column in the rows that have none.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct FirstValues {
-    pub(crate) column: String,
-    pub(crate) expression: String,
-    /// As it stands behind `SET`. It keeps a value that the row already has.
-    pub(crate) assignment: String,
+    /// The assignments by which its batches fill new columns, if they can share their pass with others. Each keeps a value that the
+    /// row already has.
+    pub(crate) first_values: Vec<String>,
 }
 
 /// A step after older releases have left that few statements depend on.

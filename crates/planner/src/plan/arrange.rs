@@ -1,8 +1,8 @@
 //! Sorts independent steps by phase, and merges neighbours where that adds no lock.
 
 use super::insert_runs;
-use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Effect, FirstValues, Role, add_missing, statements_of};
-use crate::name::{has_word, is_helper, joined};
+use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Effect, Role, add_missing, statements_of};
+use crate::name::{has_word, is_helper};
 use lockstep_core::step::{Action, ClientRequirement, Phase, RowWrite, Step};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -123,8 +123,9 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
         (Action::Statements { transactional: false, .. }, Action::Statements { transactional: false, .. }) => {
             is_one_table && before.joins && after.joins
         }
+        // A fill that reads a new column never gets here: its own column is added after that column's fill.
         (Action::Backfill(first), Action::Backfill(second)) => {
-            first.table == second.table && can_share_pass(&before.first_values, &after.first_values)
+            first.table == second.table && !before.first_values.is_empty() && !after.first_values.is_empty()
         }
         _ => false,
     };
@@ -135,12 +136,6 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
     let drops_key =
         after.index.as_ref().is_some_and(|work| work.is_drop && work.is_unique && is_helper(&work.name));
     is_alike && fit && !needs_new_view && !restricts && !drops_key && one.job.is_none() && other.job.is_none()
-}
-
-/// One UPDATE computes all its values from the row as it was.
-fn can_share_pass(earlier: &[FirstValues], later: &[FirstValues]) -> bool {
-    let reads_earlier = |later: &FirstValues| earlier.iter().any(|one| has_word(&later.expression, &one.column));
-    !earlier.is_empty() && !later.is_empty() && !later.iter().any(reads_earlier)
 }
 
 /// The name of a step must fit into the command that approves it, with the number that [`settle_names`] may add.
@@ -185,7 +180,7 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
     }
     if let (Action::Backfill(batches), Action::Backfill(more)) = (&mut into.forward, &step.forward) {
         before.first_values.extend(first_values);
-        batches.write = RowWrite::Copy(joined(&before.first_values, ", ", |one| one.assignment.clone()));
+        batches.write = RowWrite::Copy(before.first_values.join(", "));
         let conditions = batches.only_where.take().zip(more.only_where.as_ref());
         batches.only_where = conditions.map(|(one, other)| format!("{one} OR {other}"));
     }

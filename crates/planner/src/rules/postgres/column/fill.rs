@@ -1,7 +1,7 @@
 //! A column that every row is to have a value in: a trigger fills what clients leave out, batches fill the rows that are there,
 //! clients write it themselves, then it becomes NOT NULL. Until then no write fails for lack of a value.
 
-use crate::draft::{Draft, FirstValues, switch};
+use crate::draft::{Draft, switch};
 use crate::fold::postgres::references;
 use crate::name::{is_listed, quote};
 use crate::rules::postgres::column::not_null;
@@ -88,15 +88,12 @@ pub(crate) fn backfill(
 const CAST_LIKE_ASSIGNMENT: &str = "bigint boolean bytea character_varying date double_precision integer json jsonb numeric real \
     smallint text timestamp_with_time_zone timestamp_without_time_zone uuid";
 
-/// `None` for a type whose fill needs a pass of its own.
-pub(crate) fn first_values(column: &str, data_type: &str, expression: &str) -> Option<FirstValues> {
+/// The assignment that fills a new column. `None` for a type whose fill needs a pass of its own.
+pub(crate) fn first_values(column: &str, data_type: &str, expression: &str) -> Option<String> {
     // The assignment checks the length, which a cast would not.
     let base = String::from_iter(data_type.split(['(', ')']).step_by(2));
-    is_listed(CAST_LIKE_ASSIGNMENT, &base.replace(' ', "_")).then(|| FirstValues {
-        column: column.to_owned(),
-        expression: expression.to_owned(),
-        assignment: format!("{0} = COALESCE({0}, ({expression})::{base})", quote(column)),
-    })
+    is_listed(CAST_LIKE_ASSIGNMENT, &base.replace(' ', "_"))
+        .then(|| format!("{0} = COALESCE({0}, ({expression})::{base})", quote(column)))
 }
 
 /// What [`backfill()`] runs.
