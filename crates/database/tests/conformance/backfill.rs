@@ -280,7 +280,7 @@ pub(crate) async fn large_batches_miss_no_row_of_a_key_with_gaps(stand: Stand) {
     let with_gaps =
         "CASE WHEN k < 9000 THEN k - 6000 WHEN k < 12000 THEN k * 1000 ELSE 2147483647 - (k - 12000) END";
     // As texts, 10499 comes before 8499.
-    let digits = "CASE WHEN k < 3000 THEN k + 7000 ELSE k + 999000000 END";
+    let digits = "CASE WHEN k = 0 THEN 999999999 ELSE k + 1000 END";
     for (version, (key_type, key)) in (1..).zip([("integer", with_gaps), (stand.key_text(), digits)]) {
         let table = format!("keys_{version}");
         let create = format!(
