@@ -159,7 +159,7 @@ fn a_check_for_late_writes_names_the_filled_column() {
 }
 
 #[test]
-fn a_pasted_character_is_named_where_it_causes_a_refusal() {
+fn a_pasted_character_outside_quotes_is_refused_by_name() {
     for (engine, version) in [(Engine::Postgres, 15), (Engine::Mariadb, 1011), (Engine::Sqlite, 3)] {
         let outcome = |statement: &str| {
             let text = format!("CREATE TABLE users (id int PRIMARY KEY);\n-- change\n{statement};");
@@ -167,14 +167,13 @@ fn a_pasted_character_is_named_where_it_causes_a_refusal() {
         };
         for (statement, expected) in [
             ("ALTER\u{a0}TABLE users ADD a int", "a no-break space in `ALTER<U+00A0>TABLE`"),
+            ("ALTER TABLE users ADD \u{a0}a int", "a no-break space in `<U+00A0>a`"),
             ("ALTER TABLE users\u{200b} ADD a int", "an invisible character in `users<U+200B>`"),
             ("ALTER TABLE \u{201c}users\u{201d} ADD a int", "a typographic quote in `<U+201C>users"),
         ] {
             let error = outcome(statement).unwrap_err();
             assert!(error.contains(expected) && !error.contains("opaque"), "{engine}: {error}");
         }
-        outcome("ALTER TABLE users ADD a\u{a0}b int").unwrap();
-        let error = outcome("ALTER TABLE absent ADD a text DEFAULT '\u{a0}'").unwrap_err();
-        assert!(!error.contains("U+00A0"), "{engine}: {error}");
+        outcome("ALTER TABLE users ADD a varchar(9) DEFAULT '\u{a0}' /* \u{2013} */").unwrap();
     }
 }

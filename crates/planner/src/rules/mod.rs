@@ -57,9 +57,7 @@ pub(crate) fn plan(target: Target, rest: &[ScriptStatement], catalog: &mut Catal
     };
     let (taken, mut planned) =
         if outline.writes.is_empty() { by_engine(catalog) } else { catalog.while_writing(by_engine) };
-    if planned.is_err()
-        && let Some(refused) = pasted::refusal(target.engine, &rest[0].sql)
-    {
+    if let Some(refused) = rest[..taken].iter().find_map(|one| pasted::refusal(target.engine, &one.sql)) {
         return (taken, Err(refused));
     }
     if let Some((name, _)) = rest[..taken].iter().find_map(ScriptStatement::job) {

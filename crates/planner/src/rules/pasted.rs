@@ -4,7 +4,7 @@ use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
 use lockstep_sql::{Kind, tokens};
 
-/// The likely cause of a statement's refusal, if the statement has such a character outside quotes and comments.
+/// Refuses a statement that has such a character outside quotes and comments.
 pub(super) fn refusal(engine: Engine, sql: &str) -> Option<Refused> {
     tokens(engine, sql).filter(|token| token.kind == Kind::Word).find_map(|word| {
         word.text.char_indices().find_map(|(at, character)| {
