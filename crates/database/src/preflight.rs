@@ -77,7 +77,7 @@ impl Violation {
         }
         if !names_remedies && !guard::is_query(violations_query) {
             return Some(Self {
-                problem: format!("`{name}` does not hold"),
+                problem: format!("the check `{name}` failed"),
                 remedy: format!("correct the rows that this query finds there: {violations_query}"),
             });
         }
@@ -86,13 +86,13 @@ impl Violation {
             texts.dedup();
             texts.join("; ")
         };
-        Some(Self { problem: format!("`{name}` does not hold: {}", column(0)), remedy: column(1) })
+        Some(Self { problem: format!("the check `{name}` failed: {}", column(0)), remedy: column(1) })
     }
 
     /// The query has failed on a value, such as a text that is no number.
     pub(crate) fn of_value(assertion: &Assertion, error: &Error) -> Self {
         let remedy = "correct the rows on which that query fails".to_owned();
-        Self { problem: format!("`{}` does not hold: {error}", assertion.name), remedy }
+        Self { problem: format!("the check `{}` failed: {error}", assertion.name), remedy }
     }
 
     pub(crate) fn into_obstacle(self) -> Obstacle {

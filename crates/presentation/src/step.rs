@@ -80,5 +80,10 @@ pub fn stage_words(Gate { gate, .. }: &Gate) -> String {
     let is_approved = gate.stage == "awaiting_approval"
         && gate.blockers.iter().any(is_time)
         && !gate.blockers.iter().any(is_approval);
-    if is_approved { StepState::Approved.to_string() } else { gate.stage.replace('_', " ") }
+    match gate.stage.as_str() {
+        _ if is_approved => StepState::Approved.to_string(),
+        "preparing" => "waiting".to_owned(),
+        "settling" => "awaiting clients".to_owned(),
+        stage => stage.replace('_', " "),
+    }
 }

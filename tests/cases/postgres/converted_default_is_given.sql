@@ -1,5 +1,5 @@
 -- Rows without a price cost the same before, during and after the change.
--- hazard: it gets NULL
+-- hazard: gets NULL, and the change waits
 CREATE TABLE items (id int PRIMARY KEY, price numeric(10, 2) NOT NULL DEFAULT 4.99);
 INSERT INTO items VALUES (1, 1.25);
 -- change

@@ -1,5 +1,5 @@
 -- A new column follows its source while old releases write, and the plan says so.
--- hazard: also changes public.posts.created_at
+-- hazard: public.posts.created_at is recomputed
 
 CREATE TABLE posts (id int PRIMARY KEY, updated_at timestamptz NOT NULL);
 

@@ -1,5 +1,5 @@
 -- The old release writes values that the new column cannot hold, and corrects them. No write fails.
--- hazard: it gets NULL
+-- hazard: gets NULL, and the change waits
 CREATE TABLE payments (id int PRIMARY KEY, cents int NOT NULL, note text);
 INSERT INTO payments VALUES (1, 125), (2, 250);
 -- change

@@ -5,7 +5,8 @@ use crate::render::{status_words, time, who};
 use lockstep_core::blocker::{Blocker, CauseKind, Subject};
 use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::{InFlight, Preparation, Stage};
-use lockstep_core::{NodeId, Timestamp};
+use lockstep_core::step::Action;
+use lockstep_core::{NodeId, Step, Timestamp};
 use lockstep_presentation::{StepState, is_hindered, sentence};
 use lockstep_proto::view::{Change, NodeProgress};
 use std::collections::{BTreeMap, BTreeSet};
@@ -109,7 +110,21 @@ fn step(view: &Change) -> String {
         (_, StepState::AwaitingApproval) => ": awaiting approval",
         _ => "",
     };
-    format!("step {} of {}: {}{state}", index + 1, view.change.steps.len(), record.step.name)
+    format!("step {} of {}: {}{state}", index + 1, view.change.steps.len(), work(view, record))
+}
+
+/// What a step does. The name alone would promise too much if the step runs no SQL.
+fn work(view: &Change, record: &StepRecord) -> String {
+    let step = &record.step;
+    let is_idle = step.forward == Action::Nothing && step.job.is_none() && step.preconditions.is_empty();
+    match record.rollback_of.map(|index| &view.change.steps[index].step) {
+        Some(Step { job: Some(job), .. }) => format!("job {job} is not reverted: its changes stay"),
+        Some(undone) if undone.stays_after_rollback => format!("keep the result of `{}`", undone.name),
+        Some(undone) if is_idle => format!("nothing to revert for `{}`", undone.name),
+        Some(undone) => format!("revert `{}`", undone.name),
+        None if is_idle => format!("{} (no SQL to run)", step.name),
+        None => step.name.clone(),
+    }
 }
 
 /// Position of the step that is in flight or next; `None` when the change is at its end.

@@ -217,3 +217,16 @@ fn targets_are_reached_missed_or_open() {
         assert_eq!(target.verdict(&view), expected, "{target:?} at {status:?}");
     }
 }
+
+#[test]
+fn a_rollback_does_not_claim_to_revert_a_job() {
+    let mut view = change_view();
+    view.change.steps[1].rollback_of = Some(0);
+    let name = view.change.steps[0].step.name.clone();
+    assert_eq!(Snapshot::of(&view, sample::NOW).step, format!("step 2 of 6: revert `{name}`"));
+    view.change.steps[0].step.job = Some("hash_secrets".to_owned());
+    assert_eq!(
+        Snapshot::of(&view, sample::NOW).step,
+        "step 2 of 6: job hash_secrets is not reverted: its changes stay"
+    );
+}

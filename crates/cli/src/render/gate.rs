@@ -15,11 +15,10 @@ const BLOCKERS_SHOWN_MAX: usize = 20;
 /// One line: the step, how far it is, since when, and whether that is too long.
 pub(crate) fn headline(view: &Gate, look: Look, now: Timestamp) -> String {
     let Gate { gate, is_blocked, release, .. } = view;
-    let version = gate.version.map(|version| format!(", version {version}")).unwrap_or_default();
     let state = format!("{} for {}", stage_words(view), time::age(gate.since, now));
     let flag = if *is_blocked { format!("  {}", look.paint(Tone::Bad, "BLOCKED")) } else { String::new() };
     format!(
-        "{} step {} ({}){version}: {}{flag}",
+        "{} step {} ({}): {}{flag}",
         look.paint(Tone::Strong, &title(&gate.change_name, release.as_deref())),
         gate.step + 1,
         gate.step_name,
@@ -27,19 +26,22 @@ pub(crate) fn headline(view: &Gate, look: Look, now: Timestamp) -> String {
     )
 }
 
-/// The headline, and a second line if the step is overdue or only waits for `release finish`.
+/// The headline, and a line each if the step is overdue or may only need `release finish`.
 pub(crate) fn heading(view: &Gate, look: Look, now: Timestamp) -> String {
-    let has = |cause| view.gate.blockers.iter().any(|blocker| blocker.cause == Some(cause));
-    let remark = match &view.release {
-        _ if view.is_blocked => {
-            format!("overdue by {}; Lockstep never forces a step", time::age(view.gate.blocked_at, now))
+    let overdue = format!("overdue by {}; Lockstep never forces a step", time::age(view.gate.blocked_at, now));
+    let ends_by_finish = |blocker: &Blocker| match blocker.cause {
+        // In a rollback, the release itself is the blocker.
+        Some(CauseKind::IncompatibleRelease) => Some(&blocker.name) != view.release.as_ref(),
+        Some(CauseKind::Approval) => {
+            view.gate.blockers.iter().any(|other| other.cause == Some(CauseKind::Retention))
         }
-        Some(release) if has(CauseKind::Approval) && has(CauseKind::Retention) => {
-            sentence!(AwaitsFinish { release })
-        }
-        _ => return headline(view, look, now),
+        _ => false,
     };
-    format!("{}\n{}", headline(view, look, now), look.paint(Tone::Faint, &remark))
+    let unfinished = view.release.as_ref().filter(|_| view.gate.blockers.iter().any(ends_by_finish));
+    let remarks =
+        [view.is_blocked.then_some(overdue), unfinished.map(|release| sentence!(AwaitsFinish { release }))];
+    let remarks = remarks.into_iter().flatten().map(|remark| format!("\n{}", look.paint(Tone::Faint, &remark)));
+    headline(view, look, now) + &String::from_iter(remarks)
 }
 
 /// Who, since when, why, and on the line below it what to do. Lines are not wrapped, so that a command can be copied whole.

@@ -73,8 +73,11 @@ fn for_subscribers(SubscriberSql { before, after, to_copy }: &SubscriberSql, loo
         lines.extend(statements.first().map(|_| look.paint(Tone::Faint, &format!("  -- {when}"))));
         lines.extend(statements.iter().map(|sql| format!("  {sql};")));
     }
-    let warning =
-        |table| format!("  -- {table} cannot follow this change: unsubscribe first, and copy it afterwards");
+    let warning = |table| {
+        format!(
+            "  -- {table} cannot be replicated through this change: unsubscribe from it first, and copy it again afterwards"
+        )
+    };
     lines.extend(to_copy.iter().map(|table| look.paint(Tone::Care, &warning(table))));
     lines
 }
@@ -126,8 +129,8 @@ pub(super) fn duration(steps: &[Step], notes: &[Note]) -> String {
     match (rows.len(), rows.into_iter().sum::<Option<u64>>()) {
         (0, _) if steps.len() == 1 => "short".to_owned(),
         (0, _) => "all short".to_owned(),
-        (heavy, Some(rows)) => format!("{heavy} long, over {}", count(rows, "row")),
-        (heavy, None) => format!("{heavy} long, over a whole table"),
+        (heavy, Some(rows)) => format!("{heavy} long, for {} in total", count(rows, "row")),
+        (heavy, None) => format!("{heavy} long"),
     }
 }
 
@@ -156,11 +159,7 @@ fn one_step(number: usize, step: &Step, note: Option<&Note>, detail: Detail, loo
     let mut facts = Vec::new();
     if is_whole {
         facts.push(("runs", Tone::Plain, cut_lines(&step::forward(step), STATEMENT_CHARS_MAX)));
-    }
-    if is_whole {
         facts.push(("reverted by", revert_tone, cut_lines(&revert, STATEMENT_CHARS_MAX)));
-    }
-    if is_whole {
         facts.push(("clients must", Tone::Plain, step::clients(step)));
     }
     if step.needs_approval {
@@ -294,7 +293,7 @@ fn remarks(plan: &Plan, detail: Detail, look: Look) -> Vec<String> {
         remarks.push(footprint(plan.planned.change.footprint.as_ref()));
         if let Some(first) = plan.planned.change.steps.iter().position(|step| step.is_housekeeping) {
             remarks.push(format!(
-                "it is complete after step {first}; the rest is housekeeping, one retention time later"
+                "the change is complete after step {first}; later steps drop hidden columns and tables, after the retention time"
             ));
         }
     }
@@ -319,7 +318,7 @@ pub(super) fn limits(limits: &Limits) -> Vec<String> {
 /// Other changes wait for this one, or this one for them, only if they have one of these objects in common.
 fn footprint(footprint: Option<&Footprint>) -> String {
     let Some(footprint) = footprint else {
-        return "it may touch anything: no other change runs while it waits; `-- lockstep: touches NAME, NAME` says what it touches"
+        return "this change blocks all others, because its tables are not known; list them with `-- lockstep: touches NAME, NAME`"
             .to_owned();
     };
     let list = |objects: Vec<&Object>| {
@@ -351,9 +350,9 @@ pub(super) fn basis(basis: &Basis) -> Option<String> {
         Basis::SchemaFile { file } => {
             Some(format!("planned against the schema in {file}, whatever the sizes of its tables"))
         }
-        Basis::Database { node, version, is_complete: true } => Some(format!(
-            "planned against the database of {node} at version {version}; sizes are that engine's estimates"
-        )),
+        Basis::Database { node, version, is_complete: true } => {
+            Some(format!("planned against the database of {node} at version {version}; row counts are estimates"))
+        }
         Basis::Database { node, version, is_complete: false } => Some(format!(
             "planned against the database of {node} at version {version}, without the effects of unfinished changes"
         )),

@@ -13,7 +13,7 @@ use lockstep_proto::view::StepSql;
 /// What the step does to each database, one line for each thing.
 pub(crate) fn forward(step: &Step) -> String {
     let mut lines: Vec<String> =
-        step.preconditions.iter().map(|assertion| format!("first proves: {}", assertion.name)).collect();
+        step.preconditions.iter().map(|assertion| format!("first checks: {}", assertion.name)).collect();
     lines.extend(action(step, &step.forward));
     if let Some(ahead) = &step.ahead {
         lines.push(format!("instead, on {}: {}", listed(&ahead.nodes), action(step, &ahead.action).join("; ")));
@@ -35,7 +35,7 @@ pub(crate) fn revert(step: &Step) -> (Tone, String) {
 pub(crate) fn in_full(step: &Step) -> String {
     let sql = StepSql::from(step);
     let reverted_by = sql.revert.unwrap_or_else(|| vec![revert(step).1]);
-    let parts = [("first proves", sql.checks), ("runs", sql.forward), ("is reverted by", reverted_by)];
+    let parts = [("first checks", sql.checks), ("runs", sql.forward), ("is reverted by", reverted_by)];
     let shown = parts.into_iter().flat_map(|(what, texts)| {
         texts.into_iter().map(move |text| format!("   {what}:\n      {}", text.trim().replace('\n', "\n      ")))
     });
@@ -48,12 +48,14 @@ pub(crate) fn clients(step: &Step) -> String {
         Phase::SwitchWrites => "write the old and the new column or table, then acknowledge",
         Phase::SwitchReads => "read the new column or table, then acknowledge",
         Phase::Contract => "have stopped using the old column or table",
-        Phase::Expand | Phase::Backfill | Phase::Validate => "acknowledge",
+        Phase::Expand | Phase::Backfill | Phase::Validate => "acknowledge the step, if they have a session",
     };
     match step.requires {
         ClientRequirement::Nothing => task.to_owned(),
         ClientRequirement::Upgraded => format!("{task}; waits until no older release runs"),
-        ClientRequirement::Understands => format!("{task}; only releases that understand the change"),
+        ClientRequirement::Understands => {
+            format!("{task}; the step waits for releases that do not know the change")
+        }
     }
 }
 
@@ -89,7 +91,7 @@ pub(crate) fn version(record: &StepRecord) -> String {
 
 fn action(step: &Step, action: &Action) -> Vec<String> {
     match action {
-        Action::Nothing => vec!["no statement: the version itself is the signal".to_owned()],
+        Action::Nothing => vec!["no SQL".to_owned()],
         // A blocker names them by their numbers.
         Action::Statements { statements, .. } if step.is_as_written => {
             (1..).zip(statements).map(|(number, statement)| format!("{number}. {}", one_line(statement))).collect()
@@ -103,7 +105,7 @@ fn action(step: &Step, action: &Action) -> Vec<String> {
         }
         Action::Backfill(backfill) => vec![batches(backfill)],
         Action::Assert { assertions } => {
-            assertions.iter().map(|assertion| format!("proves: {}", assertion.name)).collect()
+            assertions.iter().map(|assertion| format!("checks: {}", assertion.name)).collect()
         }
     }
 }

@@ -7,7 +7,7 @@ use super::{Detail, gate, plan, rehearsal};
 use crate::view::{Finished, Missed, RolledBack, Upgrade};
 use lockstep_core::objects::listed;
 use lockstep_core::release::ReleaseName;
-use lockstep_core::step::{Action, ClientRequirement};
+use lockstep_core::step::ClientRequirement;
 use lockstep_core::{Step, Timestamp};
 use lockstep_presentation::{Stretch, sentence, wording};
 use lockstep_proto::view::Gate;
@@ -65,10 +65,16 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
         if steps.is_empty() {
             return "no step".to_owned();
         }
-        let names = steps.iter().filter(|step| step.forward != Action::Nothing || step.job.is_some());
-        let names = Vec::from_iter(names.map(|step| step.name.as_str())).join("; ");
-        let line = format!("{} ({}): {names}", count(steps.len() as u64, "step"), plan::duration(steps, notes));
-        lockstep_core::text::cut(line.trim_end_matches([':', ' ']), columns.saturating_sub(1))
+        let total = format!("{} ({})", count(steps.len() as u64, "step"), plan::duration(steps, notes));
+        let line = |shown: &[Step]| {
+            let more = (shown.len() < steps.len()).then(|| format!("and {} more", steps.len() - shown.len()));
+            format!(
+                "{total}: {}",
+                Vec::from_iter(shown.iter().map(|step| step.name.clone()).chain(more)).join("; ")
+            )
+        };
+        let lines = (1..=steps.len()).map(|number| line(&steps[..number]));
+        lines.take_while(|line| line.chars().count() <= columns).last().unwrap_or_else(|| total.clone())
     };
 
     let pause_at = before.iter().take_while(|step| step.requires == ClientRequirement::Nothing).count();

@@ -155,7 +155,7 @@ fn alive(liveness: Liveness) -> &'static str {
         Liveness::Unconfirmed => {
             "it has no connection now, but the server's statistics cannot prove that it has stopped"
         }
-        Liveness::Kept => "it is kept so that its application can be rolled back",
+        Liveness::Kept => "it is kept for a rollback",
     }
 }
 

@@ -153,7 +153,7 @@ fn grants(engine: Engine, granted: &Granted, database: &str, grantee: &str) -> V
     });
     let process = (!granted.sees_others()).then(|| {
         Grant::required(
-            format!("user {grantee} does not see what other sessions do, so nothing would seem to be in the way"),
+            format!("user {grantee} cannot see which sessions hold locks"),
             format!("GRANT PROCESS ON *.* TO {grantee}"),
         )
     });
@@ -254,7 +254,7 @@ mod tests {
 
     #[test]
     fn grants_to_the_user_and_to_roles_are_counted_where_they_fit() {
-        let process = "user `u`@`h` does not see what other sessions do, so nothing would seem to be in the way: \
+        let process = "user `u`@`h` cannot see which sessions hold locks: \
                        let an administrator run GRANT PROCESS ON *.* TO `u`@`h`";
         let two = "user `u`@`h` lacks ALTER, TRIGGER on database shop_a: \
                    let an administrator run GRANT ALL ON `shop_a`.* TO `u`@`h`";

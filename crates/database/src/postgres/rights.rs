@@ -118,8 +118,7 @@ pub(super) async fn grants(
     let (role, sees_others): (&str, bool) = (row.get(0), row.get(1));
     let mut grants = Vec::new();
     if !sees_others {
-        let message =
-            format!("role {role} does not see what other sessions do, so nothing would seem to be in the way");
+        let message = format!("role {role} cannot see which sessions hold locks");
         grants.push(Grant::required(message, format!("GRANT pg_read_all_stats TO {role}")));
     }
     for row in client
@@ -132,7 +131,7 @@ pub(super) async fn grants(
         // Membership in the owner brings the owner's rights.
         let may_create = may_create || (!owns && row.get::<_, bool>(6));
         let owner_lacks = || Grant {
-            reason: format!("table {table} belongs to {owner}, and role {role} is no member of it"),
+            reason: format!("table {table} belongs to {owner}, and role {role} is not a member of that role"),
             statement: format!("GRANT {owner} TO {role}"),
             need: if is_superuser { Need::MakesSuperuser } else { Need::Required },
         };

@@ -98,7 +98,10 @@ fn a_job_stops_in_its_place_and_the_history_is_written_last() {
     let steps = plan(&[&file], Some(harmless())).unwrap().change.steps;
     let sql = |at: usize| crate::draft::statements_of(&steps[at].forward).join("; ");
     assert_eq!([sql(0), sql(2)], ["SET timezone = 'UTC'; CALL a()", "SET timezone = 'UTC'; CALL b()"]);
-    assert_eq!((steps[1].job.as_deref(), &*steps[3].name), (Some("fill"), "record in public.alembic_version"));
+    assert_eq!(
+        (steps[1].job.as_deref(), &*steps[3].name),
+        (Some("fill"), "record the migrations in public.alembic_version")
+    );
 }
 
 #[test]

@@ -173,7 +173,7 @@ impl Bookkeeping {
         let table = &entry.table;
         let is_own = |row: &&String| self.entries.iter().any(|earlier| earlier.adds.as_ref() == Some(*row));
         let is_absent = entry.adds.as_ref().map(|row| assertion(
-            format!("{table} has no row with {row} (if the tool has run that file: cancel this change, and repeat `lockstep release prepare`)"),
+            format!("the migration has not run yet: {table} has no row with {row} (if your tool has run it, cancel this change and repeat `lockstep release prepare`)"),
             format!("{}{row}", rows_where(table)),
         ));
         let is_present = entry.removes.as_ref().filter(|row| !is_own(row)).map(|row| assertion(
@@ -218,7 +218,12 @@ impl Bookkeeping {
             .rev()
             .filter(|entry| heads.as_ref().is_none_or(|heads| heads.table != entry.table));
         let revert = Vec::from_iter(others.map(|entry| entry.revert).chain(heads.iter().flat_map(Heads::revert)));
-        let step = Step::new(format!("record in {table}"), phase, together(forward), Some(together(revert)));
+        let step = Step::new(
+            format!("record the migrations in {table}"),
+            phase,
+            together(forward),
+            Some(together(revert)),
+        );
         steps.insert(at, Step { targets: tables, part: part.clone(), ..step });
         let first = steps.iter().position(|step| step.part == part).unwrap_or(at);
         steps[first].preconditions.extend(self.preconditions.into_iter().map(|(_, assertion)| assertion));

@@ -64,8 +64,8 @@ messages! {
     ManyRows { rows }: "{rows} rows in one statement";
     MayAllowNull { name, table }:
         "if {name} is a NOT NULL constraint of {table}, running releases may read NULL where they expect a value";
-    MisfitBecomesNull { column }: "if {column} cannot hold a value that a running release writes, it gets NULL, and the \
-         change waits until that row is corrected; a key or check on the column can still reject the write";
+    MisfitBecomesNull { column }: "if a running release writes a value that cannot be converted, the new {column} gets NULL, \
+         and the change waits until you correct that row; a key or check on the column can still reject the write";
     ObjectLost { object }: "the drop of {object} cannot be reverted without `-- lockstep: revert STATEMENT`";
     Opaque: "the planner does not know what this statement locks, reads or writes";
     RoundedUntilFinish { column, data_type }:
@@ -111,9 +111,8 @@ messages! {
          such rows first, or drop the check";
     FollowsUpdate { column, sources }: "until older releases have left, a trigger repeats this UPDATE when they write \
          {sources}; their other writes do not update {column}, nor does an INSERT that leaves {sources} at the default";
-    FollowsSource { column, expression }: "until the last step, an UPDATE that changes `{expression}` also changes \
-         {column} in rows where the two were equal, even if a client wrote that value: to keep such values, add the column \
-         in an earlier change, and backfill it with SET NOT NULL";
+    FollowsSource { column, expression }: "until the last step, {column} is recomputed whenever an UPDATE changes `{expression}`, \
+         unless the column held a different value. To prevent that, add the column in an earlier change, and backfill it with SET NOT NULL";
     ForeignServer:
         "the table's foreign server must exist on every node, and the remote columns are checked only when they are read";
     FunctionLosesTable { function, name }: "{function} uses {name}, and will fail";

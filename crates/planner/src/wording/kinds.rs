@@ -249,7 +249,7 @@ impl Hazard {
                 of("one release's new rows get the other's default of", &format!("{column} ({from} to {to})"))
             }
             Self::DefaultStays { column, default } => {
-                of("the new release's rows get the old default, not NULL, in", &format!("{column} ({default})"))
+                of("the new release's rows get the old default instead of NULL:", &format!("{column} ({default})"))
             }
             Self::DefinitionShared { what } => of("both releases must work before and after the change to", what),
             Self::DuplicatesFail { key } => {
@@ -260,10 +260,10 @@ impl Hazard {
                 &format!("{column} ({value})"),
             ),
             Self::Irreversible { step } | Self::IrreversibleAccepted { step } => {
-                of("no rollback is possible after", step)
+                of("no rollback is possible after the step:", step)
             }
             Self::Job { name } => of(
-                "code changes rows permanently; the new release may fail on rows that the old one writes after job",
+                "a job changes rows permanently, and misses rows that the old release writes later. The new release may fail on those rows:",
                 name,
             ),
             Self::KeyActionStarts { name, table, action, .. } => of(
@@ -272,11 +272,11 @@ impl Hazard {
             ),
             Self::KeyActionsStop { name } => of("ON DELETE and ON UPDATE actions stop for", name),
             Self::KeyComesLate { name } => {
-                of("both releases can leave orphans, which block the finish, for", name)
+                of("until the finish, this key is not enforced, and orphans block the finish:", name)
             }
-            Self::KeyGap { name } => of("until it is added again, both releases can leave orphans for", name),
+            Self::KeyGap { name } => of("until this key is added again, both releases can leave orphans:", name),
             Self::NullUntilRefilled { column } => {
-                of("the old release inserts NULL, and the finish fills every NULL, in", column)
+                of("the old release inserts NULL here, and the finish fills every NULL:", column)
             }
             Self::ObjectLost { object } => of("a rollback cannot restore", object),
             Self::OldRowsKeepDefault { column } => {
@@ -284,7 +284,7 @@ impl Hazard {
             }
             Self::OnConflictFails { name } => of("ON CONFLICT fails if it relies on", name),
             Self::RequiredLater { column } => {
-                of("the old release can leave NULL, which blocks the finish, in", column)
+                of("the old release can leave NULL here, which blocks the finish:", column)
             }
             Self::RowsDeletedEarly { table, cascades, .. } => {
                 of("the running release loses the rows that are deleted from", &format!("{table}{cascades}"))
@@ -297,15 +297,17 @@ impl Hazard {
             }
             Self::RowsLost { table } => of("the upgrade drops all rows of", table),
             Self::TriggerFiresForAll { table } => of("the running release's writes fire a new trigger on", table),
-            Self::UpdateOfColumnInUse { column } => {
-                of("an UPDATE changes values in use, and misses later writes, in", column)
-            }
+            Self::UpdateOfColumnInUse { column } => of(
+                "the old release sees the new values at once, and rows that it writes later are not updated:",
+                column,
+            ),
             Self::UpdatesNotFollowed { column } => of("the old release's later writes do not reach", column),
             Self::ValuesLost { column } => of("the upgrade drops the values of", column),
             Self::ViolationsFail { name } => of("the running release's writes fail if they violate", name),
-            Self::WritesAfterCopyLost { what, .. } => {
-                of("a step waits for your decision if the copy has missed a write to", what)
-            }
+            Self::WritesAfterCopyLost { what, .. } => of(
+                "if this data is written after a migration has read it, the finish stops until you confirm those rows:",
+                what,
+            ),
 
             Self::BothTypes { column, from, to } => {
                 of("the new release must work with both types of", &format!("{column} ({from}, {to})"))
@@ -314,15 +316,15 @@ impl Hazard {
                 of("an INSERT without a list of columns is affected by a hidden column in", table)
             }
             Self::MoreColumns { table } => {
-                of("`SELECT *` returns more columns, and an INSERT without a list of columns fails, on", table)
+                of("`SELECT *` returns more columns, and an INSERT without a list of columns fails:", table)
             }
             Self::NullStopsChange { column, .. } => of("the upgrade waits while a row has NULL in", column),
             Self::PreparedResultType { column } => of("a prepared statement fails if it reads", column),
             Self::PreparedSelectAll { table } => {
-                of("a prepared `SELECT *` fails (docs/ship/prepared.md) on", table)
+                of("a prepared `SELECT *` fails once the columns change (docs/ship/prepared.md):", table)
             }
             Self::RollbackNeedsValues { column, .. } => {
-                of("the new release's rows lack a value, for the old release and for a rollback, in", column)
+                of("the new release writes no value here, but the old release and a rollback need one:", column)
             }
             Self::RollbackCopiesNarrower { table, .. } | Self::RollbackRewritesNarrower { table, .. } => {
                 of("a rollback needs values that fit the old type, and blocks writes while it rewrites", table)
@@ -333,11 +335,11 @@ impl Hazard {
             }
             Self::TwoForms { column, .. } => of("`SELECT *` returns both the old and the new column of", column),
             Self::UnexpectedNull { column } => {
-                of("the old release may read NULL, which also blocks a rollback, in", column)
+                of("the old release may read NULL here, and a NULL blocks a rollback:", column)
             }
             Self::ViolationsBlockRollback { name } => of("a rollback waits while a row violates", name),
             Self::WiderAfterDrop { column, .. } | Self::WiderAfterSwap { column, .. } => of(
-                "until the finish and its retention time are over, values must fit the old type; wider ones block a rollback of",
+                "wider values fit only after the finish and the retention time, and then block a rollback:",
                 column,
             ),
             _ => None,

@@ -39,7 +39,7 @@ sentences! {
     ReleaseFinished { release }: "{release} is finished";
     FinishWaits { release }: "{release} will finish in the background, once these blockers are gone:";
     FinishBlocked { release }: "{release} cannot finish, because of these blockers:";
-    AwaitsFinish { release }: "this wait is expected: once {release} is deployed and stable, run: lockstep release finish {release}";
+    AwaitsFinish { release }: "once {release} is deployed and stable, run: lockstep release finish {release}";
     UnknownBlockFinish { logins }: "connections of {logins} belong to no release, and block the finish";
     WaitingWillNotHelp { older }: "waiting will not help: the databases cannot prove that {older} has stopped";
     OfferJobRepeat { job }:

@@ -216,7 +216,7 @@ fn failure(error: &Error, arguments: &Arguments) -> Failure {
             .hint(format!("if the file is still right, make this its first line: {header}")),
         Error::Stale { .. } => failure.hint("if the migration was removed or renamed, delete the file"),
         Error::ReplayFailed { .. } | Error::ReplayDiffers(_) => failure
-            .hint("if you have edited a file, make it agree with its migration, or delete it and capture again"),
+            .hint("if you have edited a file, make it agree with its migration, or delete it and capture again; on MariaDB and MySQL, a migration that ignores an error cannot be captured"),
         _ => failure,
     }
 }
