@@ -295,7 +295,7 @@ async fn a_loop_between_ddl_becomes_a_job(shop: &Shop, command: &[&str]) {
         "lockstep.toml",
         &project.replace("migrate = [", "migrate = ['env', '-u', 'PYTHONPATH', '-u', 'RUBYOPT', "),
     );
-    shop.run("release prepare 2", 1, "has not loaded the runner");
+    shop.run("release prepare 2", 1, "ended without starting Django");
     shop.write("lockstep.toml", &project);
 
     shop.run("release prepare 2", 0, "shop 2 may start");

@@ -33,7 +33,7 @@ pub enum Error {
         output: String,
     },
     /// The command has ended without running a job's migration.
-    #[error("the command has not loaded the runner, which needs Django, Alembic or Rails on this machine")]
+    #[error("the command ended without starting Django, Alembic or Rails, so the job did not run")]
     NoRunner,
     /// The job has run, but not in the schema that it was given.
     #[error("only django-tenants can run a migration's code in a tenant's schema")]

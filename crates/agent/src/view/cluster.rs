@@ -227,9 +227,9 @@ fn reverted(state: &State) -> impl Iterator<Item = Warning> + '_ {
 fn after_failed_rollback(name: &str) -> Advice {
     let (retry, resume) = (RemedyKind::RetryChange.of(name), RemedyKind::ResumeChange.of(name));
     advice!(
-        "fix what stopped the rollback, then: ",
+        "to continue the rollback, fix the cause, then: ",
         retry,
-        "; or keep the change, without any data that the rollback has dropped: ",
+        "; to keep the change instead (data that the rollback has dropped stays lost): ",
         resume
     )
 }

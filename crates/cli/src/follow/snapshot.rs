@@ -106,7 +106,7 @@ fn step(view: &Change) -> String {
     let record = &view.change.steps[index];
     let state = match (view.in_flight.as_ref().map(|flight| &flight.stage), StepState::of(record)) {
         _ if view.change.is_held() => ": PAUSED",
-        (Some(Stage::Reverting { .. }), _) => ": reverting",
+        (Some(Stage::Reverting { .. }), _) => ": failed or cancelled, reverting",
         (_, StepState::AwaitingApproval) => ": awaiting approval",
         _ => "",
     };
@@ -122,7 +122,9 @@ fn work(view: &Change, record: &StepRecord) -> String {
         Some(undone) if undone.stays_after_rollback => format!("keep the result of `{}`", undone.name),
         Some(undone) if is_idle => format!("nothing to revert for `{}`", undone.name),
         Some(undone) => format!("revert `{}`", undone.name),
-        None if is_idle => format!("{} (no SQL to run)", step.name),
+        None if is_idle && step.revert != Some(Action::Nothing) => {
+            "nothing to do; only a rollback uses this step".to_owned()
+        }
         None => step.name.clone(),
     }
 }

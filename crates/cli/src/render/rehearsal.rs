@@ -39,7 +39,7 @@ fn releases(plan: &Plan, comparison: &Comparison, look: Look) -> Vec<String> {
     let line = |tone, label, text: &str| look.paint(tone, &hanging(label, &one_line(text), look.width));
     let application = match (comparison.application_statements, plan.planned.change.engine) {
         (_, Engine::Sqlite) => String::new(),
-        (0, _) => ", all generated (the server has no statement statistics)".to_owned(),
+        (0, _) => "; none is your application's, because the server has no statement statistics".to_owned(),
         (number, Engine::Postgres) => format!(", {number} of them from the application"),
         (number, _) => {
             format!(", {number} of them from the application (the server records no prepared statements)")
@@ -48,7 +48,7 @@ fn releases(plan: &Plan, comparison: &Comparison, look: Look) -> Vec<String> {
     let (statements, tables) =
         (count(comparison.statements.into(), "statement"), count(comparison.tables.into(), "table"));
     let mut lines =
-        vec![line(Tone::Faint, "tested with both releases: ", &format!("{statements} on {tables}{application}"))];
+        vec![line(Tone::Faint, "tested both releases with ", &format!("{statements} on {tables}{application}"))];
     lines.extend(comparison.not_tried.iter().map(|what| line(Tone::Care, "not tried: ", what)));
     for difference in &comparison.differences {
         let (tone, label) = if plan.announced.contains(difference) {

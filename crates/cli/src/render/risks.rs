@@ -143,7 +143,10 @@ impl<'a> Hazards<'a> {
             .min_by_key(|statement| statement.messages.iter().all(|message| message.code != *code));
         let first = statement.map_or_else(
             || place.to_owned(),
-            |statement| format!("{} ({place})", cut(&one_line(&statement.sql), STATEMENT_CHARS_MAX)),
+            |statement| {
+                let sql = one_line(&statement.sql);
+                format!("{} ({place})", cut(sql.trim_start_matches("-- lockstep: "), STATEMENT_CHARS_MAX))
+            },
         );
         match item.places.len() - 1 {
             0 => first,

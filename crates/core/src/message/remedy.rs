@@ -173,7 +173,7 @@ fn before_retiring(liveness: Liveness) -> Advice {
         }
         Liveness::Released | Liveness::Unconfirmed => "once you are sure that it is gone: ".into(),
         Liveness::Reserved => "wait until the reservation ends, or if it will not start: ".into(),
-        Liveness::Kept => "wait for the next release, or if you will not roll back to it: ".into(),
+        Liveness::Kept => "if you will not roll back to it, finish the newer release, or: ".into(),
     }
 }
 

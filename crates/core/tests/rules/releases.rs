@@ -111,7 +111,7 @@ fn contract_waits_for_the_releases_that_are_kept_for_a_rollback() {
         executed shard-1 v1                   | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         ready shard-1 v2                      | ok
         why                                   | users/contract preparing: shop 1: it is kept for a rollback, and it does not understand change users
-        remedies                              | users/contract preparing: shop 1: wait for the next release, or if you will not roll back to it: lockstep release retire shop 1 --reason ...
+        remedies                              | users/contract preparing: shop 1: if you will not roll back to it, finish the newer release, or: lockstep release retire shop 1 --reason ...
         check shop                            | shop 1: may start
         open shop/back of 1                   | ok
         close shop/back                       | ok; session gone

@@ -263,7 +263,7 @@ impl Hazard {
                 of("no rollback is possible after the step:", step)
             }
             Self::Job { name } => of(
-                "a job changes rows permanently, and misses rows that the old release writes later. The new release may fail on those rows:",
+                "a rollback does not revert a job. The old release may fail on rows that it converts, and the new release on rows that it misses. Jobs:",
                 name,
             ),
             Self::KeyActionStarts { name, table, action, .. } => of(
@@ -312,6 +312,10 @@ impl Hazard {
             Self::BothTypes { column, from, to } => {
                 of("the new release must work with both types of", &format!("{column} ({from}, {to})"))
             }
+            Self::WidensLater { column, from, to } => of(
+                "the type changes only in the finish, so the new release must work with both types:",
+                &format!("{column} ({from}, {to})"),
+            ),
             Self::HiddenKeepsPosition { table, .. } | Self::HiddenColumnBreaksInsert { table, .. } => {
                 of("an INSERT without a list of columns is affected by a hidden column in", table)
             }
@@ -330,9 +334,10 @@ impl Hazard {
                 of("a rollback needs values that fit the old type, and blocks writes while it rewrites", table)
             }
             Self::RollbackUnchecked { name } => of("a rollback does not check for orphans when it restores", name),
-            Self::TwoFormsBreakInsert { column, .. } | Self::TwoFormsMoveColumn { column, .. } => {
-                of("`SELECT *` and an INSERT without a list of columns see a second column for", column)
-            }
+            Self::TwoFormsBreakInsert { column, .. } | Self::TwoFormsMoveColumn { column, .. } => of(
+                "until the finish, an extra column affects `SELECT *` and INSERTs without a column list:",
+                column,
+            ),
             Self::TwoForms { column, .. } => of("`SELECT *` returns both the old and the new column of", column),
             Self::UnexpectedNull { column } => {
                 of("the old release may read NULL here, and a NULL blocks a rollback:", column)

@@ -3,7 +3,7 @@
 pub const BASELINE_UP_TO: &str =
     "--to CHANGE marks only those up to one; `lockstep change apply` then runs the others";
 pub const CHECK_NODES_FOR_REPAIR: &str = "lockstep node list shows whether a node has to be repaired";
-pub const JOBS_MISSED_WRITES: &str = "these jobs missed the rows that the old release wrote later. Once it has stopped, rerun those that are safe to repeat:";
+pub const JOBS_MISSED_WRITES: &str = "these jobs missed the rows that the old release wrote later. A rerun also processes converted rows and those of the new release, and can damage them. If a job is safe to repeat, rerun it once the old release has stopped:";
 pub const UPDATES_MISSED_WRITES: &str = "these updates ran once, and missed the rows that the old release wrote later. If those rows need an update, repeat it in a new migration:";
 pub const RETIRED_MAY_STILL_BLOCK: &str = "steps still wait for it while it is connected or has a session";
 pub const PLANNED_HERE: &str = "note: planned by this program, not by an agent";
@@ -92,8 +92,8 @@ sentences! {
         "lockstep change wait {name} --for ended waits until every node has reverted its unfinished work";
     WatchAfterOutage { name }: "the change continues as soon as the cluster can: lockstep change watch {name}";
     WatchAgain { name }: "lockstep change watch {name} comes back to it";
-    WatchApproved { step, left, name }: "that is for step {step}{left}; lockstep change watch {name} follows it";
-    WatchChange { name }: "lockstep change watch {name} follows it";
-    WatchDetached { name }: "hint: lockstep change watch {name} follows it";
+    WatchApproved { step, left, name }: "that is for step {step}{left}; to follow its progress: lockstep change watch {name}";
+    WatchChange { name }: "to follow its progress: lockstep change watch {name}";
+    WatchDetached { name }: "hint: to follow its progress: lockstep change watch {name}";
     WatchRollback { name }: "lockstep change watch {name} follows the steps that revert it";
 }

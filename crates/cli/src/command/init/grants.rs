@@ -137,7 +137,7 @@ async fn grant(
         connections.push(connection.map_err(|error| Failure::new(Exit::Denied, format!("--admin-url: {error}")))?);
     }
 
-    output.say(&format!("the administrator runs:\n{}", script(missing)));
+    output.say(&format!("running as the administrator:\n{}", script(missing)));
     confirm(is_confirmed, "run these statements")?;
     for ((node, grants), connection) in missing.iter().zip(connections) {
         for Grant { statement, need, .. } in grants {

@@ -17,8 +17,12 @@ pub(super) async fn refuse(
     files: &[SourceChange],
 ) -> Result<(), Failure> {
     let asked = async {
-        let question = Question::for_command(&project.migrate)
-            .ok_or_else(|| format!("`{}` has no known form that only lists them", project.migrate.join(" ")))?;
+        let question = Question::for_command(&project.migrate).ok_or_else(|| {
+            format!(
+                "Lockstep cannot list pending migrations with `{}`; `lockstep change capture --check` checks them",
+                project.migrate.join(" ")
+            )
+        })?;
         // The cluster's database would hide a migration that somebody has run on it.
         let base = match capture_base::of_project(project).transpose() {
             Some(base) => base,

@@ -130,7 +130,7 @@ async fn run_with(
                 return Ok(Exit::Ok);
             }
             JobStatus::Settled => {
-                context.output.say(&format!("job {name} is done on every database that needed it"));
+                context.output.say(&format!("job {name} is done"));
                 return Ok(Exit::Ok);
             }
             JobStatus::Abandoned => {
