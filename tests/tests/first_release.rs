@@ -101,7 +101,7 @@ async fn a_connected_release_blocks_although_it_is_said_to_have_stopped() {
     prepare_with_all_accepted(&shop, 0, "shop 2 may start");
     shop.run("release deployed 2", 0, "");
 
-    shop.run("release finish 2 --now --reason done --old-release-stopped", 0, "will finish in the background");
+    shop.run("release finish 2 --now --reason done --old-release-stopped", 0, "these blockers");
     pool.query("SELECT mail FROM users", &[]).await.unwrap();
 }
 

@@ -118,7 +118,7 @@ async fn a_release_is_recognised_by_its_user_and_kept_for_a_rollback(engine: Eng
     story.shows("cluster why", &["release shop 1", "connected recently"]).await;
     old.query("SELECT 1", &[]).await.unwrap();
     drop(old);
-    story.shows("cluster why", &["release shop 1", "rolled back"]).await;
+    story.shows("cluster why", &["release shop 1", "kept for a rollback"]).await;
     story.shows("release list", &["shop 1", "kept", CHANGE]).await;
     assert!(story.run("release check shop --rollback").await.contains("shop 1 may start"));
     story.run("release retire shop 1 --reason stable").await;
