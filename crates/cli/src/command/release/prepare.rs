@@ -3,7 +3,7 @@
 //! The submission carries all approvals that the deployment waits for, so the upgrade goes on if this command is killed.
 
 use super::add::{DeclarationFlags, logins, share_users};
-use super::retention::Kept;
+use super::retention::{Kept, let_proceed};
 use super::{Name, check, refuse_request_id, releases, uncaptured};
 use crate::command::change::attempt::Attempt;
 use crate::command::change::flags::Flags;
@@ -32,9 +32,6 @@ use std::time::{Duration, Instant};
 
 /// For a tenant that is signing up just now.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(15);
-
-/// Several times the interval at which a node looks at drift that blocks a change.
-const DRIFT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Repeating the command is safe: it follows the same upgrade again.
 #[derive(clap::Args, Debug)]
@@ -197,9 +194,8 @@ impl Preparation<'_> {
         self.shorten_pause(&name).await?;
         let mut exit = attempt.follow(&name, if is_upgrade { ready } else { Target::Settled }).await?;
         if let Some(Preliminary { awaited }) = preliminary {
-            // They go on as soon as the nodes have noticed that their drift is gone.
             for name in &awaited {
-                let _ = tokio::time::timeout(DRIFT_TIMEOUT, attempt.follow(name, Target::Waiting)).await;
+                let_proceed(attempt, name).await;
             }
             return Ok(exit);
         }
@@ -233,7 +229,7 @@ impl Preparation<'_> {
         let mut plans = self.plan(attempt, pending).await?;
         // The drift that a preliminary change ends would block the end of the retention.
         while !plans[0].files.is_empty()
-            && let Some(kept) = Kept::in_the_way_of(self.client, &plans[0]).await?
+            && let Some(kept) = Kept::in_the_way_of(attempt, self.client, &plans[0]).await?
         {
             kept.end(self.context, self.client, &self.options.allow, self.arguments.asks()).await?;
             plans = self.plan(attempt, pending).await?;
@@ -269,7 +265,7 @@ impl Preparation<'_> {
             return Ok(plans);
         }
         self.show(&upgrade);
-        if let Some(kept) = Kept::in_the_way_of(self.client, &upgrade.plan).await? {
+        if let Some(kept) = Kept::in_the_way_of(attempt, self.client, &upgrade.plan).await? {
             self.context.output.say(&kept.text());
             undecided.extend(
                 Some(ENDS_RETENTION).filter(|code| self.options.allow.iter().all(|allowed| allowed != code)),
@@ -281,12 +277,12 @@ impl Preparation<'_> {
             undecided.join(",")
         );
         let failure = Failure::new(Exit::NeedsDecision, problem)
-            .hint("or write `-- lockstep: allow CODE` above its statement, where a reviewer sees it");
+            .hint("or accept it in the migration: write `-- lockstep: allow CODE` above the statement");
         let depends_on_driver =
             |hazard: &Assessed| hazard.depends_on_driver && undecided.contains(&hazard.code.as_str());
         Err(match self.options.driver == Driver::default() && upgrade.plan.hazards().any(depends_on_driver) {
             true => failure
-                .hint("to rule out the risks of `SELECT *` and prepared statements for all releases, fill in `[driver]` in lockstep.toml"),
+                .hint("if your application uses no `SELECT *` or no prepared statements, say so under `[driver]` in lockstep.toml"),
             false => failure,
         })
     }

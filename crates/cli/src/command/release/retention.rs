@@ -1,6 +1,6 @@
 //! An earlier release is finished, and only keeps its old columns and tables. A person may end that retention for a release that needs them gone.
 
-use crate::command::change::attempt::follow;
+use crate::command::change::attempt::{Attempt, follow};
 use crate::command::change::{approve, ask};
 use crate::context::Context;
 use crate::exit::Exit;
@@ -14,6 +14,10 @@ use lockstep_core::blocker::{CauseKind, Subject};
 use lockstep_core::change::StepRecord;
 use lockstep_core::objects::listed;
 use lockstep_planner::ENDS_RETENTION;
+use std::time::Duration;
+
+/// Several times the interval at which a node looks at drift that blocks a change.
+const DRIFT_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A change in the way that waits for nothing but its retention time.
 pub(super) struct Kept {
@@ -23,13 +27,24 @@ pub(super) struct Kept {
 
 impl Kept {
     /// Of the changes that a plan must wait for, the first such one.
-    pub(super) async fn in_the_way_of(client: &Client, plan: &Plan) -> Result<Option<Self>, Failure> {
+    pub(super) async fn in_the_way_of(
+        attempt: &Attempt<'_>,
+        client: &Client,
+        plan: &Plan,
+    ) -> Result<Option<Self>, Failure> {
         let queued_behind = plan.cluster.iter().flat_map(|check| &check.queued_behind);
         let later = plan.preliminary.iter().flat_map(|stage| &stage.awaited);
         for name in plan.conflict().map(|conflict| &conflict.change).into_iter().chain(queued_behind).chain(later)
         {
-            if let Some(kept) = Self::of(client.change(name).await?) {
-                return Ok(Some(kept));
+            let found = client.change(name).await?;
+            let may_reach_retention = found.change.is_usable() && is_finished(&found.change);
+            let mut kept = Self::of(found);
+            if kept.is_none() && may_reach_retention {
+                let_proceed(attempt, name).await;
+                kept = Self::of(client.change(name).await?);
+            }
+            if kept.is_some() {
+                return Ok(kept);
             }
         }
         Ok(None)
@@ -37,13 +52,12 @@ impl Kept {
 
     /// An older release that is live, kept or connected would be another blocker.
     fn of(view::Change { change, gate, .. }: view::Change) -> Option<Self> {
-        let is_finished = !change.steps.iter().any(StepRecord::awaits_approval);
         // Drift still blocks the steps, and ends as soon as the nodes are level.
         let mut blockers = gate?.gate.blockers;
         blockers.retain(|blocker| blocker.cause != Some(CauseKind::Drifted));
         let [blocker] = &blockers[..] else { return None };
         let until = Timestamp(blocker.since.0.saturating_add(change.retention_ms));
-        (is_finished && matches!(blocker.subject, Subject::Time(_)) && !change.gives_way())
+        (is_finished(&change) && matches!(blocker.subject, Subject::Time(_)) && !change.gives_way())
             .then_some(Self { change, until })
     }
 
@@ -86,4 +100,13 @@ impl Kept {
             exit => Err(Failure::new(exit, format!("{name} has not settled"))),
         }
     }
+}
+
+fn is_finished(change: &lockstep_core::change::Change) -> bool {
+    !change.steps.iter().any(StepRecord::awaits_approval)
+}
+
+/// Gives a change a moment to run the steps that it can. A node may not have noticed yet that its drift is gone.
+pub(super) async fn let_proceed(attempt: &Attempt<'_>, name: &str) {
+    let _ = tokio::time::timeout(DRIFT_TIMEOUT, attempt.follow(name, Target::Waiting)).await;
 }
