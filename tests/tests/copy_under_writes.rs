@@ -387,7 +387,8 @@ async fn a_failing_backfill_expression_refuses_no_write_on_mariadb() {
     );
     let (mut stand, plan) = golden.stand(&ground, "failing").await.expect("there is a plan");
     let client = stand.application().await.expect("clients get in");
-    for step in plan.change.steps.iter().take_while(|step| !step.name.starts_with("start writing ")) {
+    for step in plan.change.steps.iter().take_while(|step| !step.name.starts_with("wait until all clients write "))
+    {
         stand.execute(&step.name, &step.forward).await.expect("the step works");
     }
     let insert =

@@ -125,10 +125,7 @@ async fn a_risk_that_is_present_asks_and_names_its_evidence() {
     shop.write("migrations/0001_phone.sql", "ALTER TABLE users ADD COLUMN phone text;");
 
     send("eu", "SELECT name FROM users").await;
-    asks(
-        "prepared_select_all",
-        "cannot rule this out: pg_stat_statements is off, or has no statement of the application",
-    );
+    asks("prepared_select_all", "cannot tell whether this affects you: pg_stat_statements is off");
     send("us", "SELECT * FROM users WHERE id = 1").await;
     asks("prepared_select_all", "SELECT * FROM users WHERE id = ");
 

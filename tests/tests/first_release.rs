@@ -304,7 +304,7 @@ async fn a_loop_between_ddl_becomes_a_job(shop: &Shop, command: &[&str]) {
     }
     shop.run("change capture", 0, "the command ran no migration");
     let said = shop.run("release deployed 2", 0, "--again");
-    let job = said.split_whitespace().skip_while(|word| *word != "job").nth(1).unwrap();
+    let job = said.split_once("lockstep change job ").and_then(|(_, rest)| rest.split(' ').next()).unwrap();
     shop.sql(&["us"], "UPDATE users SET slug = NULL").await;
     repeat_job_during(shop, job, "UPDATE users SET name = 'late', slug = 'etal' WHERE id = 3").await;
     assert_eq!(texts(shop, "us", "SELECT slug FROM users WHERE slug = reverse(name)").await.len(), 3);
@@ -425,7 +425,7 @@ async fn a_job_runs_in_the_pause_and_misses_no_write() {
     );
     let said = shop.run("release prepare 2 --with-pause", 8, "");
     let unwrapped = Vec::from_iter(said.split_whitespace()).join(" ");
-    assert!(unwrapped.contains("no rollback is possible after its step `drop users.name`"), "{said}");
+    assert!(unwrapped.contains("you cannot roll back after `drop users.name`"), "{said}");
     let flag = said.lines().find_map(|line| line.split_once("to accept it, add: ")).unwrap().1;
     let said = shop.run(&format!("release prepare 2 --with-pause {flag}"), 4, "");
     assert!(!said.contains("waits for job"), "{said}");

@@ -118,7 +118,7 @@ async fn a_release_is_recognised_by_its_user_and_kept_for_a_rollback(engine: Eng
     story.shows("cluster why", &["release shop 1", "connected recently"]).await;
     old.query("SELECT 1", &[]).await.unwrap();
     drop(old);
-    story.shows("cluster why", &["release shop 1", "kept for a rollback"]).await;
+    story.shows("cluster why", &["release shop 1", "kept as a rollback target"]).await;
     story.shows("release list", &["shop 1", "kept", CHANGE]).await;
     assert!(story.run("release check shop --rollback").await.contains("shop 1 may start"));
     story.run("release retire shop 1 --reason stable").await;
@@ -384,7 +384,7 @@ async fn a_release_with_two_conflicting_changes_is_refused_with_the_conflict() {
     }
     let apply = format!("change apply {} --yes --no-rehearsal", folder.path().display());
     let said = story.exits(4, &format!("{apply} --until-usable")).await;
-    assert!(said.contains("0002_key.sql: the running release uses column public.users.mail"), "{said}");
+    assert!(said.contains("0002_key.sql: it reuses the name of column public.users.mail"), "{said}");
     story.run(&format!("{apply} --until-usable --skip 0002_key")).await;
     story.cluster.finish().await;
 }

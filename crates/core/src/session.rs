@@ -44,7 +44,7 @@ pub enum Incompatibility {
         change: String,
     },
     /// A change that it does not name removes something, or switches clients to something else.
-    #[error("it does not understand change {change}")]
+    #[error("it is not compatible with change {change}")]
     DoesNotUnderstand {
         /// Name of the change.
         change: String,

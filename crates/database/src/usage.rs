@@ -189,7 +189,7 @@ impl<'a> Statistics<'a> {
                 statement.shown()
             )),
             _ if of_application().all(|statement| statement.names(&table) == Naming::No) => {
-                Finding::unknown("pg_stat_statements is off, or has no statement of the application on this table")
+                Finding::unknown("pg_stat_statements is off, or shows no queries on this table")
             }
             _ if topic == Topic::SelectAll && of_application().any(Statement::returns_function_rows) => {
                 Finding::unknown("the application selects all columns of a function")

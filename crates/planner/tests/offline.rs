@@ -28,7 +28,7 @@ fn what_needs_no_facts_is_planned() {
     );
     check("ALTER TABLE users ADD CONSTRAINT mail_once UNIQUE (mail)", "add constraint mail_once to public.users");
     check("CREATE TABLE notes (id int PRIMARY KEY, text text)", "create public.notes");
-    check("DROP TABLE users", "stop using public.users; hide public.users; drop public.users");
+    check("DROP TABLE users", "wait until no client uses public.users; hide public.users; drop public.users");
 }
 
 #[test]
@@ -63,11 +63,11 @@ fn mysql_and_mariadb_plan_without_a_catalog_too() {
         );
         check(
             "ALTER TABLE users ADD score int NOT NULL",
-            "add users.score; start writing users.score; drop the default of users.score",
+            "add users.score; wait until all clients write users.score; drop the default of users.score",
         );
         check("CREATE UNIQUE INDEX mail_once ON users (mail(20))", "create index mail_once on users");
         check("CREATE TABLE notes (id int PRIMARY KEY, text text) ENGINE=InnoDB", "create notes");
-        check("DROP TABLE users", "stop using users; hide users; drop users");
+        check("DROP TABLE users", "wait until no client uses users; hide users; drop users");
         check(
             "CREATE TRIGGER t BEFORE INSERT ON users FOR EACH ROW BEGIN SET NEW.a = 1; SET NEW.b = 2; END; INSERT INTO users VALUES (1)",
             "create trigger t on users; insert into users",

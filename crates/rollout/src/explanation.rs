@@ -125,9 +125,9 @@ impl Note {
 }
 
 impl Line {
-    /// As the `place` of a hazard's occurrence.
+    /// As the `place` of a hazard's occurrence. Line 0 stands for no statement in particular.
     pub fn place(&self) -> String {
-        format!("line {self}")
+        if self.number == 0 { "the upgrade as a whole".to_owned() } else { format!("line {self}") }
     }
 }
 

@@ -13,7 +13,7 @@ use lockstep_planner::bookkeeping::is_permission_insertion;
 use lockstep_planner::plan::largest_file;
 use lockstep_planner::{Hazard, script};
 use lockstep_presentation::sentence;
-use lockstep_proto::view::Driver;
+use lockstep_proto::view::{Driver, count};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -251,8 +251,7 @@ impl Plan {
             let reasons = Vec::from_iter(alike.iter().map(|gap| format!("line {}: {}", gap.line, gap.reason)));
             format!("{}\n    -> {}", reasons.join("\n  "), alike[0].remedy)
         });
-        let causes = Vec::from_iter(causes).join("\n  ");
-        if gaps.len() == 1 { causes } else { format!("{} causes\n  {causes}", gaps.len()) }
+        format!("{}\n  {}", count(gaps.len() as u64, "cause"), Vec::from_iter(causes).join("\n  "))
     }
 
     /// What a rehearsal is to run. Of a plan from elsewhere, it tries the steps and compares nothing.

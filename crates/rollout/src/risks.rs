@@ -141,7 +141,9 @@ impl Answers<'_> {
         let evidence = match hazard.condition().and_then(|condition| self.finding(condition)) {
             Some(Finding::Absent) => return Standing::RuledOut,
             Some(Finding::Present { evidence }) => evidence,
-            Some(Finding::Unknown { reason }) => format!("Lockstep cannot rule this out: {reason}"),
+            Some(Finding::Unknown { reason }) => {
+                format!("Lockstep cannot tell whether this affects you: {reason}")
+            }
             None => String::new(),
         };
         let is_accepted =
@@ -246,12 +248,20 @@ mod tests {
         let unanswered = Driver::default();
         for code in ["subscribers_need_columns", "prepared_select_all", "two_forms"] {
             assert_eq!(standing(code, unanswered, absent()), "RuledOut");
-            assert_eq!(standing(code, unanswered, unknown()), "open Lockstep cannot rule this out: blind");
+            assert_eq!(
+                standing(code, unanswered, unknown()),
+                "open Lockstep cannot tell whether this affects you: blind"
+            );
             assert_eq!(standing(code, unanswered, None), "open");
             assert_eq!(standing(code, NAMES, present()), "open seen");
         }
         for (code, driver, finding, expected) in [
-            ("subscribers_need_columns", NAMES, unknown(), "open Lockstep cannot rule this out: blind"),
+            (
+                "subscribers_need_columns",
+                NAMES,
+                unknown(),
+                "open Lockstep cannot tell whether this affects you: blind",
+            ),
             ("two_forms", NAMES, unknown(), "RuledOut"),
             ("two_forms", NAMES, None, "RuledOut"),
             ("two_forms", NEVER_PREPARES, present(), "open seen"),

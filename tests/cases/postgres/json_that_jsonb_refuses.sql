@@ -1,4 +1,4 @@
--- A running release may write what jsonb refuses. It is kept; "compare" finds it if it is still there when clients are to switch.
+-- A running release may write what jsonb refuses. It is kept; the comparison finds it if it is still there when clients are to switch.
 -- hazard: key order or duplicate keys
 CREATE TABLE misc (id serial PRIMARY KEY, data json);
 INSERT INTO misc (data) VALUES ('{"a": 1}');

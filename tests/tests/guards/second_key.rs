@@ -93,7 +93,7 @@ async fn mariadb_or_mysql_can_deadlock_only_while_there_are_two_unique_indexes()
     let ground = ground(chosen()).await;
     let golden = Golden::of("twin", TALLY, "ALTER TABLE tally RENAME COLUMN name TO label");
     let (mut stand, plan) = golden.stand(&ground, "twin").await.unwrap();
-    let (until_twin, rest) = plan.change.steps.split_at(position(&plan.change.steps, "compare"));
+    let (until_twin, rest) = plan.change.steps.split_at(position(&plan.change.steps, "verify the backfill"));
     execute(&mut stand, until_twin).await;
     let deadlock = insert_beside_upsert(&stand, "a").await;
     assert!(matches!(deadlock, Err(Error::Busy { .. })), "{deadlock:?}");

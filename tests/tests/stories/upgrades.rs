@@ -71,7 +71,7 @@ pub(crate) async fn an_upgrade_without_overlap_is_deployed_with_a_pause(engine: 
     shop.assert_untouched().await;
 
     let said = shop.run("release prepare shop 2 FOLDER --with-pause", NEEDS_DECISION).await;
-    assert!(said.contains("while neither release runs"), "{said}");
+    assert!(said.contains("needs downtime"), "{said}");
     let prepare = format!("release prepare shop 2 FOLDER --with-pause {}", flags_to_add(&said));
     for _ in 0..2 {
         let said = shop.run(&prepare, BLOCKED).await;
@@ -158,7 +158,7 @@ pub(crate) async fn a_folder_is_planned_as_a_whole_where_its_files_leave_no_over
     // The old release uses the column under its name, and the new one needs the name for another column.
     shop.write("0002_tags", "ALTER TABLE users DROP COLUMN mail; ALTER TABLE users ADD COLUMN mail integer;");
     let said = shop.run("release prepare shop 2 FOLDER", BLOCKED).await;
-    assert!(said.starts_with("error: upgrade-0002_tags cannot become usable beside release shop 1"), "{said}");
+    assert!(said.starts_with("error: upgrade-0002_tags cannot be deployed while release shop 1"), "{said}");
     shop.assert_untouched().await;
 
     // As a change of its own, the index would wait until the rename has settled.

@@ -17,7 +17,7 @@ const VARYING: [(&str, &str); 26] = [
     (r"#\d+", "#N"),
     (r"\(limit 5 s\)", "(limit of five seconds)"),
     (r"\b\d+(\.\d+)? ?(ms|s|min|h|m)( \d+(s|m|h))?\b", "AGE"),
-    (r"answered by shard-\d", "answered by NODE"),
+    (r"answered by (agent )?shard-\d", "answered by ${1}NODE"),
     (r"agent shard-\d accepts", "agent NODE accepts"),
     (r"not the leader \(shard-\d\), so a moment behind", "TRUST"),
     (r"the leader, with a majority; \d of \d voters heard recently", "TRUST"),

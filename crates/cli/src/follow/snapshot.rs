@@ -123,7 +123,7 @@ fn work(view: &Change, record: &StepRecord) -> String {
         Some(undone) if is_idle => format!("nothing to revert for `{}`", undone.name),
         Some(undone) => format!("revert `{}`", undone.name),
         None if is_idle && step.revert != Some(Action::Nothing) => {
-            "nothing to do; only a rollback uses this step".to_owned()
+            "skipped (only needed for a rollback)".to_owned()
         }
         None => step.name.clone(),
     }

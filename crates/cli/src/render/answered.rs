@@ -17,7 +17,7 @@ pub(crate) fn banner(status: &Status, look: Look) -> Option<String> {
 
 /// Who answered.
 pub(crate) fn agent(status: &Status) -> String {
-    format!("answered by {} at {}", status.answered_by_agent(), status.answered_by)
+    format!("answered by agent {} at {}", status.answered_by_agent(), status.answered_by)
 }
 
 /// Who answered, as of which log index, and how far that can be trusted.

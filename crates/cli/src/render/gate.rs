@@ -15,7 +15,7 @@ const BLOCKERS_SHOWN_MAX: usize = 20;
 /// One line: the step, how far it is, since when, and whether that is too long.
 pub(crate) fn headline(view: &Gate, look: Look, now: Timestamp) -> String {
     let Gate { gate, is_blocked, release, .. } = view;
-    let state = format!("{} for {}", stage_words(view), time::age(gate.since, now));
+    let state = format!("{}, {} so far", stage_words(view), time::age(gate.since, now));
     let flag = if *is_blocked { format!("  {}", look.paint(Tone::Bad, "BLOCKED")) } else { String::new() };
     format!(
         "{} step {} ({}): {}{flag}",

@@ -127,10 +127,10 @@ pub(super) fn duration(steps: &[Step], notes: &[Note]) -> String {
     let heavy = steps.iter().enumerate().filter(|(_, step)| step.is_heavy);
     let rows = Vec::from_iter(heavy.map(|(at, _)| notes.get(at).and_then(|note| note.impact.rows_estimate)));
     match (rows.len(), rows.into_iter().sum::<Option<u64>>()) {
-        (0, _) if steps.len() == 1 => "short".to_owned(),
-        (0, _) => "all short".to_owned(),
-        (heavy, Some(rows)) => format!("{heavy} long, for {} in total", count(rows, "row")),
-        (heavy, None) => format!("{heavy} long"),
+        (0, _) if steps.len() == 1 => "quick".to_owned(),
+        (0, _) => "all quick".to_owned(),
+        (heavy, Some(rows)) => format!("{heavy} may be slow, with {} to process", count(rows, "row")),
+        (heavy, None) => format!("{heavy} may be slow"),
     }
 }
 

@@ -21,7 +21,7 @@ fn steps(plan: &Plan, rehearsal: &Rehearsal, look: Look) -> Vec<String> {
         }
         Rehearsal::Done { problems } if problems.is_empty() => {
             let text = match plan.irreversible.first() {
-                None => "every step works, forward, back and forward again".to_owned(),
+                None => "every step works, and so does the rollback".to_owned(),
                 Some(step) => format!("every step works; no rollback is possible after `{step}`"),
             };
             vec![look.paint(Tone::Good, &hanging(&format!("{WHERE}: "), &text, look.width))]
@@ -39,10 +39,10 @@ fn releases(plan: &Plan, comparison: &Comparison, look: Look) -> Vec<String> {
     let line = |tone, label, text: &str| look.paint(tone, &hanging(label, &one_line(text), look.width));
     let application = match (comparison.application_statements, plan.planned.change.engine) {
         (_, Engine::Sqlite) => String::new(),
-        (0, _) => "; none is your application's, because the server has no statement statistics".to_owned(),
-        (number, Engine::Postgres) => format!(", {number} of them from the application"),
+        (0, _) => ". The server has no statement statistics, so your own queries were not tested".to_owned(),
+        (number, Engine::Postgres) => format!(", including {number} from your application"),
         (number, _) => {
-            format!(", {number} of them from the application (the server records no prepared statements)")
+            format!(", including {number} from your application. Its prepared statements were not tested")
         }
     };
     let (statements, tables) =

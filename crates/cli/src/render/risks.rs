@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 const OBJECTS_MAX: usize = 4;
 
 /// Of the statement in an item's title.
-const STATEMENT_CHARS_MAX: usize = 60;
+const STATEMENT_CHARS_MAX: usize = 94;
 
 const INDENT: &str = "       ";
 
@@ -125,7 +125,11 @@ impl<'a> Hazards<'a> {
             lines.extend(items.first().map(|_| look.paint(Tone::Strong, heading)));
             for (index, item) in items.iter().enumerate() {
                 let bullet = if is_numbered { format!("{:3}. ", index + 1) } else { "   - ".to_owned() };
-                lines.push(hanging(&bullet, &self.title(item), look.width));
+                let (title, place) = self.title(item);
+                lines.push(hanging(&bullet, &title, look.width));
+                lines.extend(
+                    place.map(|place| look.paint(Tone::Faint, &hanging(&INDENT[2..], &place, look.width))),
+                );
                 for hazard in &item.hazards {
                     lines.extend(paragraphs(*hazard, &item.places, &mut shown_evidence, look));
                 }
@@ -134,24 +138,21 @@ impl<'a> Hazards<'a> {
         lines
     }
 
-    /// The statement of the item's first place. The place of an approval is a step.
-    fn title(&self, item: &Item<'_>) -> String {
+    /// The item's first statement, and where it is. The place of an approval is a step.
+    fn title(&self, item: &Item<'_>) -> (String, Option<String>) {
         let (place, code) = (item.places[0], &item.hazards[0].risk.code);
         let statements = self.upgrade.plan.planned.statements.iter();
         let statement = statements
             .filter(|statement| statement.line.place() == place)
             .min_by_key(|statement| statement.messages.iter().all(|message| message.code != *code));
-        let first = statement.map_or_else(
-            || place.to_owned(),
-            |statement| {
-                let sql = one_line(&statement.sql);
-                format!("{} ({place})", cut(sql.trim_start_matches("-- lockstep: "), STATEMENT_CHARS_MAX))
-            },
-        );
-        match item.places.len() - 1 {
-            0 => first,
-            more => format!("{first}, and {more} more"),
-        }
+        let others = |noun| match item.places.len() - 1 {
+            0 => String::new(),
+            more => format!(", and {}", count(more as u64, noun)),
+        };
+        let Some(statement) = statement else { return (format!("{place}{}", others("other step")), None) };
+        let sql = one_line(&statement.sql);
+        let title = cut(sql.trim_start_matches("-- lockstep: "), STATEMENT_CHARS_MAX);
+        (title, Some(format!("at {place}{}", others("other statement"))))
     }
 }
 
@@ -170,7 +171,7 @@ fn by_statement<'a>(effects: &[Hazard<'a>]) -> Vec<Item<'a>> {
     items
 }
 
-/// One paragraph if the hazard has a heading, and otherwise one for each sentence. Evidence stands only below its first hazard.
+/// The hazard's heading, or else each of its sentences; then its objects. Evidence stands only below its first hazard.
 fn paragraphs(
     Hazard { risk, standing }: Hazard<'_>,
     places: &[&str],
@@ -180,9 +181,12 @@ fn paragraphs(
     let own = risk.occurrences.iter().filter(|occurrence| places.contains(&occurrence.place.as_str()));
     let risk = &Risk { occurrences: own.cloned().collect(), ..risk.clone() };
     let objects_max = if risk.kind == HazardKind::Effect { usize::MAX } else { OBJECTS_MAX };
-    let paragraphs = match risk.heading.as_str() {
-        "" => distinct(risk.occurrences.iter().map(|occurrence| sentence(risk, &occurrence.text)), objects_max),
-        heading => vec![format!("{heading} {}", distinct(objects(risk), objects_max).join(", "))],
+    let objects = distinct(risk.occurrences.iter().filter_map(|one| object(risk, one)), objects_max).join("; ");
+    let paragraphs = if risk.heading.is_empty() {
+        let sentences = distinct(risk.occurrences.iter().map(|occurrence| occurrence.text.clone()), objects_max);
+        Vec::from_iter(sentences.into_iter().chain((!objects.is_empty()).then(|| format!("affects {objects}"))))
+    } else {
+        vec![risk.heading.clone(), objects]
     };
     let evidence = risk.occurrences.iter().map(|occurrence| occurrence.evidence.clone());
     let evidence = distinct(evidence.filter(|evidence| shown_evidence.insert(evidence.clone())), OBJECTS_MAX);
@@ -201,30 +205,12 @@ fn paragraphs(
     paragraphs.into_iter().chain(evidence).enumerate().map(paragraph).collect()
 }
 
-fn rows(risk: &Risk, occurrence: &Occurrence) -> Option<String> {
-    occurrence
-        .rows_estimate
-        .filter(|_| risk.kind == HazardKind::Effect)
-        .map(|rows| format!("~{}", count(rows, "row")))
-}
-
-fn objects(risk: &Risk) -> impl Iterator<Item = String> {
-    risk.occurrences
-        .iter()
-        .map(|occurrence| with_details(&occurrence.object, &rows(risk, occurrence).unwrap_or_default()))
-}
-
-/// The text, with every object that it is said of.
-fn sentence(risk: &Risk, text: &str) -> String {
-    let details = risk.occurrences.iter().filter(|occurrence| occurrence.text == text).map(|occurrence| {
-        let unnamed = Some(occurrence.object.clone()).filter(|object| !text.contains(object));
-        Vec::from_iter(unnamed.into_iter().chain(rows(risk, occurrence))).join(", ")
-    });
-    with_details(text, &distinct(details, usize::MAX).join("; "))
-}
-
-fn with_details(text: &str, details: &str) -> String {
-    if details.is_empty() { text.to_owned() } else { format!("{text} ({details})") }
+/// With its size, for an effect on data. `None` if that would only repeat the sentence.
+fn object(risk: &Risk, Occurrence { object, text, rows_estimate, .. }: &Occurrence) -> Option<String> {
+    match rows_estimate.filter(|rows| *rows > 0 && risk.kind == HazardKind::Effect && !object.is_empty()) {
+        Some(rows) => Some(format!("{object} (~{})", count(rows, "row"))),
+        None => (!risk.heading.is_empty() || !text.contains(object)).then(|| object.clone()),
+    }
 }
 
 /// The first texts that differ and are not empty, and how many more there are.

@@ -63,7 +63,7 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
     let columns = usize::from(look.width.unwrap_or(COLUMNS)).saturating_sub(LABEL_COLUMNS);
     let of_steps = |steps: &[Step], notes: &[Note]| {
         if steps.is_empty() {
-            return "no step".to_owned();
+            return "nothing to do".to_owned();
         }
         let total = format!("{} ({})", count(steps.len() as u64, "step"), plan::duration(steps, notes));
         let line = |shown: &[Step]| {
@@ -89,7 +89,7 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
     let deploy = match (plan.has_gap(), &older[..]) {
         (true, _) => pause(&before[pause_at..], &early_notes[pause_at..]),
         (false, []) => both.to_owned(),
-        (false, older) => format!("{both}; the finish waits for {}", older.join(", ")),
+        (false, older) => format!("{both}; the finish waits until {} has stopped", older.join(" and ")),
     };
     [
         (Stretch::Prepare.to_string(), of_steps(before, early_notes)),
@@ -102,8 +102,8 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
 fn pause(steps: &[Step], notes: &[Note]) -> String {
     let (number, duration) = (count(steps.len() as u64, "step"), plan::duration(steps, notes));
     let last_way_back = steps.iter().find(|step| step.blocks_rollback());
-    let warning = last_way_back.map(|step| format!("; no rollback is possible after its step `{}`", step.name));
-    format!("after a pause of {number} ({duration}) while neither release runs{}", warning.unwrap_or_default())
+    let warning = last_way_back.map(|step| format!("; you cannot roll back after `{}`", step.name));
+    format!("needs downtime: both releases are stopped for {number} ({duration}){}", warning.unwrap_or_default())
 }
 
 fn warnings(upgrade: &Upgrade) -> Vec<(String, String)> {
@@ -284,20 +284,28 @@ mod tests {
         let expected = [
             "3 decisions needed",
             "To decide:",
-            "1. UPDATE users SET mail = lower(mail) (line 4",
+            "1. UPDATE users SET mail = lower(mail)",
+            "at line 4",
             "irreversible:",
+            "update public.users",
             "update_of_column_in_use:",
+            "public.users.mail",
             "2. CREATE UNIQUE INDEX by_mail",
+            "at line 3",
             "duplicates_fail:",
-            "3. ALTER TABLE teams ADD a int (line 1",
+            "public.by_mail",
+            "3. ALTER TABLE teams ADD a int",
+            "at line 1",
             "prepared_select_all:",
+            "public.teams; public.users",
             "Other consequences:",
-            "- DROP TABLE fax (line 5",
+            "- DROP TABLE fax",
+            "at line 5",
             "rows_lost (after the deployment):",
         ];
         let lines = Vec::from_iter(screen.lines().skip(1).map(str::trim_start));
         assert!(lines.iter().zip(expected).all(|(line, start)| line.starts_with(start)), "{screen}");
-        assert!(lines[7].ends_with(", and 1 more"), "{screen}");
+        assert!(lines[13].ends_with(", and 1 other statement"), "{screen}");
     }
 
     #[test]

@@ -14,10 +14,8 @@ pub(crate) fn why(status: &Status, detail: Detail, look: Look) -> String {
     let mut parts: Vec<String> = answered::banner(status, look).into_iter().collect();
     let (gates, mut attention) = (status.gates(), Why::of(status).attention);
     match (gates.is_empty(), attention.is_empty()) {
-        (true, true) => {
-            parts.push(look.paint(Tone::Good, "nothing is waiting: no step is in flight and none is queued"))
-        }
-        (true, false) => parts.push(look.paint(Tone::Care, "no step is in flight, but this needs an operator:")),
+        (true, true) => parts.push(look.paint(Tone::Good, "nothing is waiting: no step is running or queued")),
+        (true, false) => parts.push(look.paint(Tone::Care, "no step is running, but this needs an operator:")),
         (false, _) => {
             let section = |waiting| {
                 format!(

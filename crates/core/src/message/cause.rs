@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 #[serde(tag = "kind", rename_all = "snake_case")]
 pub enum Cause {
     #[display(
-        "step {step} needs an operator's approval: {need}{}",
+        "step `{step}` needs approval: {need}{}",
         only_if(
             is_unseen,
             "; no release or session is known, so nobody can say whether an application still uses it"
@@ -25,7 +25,7 @@ pub enum Cause {
     Approval { step: String, need: ApprovalNeed, is_unseen: bool },
     #[display("the old column or table is kept for {} after clients stop using it", duration(retention_ms))]
     Retention { retention_ms: u64 },
-    #[display("the hidden column or table is kept for {}, so that a rollback is quick", duration(retention_ms))]
+    #[display("the old column or table is hidden, and kept for {} in case of a rollback", duration(retention_ms))]
     Housekeeping { retention_ms: u64 },
     #[display("paused by {by} ({hold}): {reason}")]
     Paused { hold: String, by: String, reason: Reason },
@@ -155,7 +155,7 @@ fn alive(liveness: Liveness) -> &'static str {
         Liveness::Unconfirmed => {
             "it has no connection now, but the server's statistics cannot prove that it has stopped"
         }
-        Liveness::Kept => "it is kept for a rollback",
+        Liveness::Kept => "it is kept as a rollback target",
     }
 }
 

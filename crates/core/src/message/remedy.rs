@@ -59,11 +59,11 @@ impl Remedy<'_> {
         match self {
             Self::Approve { change } => Kind::ApproveChange.of(change).into(),
             Self::EndRetention { change } => {
-                advice!("wait, or: ", Kind::ApproveEarly.of(change).with("--now").with_reason())
+                advice!("wait, or skip the wait: ", Kind::ApproveEarly.of(change).with("--now").with_reason())
             }
             Self::EndSoak { change, step } => {
                 advice!(
-                    "wait, or: ",
+                    "wait, or skip the wait: ",
                     Kind::ApproveEarly.of(change).with(format!("--step {} --now", quoted(step))).with_reason()
                 )
             }
@@ -173,7 +173,7 @@ fn before_retiring(liveness: Liveness) -> Advice {
         }
         Liveness::Released | Liveness::Unconfirmed => "once you are sure that it is gone: ".into(),
         Liveness::Reserved => "wait until the reservation ends, or if it will not start: ".into(),
-        Liveness::Kept => "if you will not roll back to it, finish the newer release, or: ".into(),
+        Liveness::Kept => "finish the newer release, or give up the rollback: ".into(),
     }
 }
 

@@ -69,10 +69,10 @@ fn nodes_that_are_left_with_different_schemas_are_quarantined() {
         submit orders expand                    | ok
         why                                     | orders/expand queued: shard-1: drift in users; shard-3: drift in users
         # The old column may be gone on a node.
-        open shop/a                             | no: client shop/a cannot run: it does not understand change users
+        open shop/a                             | no: client shop/a cannot run: it is not compatible with change users
         accept-node shard-1                     | no: cannot accept the schema of node shard-1: the definition of users is not the same on shard-2, shard-3; make the same change there (agents look once a minute), or undo it on shard-1 (lockstep node repair shard-1)
         drift shard-3 schema s0                 | ok; shard-3 repaired
-        open shop/a                             | no: client shop/a cannot run: it does not understand change users
+        open shop/a                             | no: client shop/a cannot run: it is not compatible with change users
         drift shard-1 schema s0                 | ok; shard-1 repaired; v2 -> preparing
         open shop/a                             | ok
         "#,
@@ -94,7 +94,7 @@ fn what_all_nodes_have_alike_is_what_the_version_gives_from_then_on() {
         accept mails                  | ok; v2 -> accepting
         all reverted v2 schema s2     | ok; shard-1 drifted
         nodes                         | shard-1 v1, shard-2 v1
-        open shop/a                   | no: client shop/a cannot run: it does not understand change mails
+        open shop/a                   | no: client shop/a cannot run: it is not compatible with change mails
         open shop/b knows mails       | ok
         rollback users                | no: change `users` cannot be rolled back: later changes are built on top of it: mails; to roll them back, too: lockstep change rollback users --cascade --reason ...; if that is impossible, an administrator can force it: lockstep change rollback users --force --reason ...
         submit orders expand          | ok; v3 -> preparing

@@ -11,7 +11,7 @@ fn a_step_waits_for_approval_when_its_turn_comes() {
         status users                  | running: expand in_flight v1, contract queued
         pass v1                       | ok; v1 -> settling; clients are told v1; v1 -> settled
         status users                  | awaiting_approval: expand settled v1, contract awaiting_approval
-        why                           | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
+        why                           | users/contract awaiting_approval: users: step `contract` needs approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
         remedies                      | users/contract awaiting_approval: users: lockstep change approve users
         as client: approve users      | no: client may not approve a step of change users: that needs the role operator, and it has the role client
         as agent: approve users       | no: agent may not approve a step of change users: that needs the role operator, and it has the role agent
@@ -30,13 +30,13 @@ fn what_waits_for_an_approval_says_why() {
         r#"
         cluster 1                                                | shard-1 v0
         submit users fill=backfill~ drop=contract? last=expand?! | ok
-        why                                                      | users/fill awaiting_approval: users: step fill needs an operator's approval: trigger audit fires
+        why                                                      | users/fill awaiting_approval: users: step `fill` needs approval: trigger audit fires
         approve users                                            | ok; v1 -> preparing
         pass v1                                                  | ok; v1 -> settling; clients are told v1; v1 -> settled
-        why                                                      | users/drop awaiting_approval: users: step drop needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
+        why                                                      | users/drop awaiting_approval: users: step `drop` needs approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
         approve users                                            | ok; v2 -> preparing
         pass v2                                                  | ok; v2 -> settling; clients are told v2; v2 -> settled
-        why                                                      | users/last awaiting_approval: users: step last needs an operator's approval: it cannot be reverted
+        why                                                      | users/last awaiting_approval: users: step `last` needs approval: it cannot be reverted
         "#,
     );
 }
@@ -65,7 +65,7 @@ fn each_step_has_its_own_approval() {
         submit users one=contract? two=contract? | ok
         approve users                            | ok; v1 -> preparing
         pass v1                                  | ok; v1 -> settling; clients are told v1; v1 -> settled
-        why                                      | users/two awaiting_approval: users: step two needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
+        why                                      | users/two awaiting_approval: users: step `two` needs approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
         approve users                            | ok; v2 -> preparing
         pass v2                                  | ok; v2 -> settling; clients are told v2; v2 -> settled
         "#,

@@ -81,7 +81,7 @@ fn an_operator_can_end_a_soak() {
         submit users expand canary shard-1 | ok; v1 -> preparing
         all ready v1                       | ok; v1 -> executing
         executed shard-1 v1                | ok
-        remedies                           | users/expand executing: shard-1: wait, or: lockstep change approve users --step 'expand' --now --reason ...; shard-2: wait, or: lockstep change approve users --step 'expand' --now --reason ...
+        remedies                           | users/expand executing: shard-1: wait, or skip the wait: lockstep change approve users --step 'expand' --now --reason ...; shard-2: wait, or skip the wait: lockstep change approve users --step 'expand' --now --reason ...
         approve users step expand now      | ok
         audit                              | operator: skip the canary of version 1 of change users [because] overrode [shard-1 (is the canary: the step soaks for 1 min), shard-2 (is compared with the canary: the step soaks for 1 min)]
         why                                | users/expand executing: shard-2: has not executed yet

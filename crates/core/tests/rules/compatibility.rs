@@ -11,17 +11,17 @@ fn a_version_that_requires_understanding() {
         submit users expand switch_reads+ | ok; v1 -> preparing
         pass v1                           | ok; v1 -> settled; v2 -> preparing
         all ready v2                      | ok
-        why                               | users/switch_reads preparing: shop/plain: cannot go on: it does not understand change users
+        why                               | users/switch_reads preparing: shop/plain: cannot go on: it is not compatible with change users
         remedies                          | users/switch_reads preparing: shop/plain: deploy a release whose session names users in `understands`, or an administrator can: lockstep session evict 3 --reason ...
         open shop/knows knows users       | ok
         open shop/other knows orders      | ok
         close shop/other                  | ok; session gone
         close shop/plain                  | ok; session gone; v2 -> executing
         all executed v2                   | ok; v2 -> settling; clients are told v2
-        open shop/plain                   | no: client shop/plain cannot run: it does not understand change users
+        open shop/plain                   | no: client shop/plain cannot run: it is not compatible with change users
         open shop/newer needs users       | no: client shop/newer cannot run: it needs change users to be in effect
         ack shop/knows v2                 | ok; v2 -> settled
-        open shop/plain                   | no: client shop/plain cannot run: it does not understand change users
+        open shop/plain                   | no: client shop/plain cannot run: it is not compatible with change users
         open shop/newer needs users       | ok
         "#,
     );
@@ -40,7 +40,7 @@ fn a_client_that_needs_a_change_waits_for_all_but_its_contract() {
         open shop/a needs users                 | ok
         approve users                           | ok; v3 -> preparing
         pass v3                                 | ok; v3 -> settled
-        open shop/b up-to orders                | no: client shop/b cannot run: it does not understand change users
+        open shop/b up-to orders                | no: client shop/b cannot run: it is not compatible with change users
         open shop/b up-to users                 | ok
         "#,
     );
@@ -54,12 +54,12 @@ fn after_a_rollback_nobody_needs_to_understand() {
         open shop/knows knows users | ok
         submit users switch_reads+  | ok; v1 -> preparing
         pass v1                     | ok; v1 -> settled
-        open shop/plain             | no: client shop/plain cannot run: it does not understand change users
+        open shop/plain             | no: client shop/plain cannot run: it is not compatible with change users
         rollback users              | ok; v2 -> preparing
         all ready v2                | ok; v2 -> executing
-        open shop/plain             | no: client shop/plain cannot run: it does not understand change users
+        open shop/plain             | no: client shop/plain cannot run: it is not compatible with change users
         all executed v2             | ok; v2 -> settling; clients are told v2
-        open shop/plain             | no: client shop/plain cannot run: it does not understand change users
+        open shop/plain             | no: client shop/plain cannot run: it is not compatible with change users
         ack shop/knows v2           | ok; v2 -> settled
         open shop/plain             | ok
         open shop/needs needs users | no: client shop/needs cannot run: it needs change users to be in effect
@@ -79,9 +79,9 @@ fn a_rollback_that_is_reverted_leaves_the_requirement() {
         all ready v2                | ok; v2 -> executing
         failed shard-1 v2           | ok; v2 -> reverting
         reverted shard-1 v2         | ok; v2 -> reverted
-        open shop/plain             | no: client shop/plain cannot run: it does not understand change users
+        open shop/plain             | no: client shop/plain cannot run: it is not compatible with change users
         submit orders expand        | ok; v3 -> preparing
-        open shop/plain             | no: client shop/plain cannot run: it does not understand change users
+        open shop/plain             | no: client shop/plain cannot run: it is not compatible with change users
         pass v3                     | ok; v3 -> settled
         "#,
     );

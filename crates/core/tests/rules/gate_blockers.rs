@@ -11,7 +11,7 @@ fn every_stage_names_whom_it_waits_for_and_what_to_do() {
         why                           | nothing to do
         open shop/a                   | ok
         submit users expand?          | ok
-        why                           | users/expand awaiting_approval: users: step expand needs an operator's approval: the plan requires it
+        why                           | users/expand awaiting_approval: users: step `expand` needs approval: the plan requires it
         remedies                      | users/expand awaiting_approval: users: lockstep change approve users
         approve users                 | ok; v1 -> preparing
         why                           | users/expand preparing: shard-1: has not reported whether it is ready; shard-2: has not reported whether it is ready
@@ -103,9 +103,9 @@ fn an_obstacle_of_each_kind_is_shown_at_once() {
         pause users             | ok
         lost shard-3            | ok; shard-3 quarantined
         notready shard-1 v1 lag | ok
-        why                     | users/expand preparing: users: paused by operator (operator): because; shard-3: quarantined: it was restored; shard-1: lag on users; shard-2: has not reported whether it is ready; shop/old: cannot go on: it does not understand change users
+        why                     | users/expand preparing: users: paused by operator (operator): because; shard-3: quarantined: it was restored; shard-1: lag on users; shard-2: has not reported whether it is ready; shop/old: cannot go on: it is not compatible with change users
         join shard-3 replace    | ok; #5 removed
-        why                     | users/expand preparing: users: paused by operator (operator): because; shard-3: replaces a node, and is catching up; shard-1: lag on users; shard-2: has not reported whether it is ready; shop/old: cannot go on: it does not understand change users
+        why                     | users/expand preparing: users: paused by operator (operator): because; shard-3: replaces a node, and is catching up; shard-1: lag on users; shard-2: has not reported whether it is ready; shop/old: cannot go on: it is not compatible with change users
         "#,
     );
 }

@@ -202,7 +202,7 @@ const TRACES: [&str; 47] = [
     "not a live session",
     "is taken by another change",
     "was used for another request",
-    "does not understand change",
+    "is not compatible with change",
     "to be in effect",
     "NodeDrifted",
     "NodeRepaired",

@@ -87,7 +87,7 @@ fn a_new_release_starts_beside_the_old_one() {
         pass v1                                     | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         check shop/2                                | shop 2: may start
         ready shard-1 v2                            | ok
-        why                                         | users/switch_reads preparing: shop 1: it is deployed, and it does not understand change users
+        why                                         | users/switch_reads preparing: shop 1: it is deployed, and it is not compatible with change users
         open shop/new of 2                          | ok
         rollback users                              | ok; v2 -> reverting; v2 -> reverted; v3 -> preparing
         ready shard-1 v3                            | ok
@@ -110,8 +110,8 @@ fn contract_waits_for_the_releases_that_are_kept_for_a_rollback() {
         release deployed shop/2               | ok; v1 -> executing
         executed shard-1 v1                   | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         ready shard-1 v2                      | ok
-        why                                   | users/contract preparing: shop 1: it is kept for a rollback, and it does not understand change users
-        remedies                              | users/contract preparing: shop 1: if you will not roll back to it, finish the newer release, or: lockstep release retire shop 1 --reason ...
+        why                                   | users/contract preparing: shop 1: it is kept as a rollback target, and it is not compatible with change users
+        remedies                              | users/contract preparing: shop 1: finish the newer release, or give up the rollback: lockstep release retire shop 1 --reason ...
         check shop                            | shop 1: may start
         open shop/back of 1                   | ok
         close shop/back                       | ok; session gone
@@ -120,7 +120,7 @@ fn contract_waits_for_the_releases_that_are_kept_for_a_rollback() {
         releases                              | shop 1 kept, shop 2 kept, shop 3 deployed
         release add shop/3 needs users        | ok; v2 -> executing
         check shop/1                          | shop 1: users: would break the release, which does not know it
-        open shop/late of 1                   | no: client shop/late cannot run: it does not understand change users
+        open shop/late of 1                   | no: client shop/late cannot run: it is not compatible with change users
         ",
     );
 }
@@ -136,7 +136,7 @@ fn a_released_release_lives_on_until_it_is_retired() {
         release deployed shop/2               | ok
         submit users contract+                | ok; v1 -> preparing
         ready shard-1 v1                      | ok
-        why                                   | users/contract preparing: shop phone: it is released, and it does not understand change users
+        why                                   | users/contract preparing: shop phone: it is released, and it is not compatible with change users
         release retired shop/phone no-reason  | no: to mark release shop phone as retired, give a reason: it goes into the audit log
         as client: release retired shop/phone | no: client may not mark release shop phone as retired: that needs the role operator, and it has the role client
         release retired shop/phone            | ok
@@ -155,7 +155,7 @@ fn a_reservation_holds_until_the_release_is_marked_or_its_time_ends() {
         as client: release hold shop/1 | ok
         submit users contract+         | ok; v1 -> preparing
         ready shard-1 v1               | ok
-        why                            | users/contract preparing: shop 1: it is about to start, and it does not understand change users
+        why                            | users/contract preparing: shop 1: it is about to start, and it is not compatible with change users
         wake                           | no: no timer is due
         wait 60                        | 
         wake                           | ok; v1 -> executing
@@ -237,13 +237,13 @@ fn a_release_that_is_only_quiet_needs_a_confirmation() {
         submit users switch_reads>                      | ok; v1 -> preparing
         ready shard-1 v1                                | ok
         quiet shard-1 app                               | ok
-        why                                             | users/switch_reads preparing: shop 1: it has no connection now, but the server's statistics cannot prove that it has stopped, and it does not understand change users
+        why                                             | users/switch_reads preparing: shop 1: it has no connection now, but the server's statistics cannot prove that it has stopped, and it is not compatible with change users
         release retired shop/1                          | ok
         # The node looks again before the step goes on.
         why                                             | users/switch_reads preparing: shard-1: has not reported whether it is ready
         seen shard-1 app                                | ok
         ready shard-1 v1                                | ok
-        why                                             | users/switch_reads preparing: shop 1: it was connected recently, and it does not understand change users
+        why                                             | users/switch_reads preparing: shop 1: it was connected recently, and it is not compatible with change users
         gone shard-1 app                                | ok; v1 -> executing
         ",
     );
@@ -317,7 +317,7 @@ fn a_client_vouches_for_nobody_else() {
         by eve: close legacy/a                 | ok; session gone
         why                                    | users/contract preparing: user legacy (legacy/1): was seen on shard-1 and belongs to no known release, so the step may break it
         by ann: open legacy/b of 1             | ok
-        why                                    | users/contract preparing: legacy/b: cannot go on: it does not understand change users; user legacy (legacy/1): was seen on shard-1 and belongs to no known release, so the step may break it
+        why                                    | users/contract preparing: legacy/b: cannot go on: it is not compatible with change users; user legacy (legacy/1): was seen on shard-1 and belongs to no known release, so the step may break it
         releases                               | legacy 1 kept
         revoke eve                             | ok
         releases                               | 
@@ -425,7 +425,7 @@ fn a_change_of_other_tables_passes_a_release_that_declares_its_own() {
         check desk/1                          | desk 1: may start
         submit opaque contract+               | ok; v2 -> preparing
         ready shard-1 v2                      | ok
-        why                                   | opaque/contract preparing: desk 1: it is deployed, and it does not understand change opaque
+        why                                   | opaque/contract preparing: desk 1: it is deployed, and it is not compatible with change opaque
         ",
     );
 }

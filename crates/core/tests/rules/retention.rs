@@ -10,11 +10,11 @@ fn a_contract_waits_until_the_old_form_has_been_kept_long_enough() {
         submit users expand switch_reads contract? retention 600 deadline 60 | ok; v1 -> preparing
         pass v1         | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         pass v2         | ok; v2 -> settling; clients are told v2; v2 -> settled
-        why             | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it; users: the old column or table is kept for 10 min after clients stop using it
-        remedies        | users/contract awaiting_approval: users: lockstep change approve users; users: wait, or: lockstep change approve users --now --reason ...
+        why             | users/contract awaiting_approval: users: step `contract` needs approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it; users: the old column or table is kept for 10 min after clients stop using it
+        remedies        | users/contract awaiting_approval: users: lockstep change approve users; users: wait, or skip the wait: lockstep change approve users --now --reason ...
         approve users   | ok
         why             | users/contract awaiting_approval: users: the old column or table is kept for 10 min after clients stop using it
-        remedies        | users/contract awaiting_approval: users: wait, or: lockstep change approve users --now --reason ...
+        remedies        | users/contract awaiting_approval: users: wait, or skip the wait: lockstep change approve users --now --reason ...
         as client: wake | no: client may not report that a timer is due: that needs the role agent, and it has the role client
         wake            | no: no timer is due
         wait 590        | 
@@ -90,10 +90,10 @@ fn a_time_that_has_come_is_not_named_beside_others() {
         cluster 1                                       | shard-1 v0
         submit users switch_reads contract? retention 5 | ok; v1 -> preparing
         pass v1                                         | ok; v1 -> settling; clients are told v1; v1 -> settled
-        why                                             | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it; users: the old column or table is kept for 5 s after clients stop using it
+        why                                             | users/contract awaiting_approval: users: step `contract` needs approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it; users: the old column or table is kept for 5 s after clients stop using it
         wait 10                                         | 
         wake                                            | ok
-        why                                             | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
+        why                                             | users/contract awaiting_approval: users: step `contract` needs approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
         approve users                                   | ok; v2 -> preparing
         "#,
     );
@@ -126,7 +126,7 @@ fn housekeeping_waits_from_the_step_that_hides() {
         wait 700  | 
         wake      | ok; v2 -> preparing
         pass v2   | ok; v2 -> settling; clients are told v2; v2 -> settled
-        why       | users/index queued: users: the hidden column or table is kept for 10 min, so that a rollback is quick
+        why       | users/index queued: users: the old column or table is hidden, and kept for 10 min in case of a rollback
         wake      | no: no timer is due
         wait 700  | 
         wake      | ok; v3 -> preparing

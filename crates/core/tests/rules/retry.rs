@@ -44,7 +44,7 @@ fn a_cancelled_change_runs_from_its_beginning_and_asks_again_for_what_was_approv
         cancel users           | ok
         retry users            | ok
         pass v1                | ok; v1 -> settling; clients are told v1; v1 -> settled
-        why                    | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
+        why                    | users/contract awaiting_approval: users: step `contract` needs approval: it removes the old column or table; no release or session is known, so nobody can say whether an application still uses it
         "#,
     );
 }

@@ -123,10 +123,10 @@ fn opening_in_each_stage() {
         ready shard-1 v1                  | ok
         open shop/old                     | ok
         ready shard-2 v1                  | ok
-        why                               | users/expand preparing: shop/old: cannot go on: it does not understand change users
+        why                               | users/expand preparing: shop/old: cannot go on: it is not compatible with change users
         close shop/old                    | ok; session gone; v1 -> executing
         # Executing: it must run at both.
-        open shop/older                   | no: client shop/older cannot run: it does not understand change users
+        open shop/older                   | no: client shop/older cannot run: it is not compatible with change users
         open shop/newer needs users       | no: client shop/newer cannot run: it needs change users to be in effect
         open shop/executing knows users   | ok
         all executed v1                   | ok; v1 -> settling; clients are told v1
@@ -274,7 +274,7 @@ fn a_contract_waits_for_every_client_of_the_old_form() {
         ready shard-1 v2                    | no: the report of node `shard-1` on version 2 is out of date: the version is not in flight
         running                             | announced v1; spread 1; shop/a v1, shop/b v0 owes
         ack shop/b v1                       | ok; v1 -> settled; v2 -> preparing
-        open shop/old                       | no: client shop/old cannot run: it does not understand change users
+        open shop/old                       | no: client shop/old cannot run: it is not compatible with change users
         ready shard-1 v2                    | ok; v2 -> executing
         executed shard-1 v2                 | ok; v2 -> settling; clients are told v2
         "#,

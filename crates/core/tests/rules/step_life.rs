@@ -61,7 +61,7 @@ fn all_phases_one_after_the_other() {
         phase users             | switch_writes
         pass v5                 | ok; v5 -> settled
         status users            | awaiting_approval: expand settled v1, backfill settled v2, validate settled v3, switch_writes settled v4, switch_reads settled v5, contract awaiting_approval
-        why                     | users/contract awaiting_approval: users: step contract needs an operator's approval: it removes the old column or table
+        why                     | users/contract awaiting_approval: users: step `contract` needs approval: it removes the old column or table
         approve users           | ok; v6 -> preparing
         pass v6                 | ok; v6 -> settled
         status users            | settled: expand settled v1, backfill settled v2, validate settled v3, switch_writes settled v4, switch_reads settled v5, contract settled v6

@@ -75,7 +75,7 @@ fn where_a_second_person_is_required_nobody_approves_their_own_change() {
         secondperson on                    | ok
         secondperson on                    | no change: already set
         by ann: submit users expand        | ok
-        why                                | users/expand awaiting_approval: users: step expand needs an operator's approval: a second person must agree
+        why                                | users/expand awaiting_approval: users: step `expand` needs approval: a second person must agree
         by ann: approve users              | no: ann submitted change `users` and cannot approve it: somebody else must
         by bob: approve users              | ok; v1 -> preparing
         pass v1                            | ok; v1 -> settling; clients are told v1; v1 -> settled

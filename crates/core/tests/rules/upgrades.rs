@@ -37,7 +37,7 @@ fn a_client_knows_an_upgrade_only_if_it_knows_all_files() {
         release deployed shop/1     | ok
         upgrade up contract+ of a,b | ok; v1 -> preparing
         ready shard-1 v1            | ok
-        why                         | up/contract preparing: shop/some: cannot go on: it does not understand change up; shop 1: it is deployed, and it does not understand change up
+        why                         | up/contract preparing: shop/some: cannot go on: it is not compatible with change up; shop 1: it is deployed, and it is not compatible with change up
         ",
     );
 }
@@ -50,7 +50,7 @@ fn a_bound_on_names_does_not_cover_an_upgrade_by_its_own_name() {
         open shop/old up-to v1     | ok
         upgrade up contract+ of v2 | ok; v1 -> preparing
         ready shard-1 v1           | ok
-        why                        | up/contract preparing: shop/old: cannot go on: it does not understand change up
+        why                        | up/contract preparing: shop/old: cannot go on: it is not compatible with change up
         ",
     );
 }
@@ -62,7 +62,7 @@ fn a_client_that_needs_a_part_of_an_upgrade_cannot_start() {
         cluster 1                              | shard-1 v0
         upgrade up expand on users of a,b      | ok; v1 -> preparing
         pass v1                                | ok; v1 -> settling; clients are told v1; v1 -> settled
-        open shop/part needs a                 | no: client shop/part cannot run: it does not understand change b
+        open shop/part needs a                 | no: client shop/part cannot run: it is not compatible with change b
         release add shop/1 needs a             | ok
         check shop/1                           | shop 1: up: the release needs some of its files but does not know b, and they were planned together
         release add shop/1 needs a uses orders | ok

@@ -80,7 +80,7 @@ impl CopiedRows<'_> {
         );
 
         let compare = Draft::new(
-            format!("check {name} for late writes"),
+            format!("verify that {name} has not changed since it was read"),
             Phase::Contract,
             Action::Nothing,
             Some(together(self.fill(name))),

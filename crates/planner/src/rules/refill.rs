@@ -69,7 +69,7 @@ pub(super) fn add(
     .why("Older releases have inserted rows without a value meanwhile.");
     again.add_targets(&first.step.targets);
     again.impact.locks.clone_from(&first.impact.locks);
-    drafts.steps.extend([switch(Phase::SwitchWrites, format!("start writing {shown}")), again]);
+    drafts.steps.extend([switch(Phase::SwitchWrites, format!("wait until all clients write {shown}")), again]);
     drafts.warn(hazard!(NullUntilRefilled { column: shown }));
     Some(())
 }

@@ -4,7 +4,7 @@ messages! {
     /// Why a step that the new release needs must wait until the old release has left.
     pub(crate) enum GapCause[2];
 
-    DependsOnLateStep { step, line, edit, split, repeat }: "it depends on `{step}` (line {line}), which would break the running release",
+    DependsOnLateStep { step, line, edit, split, repeat }: "it depends on `{step}` (line {line}), which would break the old release",
         "{edit}{split}{repeat}";
     FileNeedsPause { why }: "the file runs as written, and it {why}",
         "deploy with a pause, or rewrite the file so that it can be planned";
@@ -13,9 +13,9 @@ messages! {
         "write `-- lockstep: as-written` and `-- lockstep: touches NAME, NAME` at the top of that file, or deploy the \
          earlier files first";
     NameStillInUse { name, line, split }:
-        "the running release uses {name} until line {line} has run, and the new release uses that name for something else",
+        "it reuses the name of {name}, which the old release still needs (see line {line})",
         "choose another name; or {split}";
-    NeedsLateStep { step, because }: "the new release needs `{step}`, which can only run once the running release has left{because}",
+    NeedsLateStep { step, because }: "the new release needs the step `{step}`, which must wait until the old release has stopped{because}",
         "first deploy a release that works with and without this statement";
     TypesDiffer { column, types }: "the two releases expect different types of {column}{types}, and a column has one type at a time",
         "if the new release works with both types, write `-- lockstep: compatible` above the statement; otherwise give the column a new \
@@ -52,7 +52,7 @@ pub(crate) fn split_after(
             "split the files after {rebuild}line {line}: deploy the first part with one release, and the rest with the next"
         ),
         Some(object) => format!(
-            "stop the old release for this upgrade: if the files were split, a release would run without {object}"
+            "stop the old release for this upgrade (splitting the files would leave a release without {object})"
         ),
     }
 }

@@ -22,9 +22,9 @@ messages! {
 
     // Several engines.
     AbsentMeanwhile { object, line }:
-        "{object} does not exist until line {line} has run: meanwhile it has no effect, and requests that need it fail";
-    AnnouncedTooEarly: "applications that follow the change's phases are told to use this object before it exists: move \
-         the statement to a file of its own";
+        "{object} is missing until line {line} creates it again; requests that need it fail meanwhile";
+    AnnouncedTooEarly: "an application that uses Lockstep's client library is told about this object before it exists. \
+         If you use that library, move the statement to its own file";
     AsWritten { file, cost, because }: "{file} runs as written, and no rollback is possible after it{cost}{because}";
     BackfillFiresTrigger { trigger, remedy }:
         "{trigger} fires for every backfilled row, also during a rollback: the step waits for approval{remedy}";
@@ -59,8 +59,8 @@ messages! {
          waits until you fix those rows";
     KeyGap { name }: "{name} is not enforced from its drop until it is added again: meanwhile both releases can leave orphans, no \
          ON DELETE action runs, and the step that adds it waits until you fix those rows";
-    LocksAllRows { because }: "the statement runs in one transaction, which locks every affected row: {because}";
-    LongTransaction: "the INSERT runs in one transaction, however long its query takes";
+    LocksAllRows { because }: "the statement locks all its rows in one transaction. It is not batched, because {because}";
+    LongTransaction: "the INSERT runs in a single transaction, which can be long";
     ManyRows { rows }: "{rows} rows in one statement";
     MayAllowNull { name, table }:
         "if {name} is a NOT NULL constraint of {table}, running releases may read NULL where they expect a value";
@@ -80,8 +80,8 @@ messages! {
     TriggerFiresForAll { table }: "from this step on, every client's writes to `{table}` fire the trigger";
     TwoFormsBreakInsert { table, column }: "during the change, `SELECT *` returns both the old and the new {column}, and \
          an INSERT without a list of columns fails: name the columns";
-    InsertOfBothNames { old, new }: "an INSERT with different values for {old} and {new} keeps only one: an ORM that reads its \
-         columns from the database, such as Rails, must ignore the name that it does not use";
+    InsertOfBothNames { old, new }: "if an INSERT sets {old} and {new} to different values, one value is lost. In \
+         an ORM that discovers columns, such as Rails, ignore the unused column";
     UnexpectedNull { column }: "older releases may not expect NULL in {column}, and rows with NULL block a rollback";
     ActsWhileHidden { name }: "{name} is enforced until the drop, and can reject writes or delete rows: drop it in an \
          earlier statement, or approve the last steps together";
@@ -211,8 +211,8 @@ messages! {
     UpsertsRace { column }: "{column} has a second unique index until the old column is dropped: if two concurrent `INSERT \
          ... ON CONFLICT` on this key insert the same new value, one can fail with a duplicate key (23505) or a deadlock \
          (40P01), and must be retried";
-    UniqueUntilDropped: "until the finish, the old unique key rejects the new release's duplicates, or lets its upsert or \
-         REPLACE overwrite the existing row";
+    UniqueUntilDropped: "the unique key stays until `release finish`. If the new release writes a duplicate before then, \
+         an INSERT fails, and an upsert overwrites the existing row";
     ViolationsBlockRollback { name }: "rows that violate {name} block a rollback";
     ViolationsFail { name }: "from this step on, a write fails if it violates {name}";
     WiderKeyRaces { key }: "{key} is implied by an existing key; if two concurrent `INSERT ... ON CONFLICT` insert the \
@@ -302,7 +302,7 @@ messages! {
          UPDATE, DELETE or locking SELECT by this key, can deadlock (1213) with a concurrent INSERT, upsert or REPLACE of \
          the same value, and one of the two must be retried";
     UpsertDuplicates { name }:
-        "from this step on, ON DUPLICATE KEY UPDATE and REPLACE insert duplicates if they rely on {name}";
+        "an upsert (ON DUPLICATE KEY UPDATE, REPLACE) that relies on {name} will insert a duplicate row";
     WiderAfterDrop { column, data_type }:
         "{column} accepts values that do not fit {data_type} only after the old column is dropped";
 
@@ -311,8 +311,8 @@ messages! {
     FullTextIndexLosesContent { index, content }: "the full-text index {index} reads {content}, which no longer exists \
          afterwards: drop the index and create it again";
     GoesWithOldTable { kind, name }: "the rebuild drops {kind} {name}: to keep it, create it again afterwards";
-    InsertMissesWrites: "the INSERT misses later writes to the tables that it reads";
-    UpdateMissesWrites: "the UPDATE runs once: rows that older releases write afterwards are not updated";
+    InsertMissesWrites: "the INSERT runs once, and does not copy rows that are written later";
+    UpdateMissesWrites: "the UPDATE runs once, and misses rows that the old release writes later";
     InsertsGetDefault { name }: "rows that clients insert without `{name}` get its default, not the backfill's value";
     PragmaIgnored { sql }: "`{sql}` is skipped: it affects only one connection, and the agent uses its own";
     QueriesScan: "queries that used the index will scan the table";

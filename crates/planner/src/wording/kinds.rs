@@ -243,108 +243,138 @@ impl Hazard {
     pub fn summary(&self) -> Option<Summary> {
         let of = |heading, object: &str| Some(Summary { heading, object: object.to_owned() });
         match self {
-            Self::ActsWhileHidden { name } => of("until the drop, writes are still subject to", name),
+            Self::ActsWhileHidden { name } => {
+                of("these constraints still apply to writes until they are dropped:", name)
+            }
             Self::AsWritten { file, .. } => of("", file),
             Self::DefaultChanges { column, from, to } => {
-                of("one release's new rows get the other's default of", &format!("{column} ({from} to {to})"))
+                of("the default changes for both releases at once:", &format!("{column} from {from} to {to}"))
             }
-            Self::DefaultStays { column, default } => {
-                of("the new release's rows get the old default instead of NULL:", &format!("{column} ({default})"))
+            Self::DefaultStays { column, default } => of(
+                "until `release finish`, the new release's inserts get the old default, not NULL:",
+                &format!("{column} = {default}"),
+            ),
+            Self::DefinitionShared { what } => {
+                of("both releases must work with the old and the new definition:", what)
             }
-            Self::DefinitionShared { what } => of("both releases must work before and after the change to", what),
             Self::DuplicatesFail { key } => {
-                of("the running release's writes fail if they create a duplicate in", key)
+                of("the new unique key also rejects duplicates from the old release:", key)
             }
             Self::ImplicitValue { value, column, .. } => of(
-                "existing rows and the old release's new rows get an implicit value in",
-                &format!("{column} ({value})"),
+                "existing rows, and rows that the old release inserts, get the type's implicit default:",
+                &format!("{column} = {value}"),
             ),
             Self::Irreversible { step } | Self::IrreversibleAccepted { step } => {
-                of("no rollback is possible after the step:", step)
+                of("you cannot roll back after this step:", step)
             }
             Self::Job { name } => of(
-                "a rollback does not revert a job. The old release may fail on rows that it converts, and the new release on rows that it misses. Jobs:",
+                "a rollback does not undo a job. Converted rows may break the old release, and rows that the job misses may break the new one:",
                 name,
             ),
             Self::KeyActionStarts { name, table, action, .. } => of(
-                "the running release cannot write orphans, and gets the ON DELETE action of",
-                &format!("{name} of {table} ({action})"),
+                "the new foreign key also applies to the old release's writes and deletes:",
+                &format!("{name} of {table}, ON DELETE {action}"),
             ),
-            Self::KeyActionsStop { name } => of("ON DELETE and ON UPDATE actions stop for", name),
-            Self::KeyComesLate { name } => {
-                of("until the finish, this key is not enforced, and orphans block the finish:", name)
+            Self::KeyActionsStop { name } => {
+                of("without the foreign key, its ON DELETE and ON UPDATE actions no longer run:", name)
             }
-            Self::KeyGap { name } => of("until this key is added again, both releases can leave orphans:", name),
+            Self::KeyComesLate { name } => of(
+                "the foreign key is only enforced by `release finish`, which waits if it finds orphan rows:",
+                name,
+            ),
+            Self::KeyGap { name } => {
+                of("the foreign key is absent for a while, so both releases can leave orphan rows:", name)
+            }
             Self::NullUntilRefilled { column } => {
-                of("the old release inserts NULL here, and the finish fills every NULL:", column)
+                of("the old release inserts NULL into the column; `release finish` fills in every NULL:", column)
             }
-            Self::ObjectLost { object } => of("a rollback cannot restore", object),
+            Self::ObjectLost { object } => of("a rollback cannot restore this object:", object),
             Self::OldRowsKeepDefault { column } => {
-                of("the old release's later inserts and updates do not fill", column)
+                of("the UPDATE runs once, so the old release's later rows do not get its value:", column)
             }
-            Self::OnConflictFails { name } => of("ON CONFLICT fails if it relies on", name),
-            Self::RequiredLater { column } => {
-                of("the old release can leave NULL here, which blocks the finish:", column)
+            Self::OnConflictFails { name } => {
+                of("an INSERT ... ON CONFLICT fails if it needs the dropped unique key:", name)
             }
-            Self::RowsDeletedEarly { table, cascades, .. } => {
-                of("the running release loses the rows that are deleted from", &format!("{table}{cascades}"))
-            }
-            Self::RowsDeletedLate { table, cascades, .. } => {
-                of("once the old release has left, rows are deleted from", &format!("{table}{cascades}"))
-            }
-            Self::RoundedUntilFinish { column, .. } => {
-                of("until the finish, new values are rounded to the old type of", column)
-            }
-            Self::RowsLost { table } => of("the upgrade drops all rows of", table),
-            Self::TriggerFiresForAll { table } => of("the running release's writes fire a new trigger on", table),
-            Self::UpdateOfColumnInUse { column } => of(
-                "the old release sees the new values at once, and rows that it writes later are not updated:",
+            Self::RequiredLater { column } => of(
+                "the old release can still insert NULL; `release finish` waits until you fix those rows:",
                 column,
             ),
-            Self::UpdatesNotFollowed { column } => of("the old release's later writes do not reach", column),
-            Self::ValuesLost { column } => of("the upgrade drops the values of", column),
-            Self::ViolationsFail { name } => of("the running release's writes fail if they violate", name),
+            Self::RowsDeletedEarly { table, cascades, .. } => {
+                of("rows are deleted while the old release is still running:", &format!("{table}{cascades}"))
+            }
+            Self::RowsDeletedLate { table, cascades, .. } => {
+                of("rows are deleted after the old release has stopped:", &format!("{table}{cascades}"))
+            }
+            Self::RoundedUntilFinish { column, .. } => {
+                of("until `release finish`, new values are rounded to the column's old type:", column)
+            }
+            Self::RowsLost { table } => of("the table is dropped with all its rows:", table),
+            Self::TriggerFiresForAll { table } => of("the old release's writes also fire the new trigger:", table),
+            Self::UpdateOfColumnInUse { column } => of(
+                "the old release sees the updated values at once. Rows that it writes later are not updated:",
+                column,
+            ),
+            Self::UpdatesNotFollowed { column } => {
+                of("the UPDATE runs once, and misses what the old release writes later:", column)
+            }
+            Self::ValuesLost { column } => of("the column is dropped with all its values:", column),
+            Self::ViolationsFail { name } => {
+                of("the new constraint also applies to the old release's writes:", name)
+            }
             Self::WritesAfterCopyLost { what, .. } => of(
-                "if this data is written after a migration has read it, the finish stops until you confirm those rows:",
+                "this data is copied, then dropped. If it changes in between, the drop waits for your decision:",
                 what,
             ),
 
-            Self::BothTypes { column, from, to } => {
-                of("the new release must work with both types of", &format!("{column} ({from}, {to})"))
-            }
-            Self::WidensLater { column, from, to } => of(
-                "the type changes only in the finish, so the new release must work with both types:",
-                &format!("{column} ({from}, {to})"),
+            Self::BothTypes { column, from, to } => of(
+                "the new release must work with the old and the new type:",
+                &format!("{column} from {from} to {to}"),
             ),
-            Self::HiddenKeepsPosition { table, .. } | Self::HiddenColumnBreaksInsert { table, .. } => {
-                of("an INSERT without a list of columns is affected by a hidden column in", table)
-            }
+            Self::WidensLater { column, from, to } => of(
+                "the type changes after the deployment, so the new release must work with both types:",
+                &format!("{column} from {from} to {to}"),
+            ),
+            Self::HiddenKeepsPosition { table, .. } | Self::HiddenColumnBreaksInsert { table, .. } => of(
+                "an INSERT without a column list must still give a value for the dropped column, until the final drop:",
+                table,
+            ),
             Self::MoreColumns { table } => {
-                of("`SELECT *` returns more columns, and an INSERT without a list of columns fails:", table)
+                of("`SELECT *` returns more columns, and an INSERT without a column list fails:", table)
             }
-            Self::NullStopsChange { column, .. } => of("the upgrade waits while a row has NULL in", column),
-            Self::PreparedResultType { column } => of("a prepared statement fails if it reads", column),
+            Self::NullStopsChange { column, .. } => {
+                of("the upgrade waits until no row has NULL in the column:", column)
+            }
+            Self::PreparedResultType { column } => {
+                of("prepared statements that read the column fail until they are prepared again:", column)
+            }
             Self::PreparedSelectAll { table } => {
                 of("a prepared `SELECT *` fails once the columns change (docs/ship/prepared.md):", table)
             }
             Self::RollbackNeedsValues { column, .. } => {
-                of("the new release writes no value here, but the old release and a rollback need one:", column)
+                of("the new release leaves this NOT NULL column empty, so a rollback needs values for it:", column)
             }
             Self::RollbackCopiesNarrower { table, .. } | Self::RollbackRewritesNarrower { table, .. } => {
-                of("a rollback needs values that fit the old type, and blocks writes while it rewrites", table)
+                of("a rollback rewrites the table and blocks writes; all values must fit the old type:", table)
             }
-            Self::RollbackUnchecked { name } => of("a rollback does not check for orphans when it restores", name),
+            Self::RollbackUnchecked { name } => {
+                of("a rollback restores the foreign key without checking for orphan rows:", name)
+            }
             Self::TwoFormsBreakInsert { column, .. } | Self::TwoFormsMoveColumn { column, .. } => of(
-                "until the finish, an extra column affects `SELECT *` and INSERTs without a column list:",
+                "the column exists twice for a while, which can break `SELECT *` and an INSERT without a column list:",
                 column,
             ),
-            Self::TwoForms { column, .. } => of("`SELECT *` returns both the old and the new column of", column),
-            Self::UnexpectedNull { column } => {
-                of("the old release may read NULL here, and a NULL blocks a rollback:", column)
+            Self::TwoForms { column, .. } => {
+                of("until `release finish`, `SELECT *` returns both the old and the new column:", column)
             }
-            Self::ViolationsBlockRollback { name } => of("a rollback waits while a row violates", name),
+            Self::UnexpectedNull { column } => of(
+                "the old release may not expect NULL in the column, and rows with NULL block a rollback:",
+                column,
+            ),
+            Self::ViolationsBlockRollback { name } => {
+                of("you cannot roll back while a row violates the dropped constraint:", name)
+            }
             Self::WiderAfterDrop { column, .. } | Self::WiderAfterSwap { column, .. } => of(
-                "wider values fit only after the finish and the retention time, and then block a rollback:",
+                "larger values fit only after `release finish` and the retention time. They then block a rollback:",
                 column,
             ),
             _ => None,

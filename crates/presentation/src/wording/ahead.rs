@@ -3,7 +3,7 @@
 pub const PREPARE_AFTER_MIGRATE: &str =
     "take it from there, with agents of this release: lockstep release prepare VERSION";
 pub const LATER_FILES_APPLIED: &str = "the framework has applied some of the later files itself";
-pub const MIGRATION_STAYS: &str = "nothing is run there again, and a rollback does not take it back there";
+pub const MIGRATION_STAYS: &str = "it will not run there again, and a rollback will not undo it there";
 pub const MIGRATE_BACK: &str =
     "take that migration back with the framework on those nodes, and repeat this command";
 pub const UNFAKE: &str = "if the migration was faked or stamped, set the history there back to the migration before it, with \

@@ -4,7 +4,7 @@ pub const ACCEPT_RELEASE_DIFFERENCES: &str = "if neither release depends on that
 pub const ACCEPT_SCHEMA_DIFFERENCES: &str = "if the differences are harmless, --accept-differences submits it";
 pub const APPLY_WITH_PAUSE: &str =
     "or stop the old release before you start the new one, and leave out --until-usable";
-pub const APPROVAL_BY_PLAN: &str = "the plan requires an approval";
+pub const APPROVAL_BY_PLAN: &str = "this step needs your approval";
 pub const APPROVAL_OF_IRREVERSIBLE: &str = "it cannot be reverted";
 pub const FINISH_EARLIER_RELEASE: &str =
     "if an earlier release has left it unfinished: lockstep release finish APP VERSION";
@@ -63,7 +63,7 @@ sentences! {
     NamesakeDiffers { file, name }: "{file}: the cluster has a change {name} with another text";
     NeededByNewerRelease { release, change }:
         "the newer release {release} needs {change} too; nothing was changed";
-    NoOverlap { name, older, causes }: "{name} cannot become usable beside {older}: {causes}";
+    NoOverlap { name, older, causes }: "{name} cannot be deployed while {older} runs: {causes}";
     NotRehearsed { reason }: "the upgrade cannot be rehearsed: {reason}; nothing was submitted";
     OtherEngine { file, found, expected }: "{file}: it is for {found}, not for {expected}";
     OutOfOrder { name, after }: "note: {name} runs out of order, after {after}";
@@ -75,7 +75,7 @@ sentences! {
         "to go on without {name}, take its file out of the folder for now; or pass --skip {name} to `change \
          apply`, and --understands {name} to `release add`";
     QueuedBehindOldRelease { name, other, older }:
-        "{name} cannot become usable: it waits until {other} has settled, and that waits for {older}";
+        "{name} cannot be deployed: it waits until {other} has finished, which waits for {older}";
     RehearsalFailed { name }:
         "{name} fails on an empty copy of the schema, as the plan shows; nothing was submitted";
     ReleasesDiffer { name, first }:

@@ -15,7 +15,7 @@ pub(crate) fn fill<D: Dialect>(found: &TableInfo<D>, shown: &str, batches: Actio
 
 /// Clients that write NULL would fail: after this step there are none.
 pub(crate) fn forbid_null(shown: &str) -> Draft {
-    switch(Phase::SwitchWrites, format!("stop writing NULL to {shown}"))
+    switch(Phase::SwitchWrites, format!("wait until no client writes NULL to {shown}"))
         .why("Clients of an older release may write NULL; the next step waits until they have left.")
 }
 

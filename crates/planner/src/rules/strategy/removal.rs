@@ -14,7 +14,7 @@ use std::fmt::Display;
 
 /// Clients stop using something.
 pub(crate) fn do_without(what: impl Display) -> Draft {
-    switch(Phase::SwitchReads, format!("stop using {what}"))
+    switch(Phase::SwitchReads, format!("wait until no client uses {what}"))
 }
 
 /// Takes a column or table out of applications' sight.

@@ -74,7 +74,7 @@ pub(crate) fn switches(what: &str) -> [Draft; 2] {
 
 /// Proof that both columns hold the same.
 pub(crate) fn compare(shown: &str, are_equal: Assertion) -> Draft {
-    Draft::proof(format!("compare {shown}"), vec![are_equal])
+    Draft::proof(format!("verify the backfill of {shown}"), vec![are_equal])
         .why("Clients switch to the new column only once it matches the old column in every row.")
 }
 

@@ -59,7 +59,9 @@ pub(crate) fn plan(change: &Redefinition<'_>) -> Planned {
     if !lost.is_empty() {
         let has_lost_label = format!("{} IN ({labels})", quote(&there.name));
         drafts.steps[0].require([found.no_row(format!("no row has {labels} in {shown}"), has_lost_label)]);
-        drafts.steps.insert(0, switch(Phase::SwitchWrites, format!("stop writing old labels to {shown}")));
+        drafts
+            .steps
+            .insert(0, switch(Phase::SwitchWrites, format!("wait until no client writes old labels to {shown}")));
         drafts.warn(hazard!(LabelsGoLater { name, labels }));
     }
     Ok(drafts.can_follow_release_if(true).with_hazards(is_reordered.then(|| hazard!(LabelsMoveLater { name }))))

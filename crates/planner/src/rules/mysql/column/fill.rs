@@ -40,7 +40,7 @@ pub(crate) fn steps(
 
 /// After this step every client writes the column.
 pub(crate) fn written(shown: &str) -> Draft {
-    switch(Phase::SwitchWrites, format!("start writing {shown}"))
+    switch(Phase::SwitchWrites, format!("wait until all clients write {shown}"))
 }
 
 /// See [`Finish::Placeholder`].

@@ -134,8 +134,9 @@ fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Ve
     };
     let default = new.default.as_ref().filter(|default| !is_none(default));
     let add_bare = |why| expand(found, new, add(found, new, "")).why(why);
-    let write = switch(Phase::SwitchWrites, format!("start writing {}", found.display_name(&new.name)))
-        .why("From this step on, a row that is written without the column would have no value.");
+    let write =
+        switch(Phase::SwitchWrites, format!("wait until all clients write {}", found.display_name(&new.name)))
+            .why("From this step on, a row that is written without the column would have no value.");
     Ok(match (default, directive) {
         (None, None) if new.not_null && found.is_empty_here() => {
             let why = "Only the catalog changes. The table is empty here, so no row needs a value yet.";

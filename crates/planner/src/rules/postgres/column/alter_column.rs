@@ -107,7 +107,7 @@ fn set_default(
     Ok(on(
         found,
         vec![
-            switch(Phase::SwitchWrites, format!("start writing {shown}")),
+            switch(Phase::SwitchWrites, format!("wait until all clients write {shown}")),
             step.restored_at_once().finishes(finish),
         ],
     ))

@@ -96,7 +96,7 @@ pub(crate) fn no_longer_computed(rule: &mut RuleContext<'_>, found: &TableInfo, 
     fold::alter_column::drop_expression(rule.catalog, &found.name, NOTED_REACH, column);
     let forward = vec![found.name.alter_column(column, "DROP EXPRESSION")];
     let revert = rule.statement.directed_revert();
-    let told = switch(Phase::SwitchWrites, format!("start writing {shown}"))
+    let told = switch(Phase::SwitchWrites, format!("wait until all clients write {shown}"))
         .why("From this step on, clients compute the value; until then they must not write it.");
     let step = found.ddl(format!("drop the expression of {shown}"), Phase::Contract, forward, revert);
     Ok(on(found, vec![step.why("Existing values do not change."), told])

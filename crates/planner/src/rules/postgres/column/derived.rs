@@ -39,7 +39,7 @@ pub(crate) fn keep_filled(
     let names = update.columns();
     let columns = Vec::from_iter(names.iter().filter_map(|name| found.column(name).ok()));
     let shown = joined(&names, ", ", |name| found.display_name(name));
-    let write = switch(Phase::SwitchWrites, format!("start writing {shown}"))
+    let write = switch(Phase::SwitchWrites, format!("wait until all clients write {shown}"))
         .why("From this step on, a row that is written without the column would not get the UPDATE's value.");
     let later = Later { statements: rule.later, found };
     let mut next_updates =

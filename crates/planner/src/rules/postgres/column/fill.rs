@@ -23,7 +23,7 @@ pub(crate) fn steps(
     let triggers = backfill::Triggers { found, column, create: trigger.create(), drop: trigger.drop() };
     let mut steps = triggers.start(SHARE_ROW_EXCLUSIVE, backfill(rule, found, column, expression)?, revert);
     let shown = found.display_name(column);
-    let write = switch(Phase::SwitchWrites, format!("start writing {shown}"))
+    let write = switch(Phase::SwitchWrites, format!("wait until all clients write {shown}"))
         .why("From this step on, every client writes the column itself.");
     let check = Draft::proof(format!("check {shown} for NULL"), vec![found.no_null(column)])
         .why("Clients switch only if every row has a value.");

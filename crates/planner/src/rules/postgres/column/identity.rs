@@ -31,7 +31,7 @@ fn kind(found: &TableInfo, column: &str, to: Generation) -> Vec<Draft> {
     if to != Generation::Always || found.is_new {
         return vec![step(found, &name, Phase::Expand, set(to), set(other))];
     }
-    let notify = switch(Phase::SwitchWrites, format!("stop writing {shown}"));
+    let notify = switch(Phase::SwitchWrites, format!("wait until no client writes {shown}"));
     vec![notify, step(found, &name, Phase::Contract, set(to), set(other))]
 }
 
@@ -77,7 +77,7 @@ pub(crate) fn drop(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str, 
     };
     let mut steps =
         if identity == Generation::Always { kind(found, column, Generation::ByDefault) } else { Vec::new() };
-    steps.push(switch(Phase::SwitchWrites, format!("start writing {shown}")));
+    steps.push(switch(Phase::SwitchWrites, format!("wait until all clients write {shown}")));
     let revert = made_again(rule, found, &known)?;
     let forward = found.name.alter_column(column, "DROP IDENTITY");
     let dropped = found.ddl(format!("drop the identity of {shown}"), Phase::Contract, forward, None);

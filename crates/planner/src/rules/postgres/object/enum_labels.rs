@@ -56,8 +56,10 @@ pub(crate) fn replace(rule: &mut RuleContext<'_>, own: &Object, labels: &[String
     let mut drop = drop.housekeeping().why("No column has the old type any more.");
     drop.step.needs_approval = false;
 
-    let mut steps =
-        vec![switch(Phase::SwitchWrites, format!("stop writing old labels of {own}")), new_type.scaffolding()];
+    let mut steps = vec![
+        switch(Phase::SwitchWrites, format!("wait until no client writes old labels of {own}")),
+        new_type.scaffolding(),
+    ];
     steps.extend(before.before());
     steps.push(swapped([own, &coming, &going], [&before.swaps, &after.swaps]).ok_or(Unreadable)?);
     steps.extend(after.after());

@@ -84,7 +84,11 @@ pub(crate) fn drop_steps(
     let drop = step(format!("drop {what}"), phase, object.drop_sql(), revert)
         .holds_all(table.filter(|table| !table.is_new), LOCK)
         .why("No rows are lost: a rollback recreates the object from its definition.");
-    leave.map(|phase| switch(phase, format!("stop using {what}"))).into_iter().chain([drop]).collect()
+    leave
+        .map(|phase| switch(phase, format!("wait until no client uses {what}")))
+        .into_iter()
+        .chain([drop])
+        .collect()
 }
 
 /// A DROP of what the catalog does not have.
