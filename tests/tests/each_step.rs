@@ -130,8 +130,12 @@ async fn harm_between_steps_is_found_on_postgres() {
         prepare: &["ALTER TABLE log ADD m int"],
         finish: &["ALTER TABLE log RENAME n TO x", "ALTER TABLE log RENAME x TO n"],
     };
-    case.is_found(ground, "dependent", (Release::New, Effect::Fails, "after step `2`, `INSERT INTO public.t "))
-        .await;
+    case.is_found(
+        ground,
+        "dependent",
+        (Release::New, Effect::Fails, "after step `2`. Statement: `INSERT INTO public.t "),
+    )
+    .await;
 
     let firm = [
         "CREATE TABLE firm (id int PRIMARY KEY); CREATE TABLE link (id int PRIMARY KEY, firm_id int);
@@ -155,7 +159,7 @@ async fn lost_writes_are_found_on_postgres() {
             "ALTER TABLE cards DROP done",
         ],
     };
-    refill.is_found(ground, "refill", (Release::New, Effect::WriteLost, "expected archived = NULL")).await;
+    refill.is_found(ground, "refill", (Release::New, Effect::WriteLost, "instead of archived = NULL")).await;
 
     let copy = Faulty {
         before: "CREATE TABLE t (id int PRIMARY KEY, a int);",
@@ -174,7 +178,7 @@ async fn lost_writes_are_found_on_postgres() {
         prepare: &["ALTER TABLE t ALTER a TYPE varchar(30)"],
         finish: &["UPDATE t SET a = a::varchar(9)"],
     };
-    cut.is_found(ground, "cut", (Release::New, Effect::WriteLost, "found a = '111111111'")).await;
+    cut.is_found(ground, "cut", (Release::New, Effect::WriteLost, "gets a = '111111111'")).await;
 
     let defaults = Faulty {
         before: "CREATE TABLE t (id int PRIMARY KEY, a int);",

@@ -79,17 +79,21 @@ impl fmt::Display for Difference {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { statement, expected, found, .. } = self;
         let who = match self.release {
-            Release::Old => "the old release",
-            Release::New => "the new release",
-            Release::Both => "both releases",
+            Release::Old => "the old release gets",
+            Release::New => "the new release gets",
+            Release::Both => "both releases get",
+        };
+        let subject = match self.effect {
+            Effect::WriteLost => "Table, after the finish",
+            Effect::Definition => "Definition",
+            _ => "Statement",
         };
         let when = match (&self.after_step, self.is_of_rollback) {
-            (Some(step), false) => format!(" after step `{step}`"),
-            (Some(step), true) => format!(" after the revert of step `{step}`"),
-            (None, true) => " during a rollback".to_owned(),
+            (Some(step), false) => format!(", after step `{step}`"),
+            (Some(step), true) => format!(", after the revert of step `{step}`"),
+            (None, true) => ", during a rollback".to_owned(),
             (None, false) => String::new(),
         };
-        let what = if self.effect == Effect::WriteLost { "its rows after the finish in " } else { "" };
-        write!(formatter, "for {who}{when}, {what}`{statement}`: expected {expected}, found {found}")
+        write!(formatter, "{who} {found} instead of {expected}{when}. {subject}: `{statement}`")
     }
 }

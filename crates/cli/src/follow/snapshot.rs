@@ -241,7 +241,7 @@ fn left(view: &Change) -> String {
 
 /// Why the wait for `target` has ended, in one line. `is_everywhere` is false while some database is left out.
 pub(crate) fn ending(view: &Change, target: Target, is_everywhere: bool) -> String {
-    let nodes = if is_everywhere { "every node" } else { "the active nodes" };
+    let nodes = if is_everywhere { "every database" } else { "the active databases" };
     let is_reached = |state: Target| target == state && target.verdict(view) == Verdict::Reached;
     let name = &view.change.name;
     let title = lockstep_presentation::title(name, view.release.as_deref());
@@ -251,7 +251,7 @@ pub(crate) fn ending(view: &Change, target: Target, is_everywhere: bool) -> Stri
         _ => None,
     });
     match view.status {
-        Status::Settled => format!("{title} settled: {total} of {total} steps, on {nodes} and every client"),
+        Status::Settled => format!("{title} settled: {total} of {total} steps are done on {nodes}"),
         Status::Reverted | Status::Cancelled
             if is_reached(Target::RolledBack) || is_reached(Target::RollbackParked) =>
         {

@@ -147,7 +147,7 @@ fn endings_say_what_became_of_it() {
         Change { status: Status::Settled, in_flight: None, gate: None, ..view }
     };
     for (view, expected) in [
-        (settled(change_view()), "0042_users_email settled: 6 of 6 steps, on every node and every client"),
+        (settled(change_view()), "0042_users_email settled: 6 of 6 steps are done on every database"),
         (
             reverted_view(),
             "0042_users_email failed: step fill email was reverted: failed on shard-b: disk full; earlier steps stay \

@@ -6,6 +6,7 @@ use crate::view::{Plan, Rehearsal};
 use lockstep_core::Engine;
 use lockstep_core::comparison::Comparison;
 use lockstep_core::rehearsal::Problem;
+use lockstep_core::upgrade::steps_before_deployment;
 
 /// None for a plan that was not rehearsed.
 pub(super) fn lines(plan: &Plan, look: Look) -> Vec<String> {
@@ -14,7 +15,9 @@ pub(super) fn lines(plan: &Plan, look: Look) -> Vec<String> {
 }
 
 fn steps(plan: &Plan, rehearsal: &Rehearsal, look: Look) -> Vec<String> {
-    const WHERE: &str = "rehearsed on an empty copy of the schema";
+    let line = |tone, text: &str| {
+        look.paint(tone, &hanging("rehearsed ", &format!("on an empty copy of the schema: {text}"), look.width))
+    };
     match rehearsal {
         Rehearsal::Impossible { reason } => {
             vec![look.paint(Tone::Care, &hanging("not rehearsed: ", &one_line(reason), look.width))]
@@ -22,16 +25,26 @@ fn steps(plan: &Plan, rehearsal: &Rehearsal, look: Look) -> Vec<String> {
         Rehearsal::Done { problems } if problems.is_empty() => {
             let text = match plan.irreversible.first() {
                 None => "every step works, and so does the rollback".to_owned(),
-                Some(step) => format!("every step works; no rollback is possible after `{step}`"),
+                Some(step) => {
+                    format!("every step works; no rollback is possible after `{step}`{}", stretch(plan, step))
+                }
             };
-            vec![look.paint(Tone::Good, &hanging(&format!("{WHERE}: "), &text, look.width))]
+            vec![line(Tone::Good, &text)]
         }
         Rehearsal::Done { problems } => {
             let tone = |problem: &Problem| if problem.is_failure() { Tone::Bad } else { Tone::Care };
-            let text =
-                |problem: &Problem| hanging(&format!("{WHERE}: "), &one_line(&problem.to_string()), look.width);
-            problems.iter().map(|problem| look.paint(tone(problem), &text(problem))).collect()
+            problems.iter().map(|problem| line(tone(problem), &one_line(&problem.to_string()))).collect()
         }
+    }
+}
+
+/// When a step of an upgrade runs.
+fn stretch(plan: &Plan, name: &str) -> &'static str {
+    let steps = &plan.planned.change.steps;
+    match steps[..steps_before_deployment(steps)].iter().any(|step| step.name == name) {
+        _ if plan.files.is_empty() => "",
+        true => ", which runs before the deployment",
+        false => ", which runs after the deployment",
     }
 }
 
@@ -48,13 +61,13 @@ fn releases(plan: &Plan, comparison: &Comparison, look: Look) -> Vec<String> {
     let (statements, tables) =
         (count(comparison.statements.into(), "statement"), count(comparison.tables.into(), "table"));
     let mut lines =
-        vec![line(Tone::Faint, "tested both releases with ", &format!("{statements} on {tables}{application}"))];
+        vec![line(Tone::Faint, "tested ", &format!("both releases with {statements} on {tables}{application}"))];
     lines.extend(comparison.not_tried.iter().map(|what| line(Tone::Care, "not tried: ", what)));
     for difference in &comparison.differences {
         let (tone, label) = if plan.announced.contains(difference) {
             (Tone::Care, "expected difference: ")
         } else {
-            (Tone::Bad, "differs: ")
+            (Tone::Bad, "test failed: ")
         };
         lines.push(line(tone, label, &difference.to_string()));
     }

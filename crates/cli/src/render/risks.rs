@@ -184,7 +184,9 @@ fn paragraphs(
     let objects = distinct(risk.occurrences.iter().filter_map(|one| object(risk, one)), objects_max).join("; ");
     let paragraphs = if risk.heading.is_empty() {
         let sentences = distinct(risk.occurrences.iter().map(|occurrence| occurrence.text.clone()), objects_max);
-        Vec::from_iter(sentences.into_iter().chain((!objects.is_empty()).then(|| format!("affects {objects}"))))
+        let is_in_title = matches!(places, [place] if place.ends_with(&objects));
+        let affected = (!objects.is_empty() && !is_in_title).then(|| format!("affects {objects}"));
+        Vec::from_iter(bulleted(sentences).into_iter().chain(affected))
     } else {
         vec![risk.heading.clone(), objects]
     };
@@ -199,10 +201,19 @@ fn paragraphs(
         Standing::AfterDeployment => " (after the deployment)",
     };
     let paragraph = |(number, text): (usize, String)| match number {
-        0 => hanging(INDENT, &format!("{code}{mark}: {}", one_line(&text)), look.width).replacen("  ", "", 1),
+        0 => hanging(INDENT, format!("{code}{mark}: {}", one_line(&text)).trim_end(), look.width)
+            .replacen("  ", "", 1),
         _ => hanging(INDENT, &one_line(&text), look.width),
     };
     paragraphs.into_iter().chain(evidence).enumerate().map(paragraph).collect()
+}
+
+/// Several sentences become a list, which starts below the code.
+fn bulleted(sentences: Vec<String>) -> Vec<String> {
+    if sentences.len() < 2 {
+        return sentences;
+    }
+    [String::new()].into_iter().chain(sentences.iter().map(|sentence| format!("- {sentence}"))).collect()
 }
 
 /// With its size, for an effect on data. `None` if that would only repeat the sentence.

@@ -88,6 +88,7 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
     };
     let deploy = match (plan.has_gap(), &older[..]) {
         (true, _) => pause(&before[pause_at..], &early_notes[pause_at..]),
+        _ if plan.unannounced().next().is_some() => "unsafe: see the failed test below".to_owned(),
         (false, []) => both.to_owned(),
         (false, older) => format!("{both}; the finish waits until {} has stopped", older.join(" and ")),
     };

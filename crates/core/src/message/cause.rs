@@ -94,7 +94,7 @@ pub enum Cause {
     UnknownConnection { nodes: Vec<String> },
     #[display("change {change} has not been submitted")]
     NotSubmitted { change: String },
-    #[display("is not in effect on every node")]
+    #[display("has steps that must run first")]
     NotInEffect,
     #[display("would break the release, which does not know it")]
     Breaks,

@@ -83,7 +83,7 @@ fn a_new_release_starts_beside_the_old_one() {
         release add shop/2 needs users              | ok
         check shop/2                                | shop 2: users: change users has not been submitted
         submit users expand switch_reads> contract+ | ok; v1 -> preparing
-        check shop/2                                | shop 2: users: is not in effect on every node
+        check shop/2                                | shop 2: users: has steps that must run first
         pass v1                                     | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         check shop/2                                | shop 2: may start
         ready shard-1 v2                            | ok
@@ -92,7 +92,7 @@ fn a_new_release_starts_beside_the_old_one() {
         rollback users                              | ok; v2 -> reverting; v2 -> reverted; v3 -> preparing
         ready shard-1 v3                            | ok
         why                                         | users/undo expand preparing: shop/new: cannot go on: it needs change users to be in effect
-        check shop/2                                | shop 2: users: is not in effect on every node
+        check shop/2                                | shop 2: users: has steps that must run first
         ",
     );
 }
@@ -401,7 +401,7 @@ fn a_new_release_does_not_wait_for_steps_that_can_follow_it() {
         release deployed shop/1                       | ok
         release add shop/2 needs users                | ok
         submit users expand switch_writes+< validate< | ok; v1 -> preparing
-        check shop/2                                  | shop 2: users: is not in effect on every node
+        check shop/2                                  | shop 2: users: has steps that must run first
         pass v1                                       | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
         check shop/2                                  | shop 2: may start
         ",

@@ -11,7 +11,7 @@ fn the_name_of_a_file_resolves_to_its_upgrade() {
         cluster 1                              | shard-1 v0
         upgrade up expand switch_reads? of a,b | ok; v1 -> preparing
         release add shop/2 needs a,b           | ok
-        check shop/2                           | shop 2: up: is not in effect on every node
+        check shop/2                           | shop 2: up: has steps that must run first
         pass v1                                | ok; v1 -> settling; clients are told v1; v1 -> settled
         status a                               | awaiting_approval: expand settled v1, switch_reads awaiting_approval
         phase b                                | expand

@@ -86,7 +86,10 @@ impl WrittenFile<'_> {
             ..Step::new(format!("run {} as written", self.change.name), Phase::Expand, forward, None)
         };
 
-        let because = self.reason.map(|reason| format!(" (it cannot be planned: {reason})")).unwrap_or_default();
+        let because = self
+            .reason
+            .map(|reason| format!(". It cannot be split into online steps: {reason}"))
+            .unwrap_or_default();
         let hazard = verdict.as_ref().map(|verdict| hazard!(AsWritten { file, cost: verdict.cost, because }));
         let note = Note {
             lines: vec![line.clone()],

@@ -56,7 +56,12 @@ impl CopiedRows<'_> {
     pub(crate) fn note_by(&self, phase: Phase, fill: Vec<String>) -> [Draft; 2] {
         let name = self.names[0];
         let why = "A checksum of each row later reveals which rows clients have written since the copy.";
-        let create = self.ddl(format!("create the checksum table for {name}"), phase, self.create(), self.drop());
+        let create = self.ddl(
+            format!("create a helper table to detect late writes to {name}"),
+            phase,
+            self.create(),
+            self.drop(),
+        );
         let fill = Draft::traceless(format!("checksum the rows of {name}"), phase, together(fill));
         [create, fill.scans(None)].map(|draft| draft.role(Role::RowWrite).why(why))
     }
@@ -103,7 +108,7 @@ impl CopiedRows<'_> {
     /// The step that drops the helper table.
     pub(crate) fn discard(&self, phase: Phase) -> Draft {
         let mut drop =
-            self.ddl(format!("drop the checksum table for {}", self.names[1]), phase, self.drop(), self.create());
+            self.ddl(format!("drop the helper table for {}", self.names[1]), phase, self.drop(), self.create());
         drop.step.needs_approval = false;
         drop.why("The checksums have been compared.")
     }

@@ -144,9 +144,9 @@ messages! {
          default instead: it cannot be told from an INSERT that omits the column";
     NullStopsChange { column, name }: "a row with NULL in {column} blocks the change, even if the old release writes it \
          later: `-- lockstep: backfill {name} = EXPRESSION` above this statement fills such rows";
-    OldNameIsView: "the old name becomes a view, which has no primary key: TRUNCATE, COPY, LOCK, MERGE (before PostgreSQL \
-         17), system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone and calls of functions that take the \
-         table's row type fail; ONLY no longer excludes partitions; Rails needs `self.primary_key` in the model";
+    OldNameIsView: "the old name becomes a view without a primary key. These fail on it: TRUNCATE, COPY, LOCK, MERGE (before \
+         PostgreSQL 17), system columns, ON CONFLICT ON CONSTRAINT, GROUP BY on the key alone, and functions that take the \
+         table's row type. ONLY no longer excludes partitions. Rails needs `self.primary_key` in the model";
     OmittingFails { column }: "from this step on, a write fails if it gives {column} no value";
     NewKeyBlocksDeletes { name, table, parent }: "the running release does not know {name} of {table}: a DELETE from \
          {parent} fails for a row that this key references";
@@ -247,10 +247,10 @@ messages! {
     CopyTakesRoom { name }:
         "{name} needs twice its disk space until the old table is dropped, and each write goes to both tables until the swap";
     DefaultComesLate { name }:
-        "until the step `finalize column`, `SET {name} = DEFAULT` in an UPDATE writes NULL: specify the value explicitly";
+        "until the old release has stopped, `SET {name} = DEFAULT` in an UPDATE writes NULL. Specify the value instead";
     EventRuns { name }: "event {name} runs independently on every node, and a rollback does not revert its writes";
-    ExplicitNullLost { old, new }: "until {old} is dropped, an INSERT of an explicit NULL into {new} gets the default \
-         instead: set NULL with an UPDATE";
+    ExplicitNullLost { old, new }: "until {old} is dropped, inserting NULL into {new} stores the default \
+         instead. To store NULL, use an UPDATE";
     FilledValueGoesStale { column }: "{column} is not updated when a running release updates its source columns: compare \
          them before you drop the sources";
     HiddenColumnBreaksInsert { table, column }: "{column} counts as a column until the last step drops it, even while it \
@@ -259,10 +259,10 @@ messages! {
         "IGNORE is not applied: the change stops at a row of {table} that does not fit, instead of deleting or altering it";
     ImplicitDefaultLost { column }:
         "during the change, an INSERT that omits {column} fails: give the column a default in an earlier change";
-    InsertSelectNeedsName { column }: "during the change, INSERT ... SELECT must use whichever name of {column} is NOT \
-         NULL: the old name until the step `finalize column`, then the new name";
-    OldNameIgnored { column }: "from the step `finalize column` on, an INSERT that names {column} gets the default instead \
-         of its value: approve that step only when no release uses this name";
+    InsertSelectNeedsName { column }: "INSERT ... SELECT must use the old name {column} until the old release has \
+         stopped, and the new name afterwards";
+    OldNameIgnored { column }: "once the new column has its default, a value that is inserted into {column} is ignored. \
+         Approve that step only when no release uses the old name";
     ForeignKeyUnchecked { name }: "the server does not check {name} for existing rows (foreign_key_checks = 0); the plan \
          checks them before and after it adds the key";
     ImplicitValue { value, column, quoted }: "existing rows and the old release's new rows get {value} in {column}; `-- lockstep: \
@@ -323,7 +323,7 @@ messages! {
          without ON DELETE actions or INSERT triggers";
     RequiredLater { column }: "rows from the old release can have NULL in {column}: the new release reads that NULL, and the \
          finish waits until you give those rows a value";
-    StaleReturning { name }: "until `{name}` is dropped, RETURNING shows a stale value for the column that you did not write";
+    StaleReturning { name }: "until `{name}` is dropped, RETURNING is stale if a statement writes one of the two names and returns the other";
     TakenTogether { count }: "the {count} statements from here on are planned as one rebuild; after a rollback the table \
          lacks its comments and constraint names, and its triggers may fire in another order";
     UnknownUsers { name }: "the planner does not know whether foreign keys, views or triggers reference `{name}`";

@@ -58,7 +58,7 @@ impl Statements {
         if let Some(first) = not_tried.first() {
             comparison
                 .not_tried
-                .push(format!("{} of the application's statements, such as `{first}`", not_tried.len()));
+                .push(format!("{} of the queries in the server's statistics, which could not be prepared or were too many. Example: `{first}`", not_tried.len()));
         }
         comparison.application_statements = working.len() as u32;
         Ok(Self(working))

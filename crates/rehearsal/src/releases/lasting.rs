@@ -64,8 +64,9 @@ pub(super) async fn compare(
         },
     };
     let reduced = trial.run(stage, Traffic::Reduced).await?;
-    not_tried
-        .extend(reduced.is_ok().then(|| format!("the old release's writes that stay until the end: {reason}")));
+    not_tried.extend(
+        reduced.is_ok().then(|| format!("whether the old release's writes survive the upgrade: {reason}")),
+    );
     Ok(reduced)
 }
 
@@ -89,7 +90,9 @@ impl Trial<'_> {
             let not_before = twins.first().map(|first| first.finished_at + CLOCK_TICK);
             match self.twin(stage, &writes, not_before).await? {
                 Ok(twin) => twins.push(twin),
-                Err(reason) => return Ok(Err(format!("the files do not run beside them ({reason})"))),
+                Err(reason) => {
+                    return Ok(Err(format!("the migration fails on the generated test rows ({reason})")));
+                }
             }
         }
         Ok(Ok(self.differences(&twins, &found)))

@@ -264,7 +264,7 @@ pub(crate) async fn compare(
             .flatten()
         {
             Ok(differences) => comparison.differences.extend(differences),
-            Err(reason) => comparison.not_tried.push(format!("writes that stay until the end: {reason}")),
+            Err(reason) => comparison.not_tried.push(format!("whether writes survive the upgrade: {reason}")),
         }
     }
     Ok(comparison)
@@ -296,7 +296,7 @@ async fn after_each_step(
         comparison.not_tried.push(format!("generated rows: triggers could send them out through {extension}"));
     }
     let mut record = twin::record(stage, upgrade).await?.unwrap_or_else(|reason| {
-        comparison.not_tried.push(format!("generated rows: the files do not run beside them ({reason})"));
+        comparison.not_tried.push(format!("generated rows: the migration fails on them ({reason})"));
         Record::default()
     });
 

@@ -282,7 +282,8 @@ impl Preparation<'_> {
             |hazard: &Assessed| hazard.depends_on_driver && undecided.contains(&hazard.code.as_str());
         Err(match self.options.driver == Driver::default() && upgrade.plan.hazards().any(depends_on_driver) {
             true => failure
-                .hint("if your application uses no `SELECT *` or no prepared statements, say so under `[driver]` in lockstep.toml"),
+                .hint("if your application has no `SELECT *` and does not discover columns at run time, set `names_columns = true` under `[driver]` in lockstep.toml")
+                .hint("if it uses no prepared statements, set `prepares_statements = false` there"),
             false => failure,
         })
     }

@@ -340,7 +340,7 @@ impl<'a> Both<'a> {
         let is_catalog_only = !new.not_null && there.nullable;
         let algorithm = if is_catalog_only { rule.catalog_only() } else { Algorithm::Inplace };
         let why = "No client needs the old column any more: it becomes optional, and the new column gets its final definition.";
-        let name = format!("finalize column {}", found.display_name(&new.name));
+        let name = format!("apply the final default and nullability to {}", found.display_name(&new.name));
         let mut draft = rule.altering(found, name, Phase::Contract, clauses, [algorithm; 2]);
         draft.require(new.not_null.then(|| found.no_null(&new.name)));
         // No trigger can tell a volatile default from a value that a client gave.
