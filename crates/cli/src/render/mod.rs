@@ -37,7 +37,7 @@ pub(crate) use look::{Look, Tone};
 pub(crate) use markdown::{decision, review};
 pub(crate) use node::node;
 pub(crate) use plan::{Detail, plan};
-pub(crate) use release::{connections, releases, start};
+pub(crate) use release::{connections, releases, start, start_after_pause};
 pub(crate) use repair::{repair, repair_to_join};
 pub(crate) use session::{session, sessions};
 pub(crate) use status::{members, status};

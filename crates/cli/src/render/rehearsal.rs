@@ -53,9 +53,9 @@ fn releases(plan: &Plan, comparison: &Comparison, look: Look) -> Vec<String> {
     let application = match (comparison.application_statements, plan.planned.change.engine) {
         (_, Engine::Sqlite) => String::new(),
         (0, _) => ". The server has no statement statistics, so your own queries were not tested".to_owned(),
-        (number, Engine::Postgres) => format!(", including {number} from your application"),
+        (number, Engine::Postgres) => format!(", and with {number} from your application"),
         (number, _) => {
-            format!(", including {number} from your application. Its prepared statements were not tested")
+            format!(", and with {number} from your application. Its prepared statements were not tested")
         }
     };
     let (statements, tables) =

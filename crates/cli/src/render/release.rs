@@ -4,6 +4,7 @@ use super::look::{Look, Tone, cell, finish};
 use super::text::{count, hanging};
 use super::{time, who};
 use lockstep_core::Timestamp;
+use lockstep_core::blocker::CauseKind;
 use lockstep_core::objects::listed;
 use lockstep_core::release::Liveness;
 use lockstep_proto::view::{ConnectionList, Release, Start};
@@ -40,8 +41,21 @@ pub(crate) fn releases(releases: &[Release], look: Look, now: Timestamp) -> Stri
 
 /// Whether a release may start, why not, and which databases the answer does not cover.
 pub(crate) fn start(start: &Start, look: Look) -> String {
+    with_warnings(verdict(start, look), start, look)
+}
+
+/// As [`start`], for a release that is blocked and is deployed with a pause. Its remaining steps are expected, so they get no remedy.
+pub(crate) fn start_after_pause(start: &Start, look: Look) -> String {
+    if start.blockers.iter().any(|blocker| blocker.cause != Some(CauseKind::NotInEffect)) {
+        return self::start(start, look);
+    }
+    let not_yet = look.paint(Tone::Bad, "must not start yet");
+    with_warnings(format!("{} {not_yet}: the steps that need downtime have not run", start.release), start, look)
+}
+
+fn with_warnings(verdict: String, start: &Start, look: Look) -> String {
     let warnings = start.warnings.iter().map(|warning| super::status::warning_line(warning, look));
-    std::iter::once(verdict(start, look)).chain(warnings).collect::<Vec<_>>().join("\n")
+    std::iter::once(verdict).chain(warnings).collect::<Vec<_>>().join("\n")
 }
 
 fn verdict(start: &Start, look: Look) -> String {

@@ -77,7 +77,6 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
         lines.take_while(|line| line.chars().count() <= columns).last().unwrap_or_else(|| total.clone())
     };
 
-    let pause_at = before.iter().take_while(|step| step.requires == ClientRequirement::Nothing).count();
     let older = Vec::from_iter(plan.cluster.iter().flat_map(|check| &check.waits_for).map(String::as_str));
     let both = if plan.planned.change.has_job() {
         "both releases run, if both can read the rows that jobs write; if in doubt, stop the old one first"
@@ -87,7 +86,7 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
         "both releases run"
     };
     let deploy = match (plan.has_gap(), &older[..]) {
-        (true, _) => pause(&before[pause_at..], &early_notes[pause_at..]),
+        (true, _) => pause(before, early_notes),
         _ if plan.unannounced().next().is_some() => "unsafe: see the failed test below".to_owned(),
         (false, []) => both.to_owned(),
         (false, older) => format!("{both}; the finish waits until {} has stopped", older.join(" and ")),
@@ -99,10 +98,13 @@ fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
     ]
 }
 
-/// A pause runs steps that would otherwise wait for the finish, so it can end the way back.
-fn pause(steps: &[Step], notes: &[Note]) -> String {
-    let (number, duration) = (count(steps.len() as u64, "step"), plan::duration(steps, notes));
-    let last_way_back = steps.iter().find(|step| step.blocks_rollback());
+/// A pause runs steps that would otherwise wait for the finish, so it can end the way back, unless an earlier step has.
+fn pause(before_deployment: &[Step], notes: &[Note]) -> String {
+    let start = before_deployment.iter().take_while(|step| step.requires == ClientRequirement::Nothing).count();
+    let (earlier, steps) = before_deployment.split_at(start);
+    let (number, duration) = (count(steps.len() as u64, "step"), plan::duration(steps, &notes[start..]));
+    let is_way_back_open = !earlier.iter().any(Step::blocks_rollback);
+    let last_way_back = steps.iter().find(|step| is_way_back_open && step.blocks_rollback());
     let warning = last_way_back.map(|step| format!("; you cannot roll back after `{}`", step.name));
     format!("needs downtime: both releases are stopped for {number} ({duration}){}", warning.unwrap_or_default())
 }

@@ -30,7 +30,7 @@ pub(crate) const DROP_KEY_EARLY: &str = "if the running release needs that key n
 
 /// The `repeat` of a gap whose late step belongs to the fill of a new column.
 pub(crate) const REPEAT_FILL: &str =
-    "; begin the second part by filling the rows that were written in between, since the first part misses them";
+    ". Repeat the backfill at the start of the second part, for the rows that were written in between";
 
 /// The `because` of a gap whose statement replaces a primary key.
 pub(crate) const ONE_PRIMARY_KEY: &str = ": each release needs its own primary key, and a table has only one";

@@ -26,23 +26,23 @@ messages! {
     AnnouncedTooEarly: "an application that uses Lockstep's client library is told about this object before it exists. \
          If you use that library, move the statement to its own file";
     AsWritten { file, cost, because }: "{file} runs as written, and no rollback is possible after it{cost}{because}";
-    BackfillFiresTrigger { trigger, remedy }:
-        "{trigger} fires for every backfilled row, also during a rollback: the step waits for approval{remedy}";
+    BackfillFiresTrigger { trigger, remedy }: "{trigger} fires for every backfilled row, also during a rollback, so the \
+         backfill needs your approval{remedy}";
     BothTypes { column, from, to }: "clients that understand the change read and write {column} as {from} and as {to}";
     BreaksClients { name }: "as written, the statement immediately breaks every client that uses {name}";
     CallMayWrite { function }: "the statement calls function {function}, which may write to any table, and a rollback does \
          not revert those writes: check the function before you approve";
-    DeclaredTypeStays { column, from, to }: "{column} stays {from} until the finish, and the new release expects {to}: its driver must \
-         not decode by the declared type, and a text column turns numbers into text";
+    DeclaredTypeStays { column, from, to }: "{column} is still declared as {from} until `release finish`, although the new \
+         release expects {to}. That matters if your driver converts values by their declared type, or if you store numbers \
+         in a text column";
     DefaultChanges { column, from, to }:
         "both releases share the default of {column}, which changes from {from} to {to}: one release's new rows get the other's default";
     DefaultStays { column, default }: "until the finish, rows that the new release inserts without {column} get {default} instead of NULL";
     DefinitionShared { what }: "both releases share {what}: before this step the new release gets the old behaviour, and after it the \
          old release gets the new one";
     DuplicatesFail { key }: "from this step on, a write fails if it creates a duplicate in {key}";
-    FillLeavesNull { column, expression }: "if `{expression}` returns NULL or raises an error, a client's write succeeds \
-         without setting {column}, and a row that is left with NULL blocks the change: cover such rows with COALESCE or \
-         CASE";
+    FillLeavesNull { column, expression }: "if `{expression}` returns NULL or raises an error, the write succeeds and \
+         leaves {column} NULL. Such a row blocks the change. Cover these values with COALESCE or CASE";
     HoldsRowLocks: "as written, the statement locks every affected row until it commits";
     IfNotExistsIgnored { name }: "IF NOT EXISTS is ignored: an existing table {name} may have a different definition";
     Irreversible { step }: "`{step}` cannot be reverted, so it waits for approval: above the statement, write `-- \
@@ -64,8 +64,8 @@ messages! {
     ManyRows { rows }: "{rows} rows in one statement";
     MayAllowNull { name, table }:
         "if {name} is a NOT NULL constraint of {table}, running releases may read NULL where they expect a value";
-    MisfitBecomesNull { column }: "if a running release writes a value that cannot be converted, the new {column} gets NULL, \
-         and the change waits until you correct that row; a key or check on the column can still reject the write";
+    MisfitBecomesNull { column }: "if the old release writes a value that cannot be converted, the new {column} gets NULL, \
+         and the change waits until you correct that row. A key or check on the column can still reject the write";
     ObjectLost { object }: "the drop of {object} cannot be reverted without `-- lockstep: revert STATEMENT`";
     Opaque: "the planner does not know what this statement locks, reads or writes";
     RoundedUntilFinish { column, data_type }:
@@ -95,7 +95,7 @@ messages! {
          rows that the old release writes later: if those rows need the UPDATE too, repeat it in the next release";
     UpdatesNotFollowed { column }: "the UPDATE runs once: later writes by older releases do not reach {column}, except \
          that NULLs are backfilled if the plan has a step for that";
-    VersionReplaced { table }: "{table} holds only the newest version: if the old release checks it at startup, that release keeps \
+    VersionReplaced { table }: "{table} holds only the newest version. If the old release checks it at startup, it keeps \
          running, but cannot restart until a rollback";
     WritesAfterCopyLost { what, line }: "the copy on line {line} misses later writes to {what}: the drop waits until you \
          have copied such rows, or accepted their loss";
@@ -109,8 +109,8 @@ messages! {
     ExtensionFiles: "the extension's files must be installed on every node";
     FillMeetsCheck { name }: "the backfill fails on a row that violates {name}, although that check is NOT VALID: correct \
          such rows first, or drop the check";
-    FollowsUpdate { column, sources }: "until older releases have left, a trigger repeats this UPDATE when they write \
-         {sources}; their other writes do not update {column}, nor does an INSERT that leaves {sources} at the default";
+    FollowsUpdate { column, sources }: "until the old release has stopped, a trigger repeats this UPDATE for each write to \
+         {sources}. Other writes do not update {column}, nor does an INSERT that leaves {sources} at the default";
     FollowsSource { column, expression }: "until the last step, {column} is recomputed whenever an UPDATE changes `{expression}`, \
          unless the column held a different value. To prevent that, add the column in an earlier change, and backfill it with SET NOT NULL";
     ForeignServer:
@@ -130,18 +130,17 @@ messages! {
         "jsonb does not preserve whitespace, key order or duplicate keys: a rollback does not restore them in {column}";
     LabelStays { name, value }: "a rollback leaves the label {value} in {name}: the server cannot drop a label online";
     LengthStays { column, data_type }: "a rollback leaves {column} as {data_type}: a shorter type would rewrite the table";
-    LabelChangesLater { name, from, to }: "type {name} has the label {from} until older releases have left, and {to} from \
-         then on. A release that starts earlier must work with both labels: declare it with `--understands`";
-    TriggerChangesLater { column }: "the trigger functions that use {column} are replaced only after older releases have \
-         left: until then the old functions run for both releases";
-    LabelsMoveLater { name }:
-        "until older releases have left, the new release sorts and compares type {name} in the old order of its labels";
-    LabelsGoLater { name, labels }:
-        "type {name} keeps {labels} until older releases have left and no row uses such a label";
+    LabelChangesLater { name, from, to }: "type {name} has the label {from} until the old release has stopped, and {to} \
+         from then on. A release that starts earlier must work with both labels: declare it with `--understands`";
+    TriggerChangesLater { column }: "the trigger functions that use {column} are replaced only after the old release has \
+         stopped. Until then, the old functions run for both releases";
+    LabelsMoveLater { name }: "until the old release has stopped, values of type {name} still sort in the old order";
+    LabelsGoLater { name, labels }: "{labels} can only be removed from type {name} once the old release has stopped, and \
+         no row has such a value";
     NeitherName { from, to }: "clients must use neither {from} nor {to} until the change has settled";
     NoLongerComputed { column }: "between this step and the switch, written rows get no generated value in {column}";
-    NullBecomesDefault { column }: "until the old column is dropped, an INSERT of an explicit NULL into {column} gets the \
-         default instead: it cannot be told from an INSERT that omits the column";
+    NullBecomesDefault { column }: "until the old column is dropped, inserting NULL into {column} stores the default \
+         instead. To store NULL, use an UPDATE";
     NullStopsChange { column, name }: "a row with NULL in {column} blocks the change, even if the old release writes it \
          later: `-- lockstep: backfill {name} = EXPRESSION` above this statement fills such rows";
     OldNameIsView: "the old name becomes a view without a primary key. These fail on it: TRUNCATE, COPY, LOCK, MERGE (before \
@@ -166,11 +165,10 @@ messages! {
          nor a replica identity";
     ReadersWait { view }: "{view} cannot be read until its replacement is populated and indexed: if that takes long, \
          create the new view under another name first, then drop the old view and rename the new one";
-    RevokeWaits: "this REVOKE waits for older releases to leave, even for objects that this file creates: name those \
-         objects in an earlier REVOKE";
-    RollbackDropsAttribute { attribute }: "a rollback drops {attribute} permanently: if the change runs again, statements \
-         that were prepared earlier read NULL from it and write nothing to it, without an error, until clients prepare \
-         them again";
+    RevokeWaits: "this REVOKE runs only after the old release has stopped, even for objects that this file creates. Name \
+         those objects in an earlier REVOKE";
+    RollbackDropsAttribute { attribute }: "a rollback drops {attribute} permanently. If the change then runs again, \
+         prepare your statements again: the earlier ones silently read NULL from it, and write nothing to it";
     RollbackDropsTypeName { name }: "a rollback invalidates statements that use {name} and were prepared during the \
          change: clients must prepare them again";
     RollbackKeepsComment: "a rollback keeps the new comment, because the old comment is not known";
@@ -196,21 +194,21 @@ messages! {
     SubscribersNeedColumns { table, columns }: "if {table} is published, subscribers stop unless their table has \
          {columns}: -v prints their SQL";
     TriggersOff { triggers, table }: "trigger {triggers} of {table} does not fire until it is enabled again";
-    TwinNotDeferred { name }: "during the change, {name} has a temporary copy that `SET CONSTRAINTS {name} DEFERRED` does \
-         not defer: clients must use `SET CONSTRAINTS ALL DEFERRED`, or their writes fail immediately (23505 for a unique \
-         key, 23503 for a foreign key)";
+    TwinNotDeferred { name }: "during the change, {name} has a temporary copy, which `SET CONSTRAINTS {name} DEFERRED` \
+         does not defer. Use `SET CONSTRAINTS ALL DEFERRED`, or writes fail immediately (23505 for a unique key, 23503 for \
+         a foreign key)";
     TwoForms { table, column }: "`SELECT *` temporarily returns the old and the new {column}: name the columns";
     TwoFormsMoveColumn { table, column }: "during the change, `SELECT *` returns both the old and the new {column}; \
          afterwards it is the last column, so an INSERT without a list of columns writes values into the wrong columns: \
          name the columns";
-    TypeChangesAtSwap { column, from, to }: "{column} stays {from} until the swap, which waits for older releases to leave. A \
-         release that runs before the swap must work with both {from} and {to}: declare it with `--understands`, or give the \
-         column a new name with `-- lockstep: as`";
+    TypeChangesAtSwap { column, from, to }: "{column} stays {from} until the old release has stopped. A release that \
+         starts earlier must work with both {from} and {to}. Declare it with `--understands`, or give the column a new \
+         name with `-- lockstep: as`";
     UniqueGap { old, new }: "duplicates can be written between the drop of {old} and the build of the new {new}: to \
          replace an index, create the new index first, under another name";
-    UpsertsRace { column }: "{column} has a second unique index until the old column is dropped: if two concurrent `INSERT \
-         ... ON CONFLICT` on this key insert the same new value, one can fail with a duplicate key (23505) or a deadlock \
-         (40P01), and must be retried";
+    UpsertsRace { column }: "{column} has a second unique index until the old column is dropped. If two concurrent `INSERT \
+         ... ON CONFLICT` insert the same new value, one can fail with a duplicate key (23505) or a deadlock (40P01), and \
+         must be retried";
     UniqueUntilDropped: "the unique key stays until `release finish`. If the new release writes a duplicate before then, \
          an INSERT fails, and an upsert overwrites the existing row";
     ViolationsBlockRollback { name }: "rows that violate {name} block a rollback";
@@ -219,8 +217,8 @@ messages! {
          same new values, one can fail with a duplicate key (23505)";
     WidensLater { column, from, to }: "the new release starts before the swap, and must work with {column} as {from} and as {to}";
 
-    ZoneChangesLater { column, from, to }: "the new release starts before the swap, and must work with {column} as {from} and as \
-         {to}: its sessions must use the time zone of the conversion, and its driver must accept both types";
+    ZoneChangesLater { column, from, to }: "{column} changes from {from} to {to} after the deployment. The new release's \
+         driver must accept both types, and its sessions must use the time zone of the conversion";
 
     // MariaDB and MySQL.
     BreaksOmittingClients { column }: "as written, the statement immediately breaks every client that omits {column}";
@@ -228,24 +226,25 @@ messages! {
          write `CHANGE {old_sql} {new_sql} ... COMMENT '...'` with the full definition";
     ConversionFailsWrites:
         "a write fails if the directive's expression raises an error, as for an invalid date: cover such values with CASE";
-    CopyWithParent { name, parent }: "while {name} is copied, the first write to each row also takes a shared lock on its \
-         parent row in {parent}, which can deadlock; a cascade into the primary key can fail the comparison; for a moment \
-         after the swap, rows of the old table can still block a delete from {parent}";
-    CopyByLog { name }: "{name} needs twice its disk space until the old table is dropped, after which no rollback is \
-         possible; readers of the binary log see one event for each row, in tables whose names contain `lockstep_`; a \
-         transaction that begins just before the swap can read slightly outdated rows";
+    CopyWithParent { name, parent }: "while {name} is copied, writes to it also lock their parent rows in {parent}, and \
+         can deadlock. If a cascade changes its primary key, the copy can fail its verification. Just after the swap, a \
+         DELETE from {parent} can fail for a moment";
+    CopyByLog { name }: "{name} is rebuilt as a copy. It needs twice its disk space until the old table is dropped, after \
+         which no rollback is possible. Readers of the binary log see each row once more, in a table whose name contains \
+         `lockstep_`. A transaction that begins just before the swap can read slightly outdated rows";
     CopyFailsIgnore { key, table }: "while {key} of {table} references the copy, an UPDATE IGNORE or DELETE IGNORE that \
          would violate it fails instead of skipping the row";
-    CopyFailsOldTransactions { name }: "a transaction that began before the copy can fail when it updates or deletes \
-         rows of {name}, and must be retried";
+    CopyFailsOldTransactions { name }: "{name} is rebuilt as a copy. A transaction that is already open then can fail when \
+         it updates or deletes rows there, and must be retried";
     CopyHasOtherType { what }:
         "the new release must read {what} in both types; until the tables are swapped, only the old type's values fit";
-    CopyIsIrreversible { name }: "the swap of {name} with its copy cannot be reverted: it waits for approval";
-    CopyMissesTruncate { name }: "do not TRUNCATE {name} before the swap: the copy would keep the rows";
+    CopyIsIrreversible { name }: "you cannot roll back once {name} has been replaced by its rebuilt copy, so that step \
+         needs your approval";
+    CopyMissesTruncate { name }: "do not TRUNCATE {name} while it is rebuilt: the rebuilt table would keep the rows";
     CopyReusesNumbers { name }:
         "AUTO_INCREMENT values that failed inserts into {name} consume during the copy may be issued again";
-    CopyTakesRoom { name }:
-        "{name} needs twice its disk space until the old table is dropped, and each write goes to both tables until the swap";
+    CopyTakesRoom { name }: "{name} is rebuilt as a copy. Meanwhile it needs twice its disk space, and each write goes to \
+         both tables";
     DefaultComesLate { name }:
         "until the old release has stopped, `SET {name} = DEFAULT` in an UPDATE writes NULL. Specify the value instead";
     EventRuns { name }: "event {name} runs independently on every node, and a rollback does not revert its writes";
@@ -267,8 +266,8 @@ messages! {
          checks them before and after it adds the key";
     ImplicitValue { value, column, quoted }: "existing rows and the old release's new rows get {value} in {column}; `-- lockstep: \
          backfill {quoted} = ...` gives them another value";
-    KeyNotDeferred { name }: "the temporary copy of {name} is not deferred while it is built: an INSERT or UPDATE that \
-         briefly creates a duplicate, such as a swap of two values, fails immediately with a duplicate key (23505)";
+    KeyNotDeferred { name }: "the temporary copy of {name} is not deferred while it is built. A statement that briefly \
+         creates a duplicate, such as a swap of two values, fails immediately (23505)";
     KeysMerge { column }: "from this step on, the unique key on {column} may treat other values as duplicates: a write can \
          fail, and a REPLACE or upsert can match a different row";
     MoreColumns { table }: "from this step on, `SELECT * FROM {table}` also returns each new column, and an INSERT without \
@@ -295,12 +294,11 @@ messages! {
          needs the privilege to set definers (docs/operate/grants.md)";
     RollbackUnchecked { name }: "a rollback restores {name} without checking for orphans";
     RowVersions { table, most, table_sql }: "from MySQL 8.0.29 on, {table} allows {most} instant column additions or \
-         drops; after that the server refuses them until `ALTER TABLE {table_sql} FORCE` has rebuilt the table";
+         drops. After that, rebuild it with `ALTER TABLE {table_sql} FORCE`";
     TimestampMoves { old, new }:
         "until {old} is dropped, an UPDATE that sets {new} to its current value still moves it to the current time";
-    UniqueTwinDeadlocks { column }: "{column} has a second unique index until the old index is dropped: a REPLACE, or an \
-         UPDATE, DELETE or locking SELECT by this key, can deadlock (1213) with a concurrent INSERT, upsert or REPLACE of \
-         the same value, and one of the two must be retried";
+    UniqueTwinDeadlocks { column }: "{column} has a second unique index until the old index is dropped. Concurrent \
+         statements that write or lock the same value can deadlock (1213), and must be retried";
     UpsertDuplicates { name }:
         "an upsert (ON DUPLICATE KEY UPDATE, REPLACE) that relies on {name} will insert a duplicate row";
     WiderAfterDrop { column, data_type }:
@@ -310,7 +308,8 @@ messages! {
     BatchesMissWrites: "rows that clients write while the batches run may be missed, or matched by their new values";
     FullTextIndexLosesContent { index, content }: "the full-text index {index} reads {content}, which no longer exists \
          afterwards: drop the index and create it again";
-    GoesWithOldTable { kind, name }: "the rebuild drops {kind} {name}: to keep it, create it again afterwards";
+    GoesWithOldTable { kind, name }: "the migration rebuilds the table without {kind} {name}. If you still need it, create \
+         it again afterwards";
     InsertMissesWrites: "the INSERT runs once, and does not copy rows that are written later";
     UpdateMissesWrites: "the UPDATE runs once, and misses rows that the old release writes later";
     InsertsGetDefault { name }: "rows that clients insert without `{name}` get its default, not the backfill's value";

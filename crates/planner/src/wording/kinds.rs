@@ -243,10 +243,15 @@ impl Hazard {
     pub fn summary(&self) -> Option<Summary> {
         let of = |heading, object: &str| Some(Summary { heading, object: object.to_owned() });
         match self {
-            Self::ActsWhileHidden { name } => {
-                of("these constraints still apply to writes until they are dropped:", name)
-            }
+            Self::ActsWhileHidden { name } => of(
+                "until the final drop, these constraints can still reject your writes, or cascade deletes:",
+                name,
+            ),
             Self::AsWritten { file, .. } => of("", file),
+            Self::CopyFailsIgnore { key, table } => of(
+                "during the rebuild, UPDATE IGNORE and DELETE IGNORE fail instead of skipping a row that violates:",
+                &format!("{key} of {table}"),
+            ),
             Self::DefaultChanges { column, from, to } => {
                 of("the default changes for both releases at once:", &format!("{column} from {from} to {to}"))
             }
@@ -255,7 +260,7 @@ impl Hazard {
                 &format!("{column} = {default}"),
             ),
             Self::DefinitionShared { what } => {
-                of("both releases must work with the old and the new definition:", what)
+                of("this changes while both releases run, so each must work before and after the change:", what)
             }
             Self::DuplicatesFail { key } => {
                 of("the new unique key also rejects duplicates from the old release:", key)
@@ -322,7 +327,7 @@ impl Hazard {
                 of("the new constraint also applies to the old release's writes:", name)
             }
             Self::WritesAfterCopyLost { what, .. } => of(
-                "this data is copied, then dropped. If it changes in between, the drop waits for your decision:",
+                "your migration copies this data, and drops it later. If it is written in between, the drop waits for your decision:",
                 what,
             ),
 

@@ -65,7 +65,7 @@ impl<'a> Move<'a> {
             Err(error @ Impossible::Interrupted(_)) => return Err(error),
             Err(error) => error.to_string(),
         };
-        Ok(Err(format!("{self} does not take the generated rows ({reason})")))
+        Ok(Err(format!("Lockstep's made-up test rows fail in {self} ({reason})")))
     }
 }
 

@@ -340,10 +340,12 @@ impl Preparation<'_> {
             }
             tokio::time::sleep(check::PAUSE).await;
         };
+        let awaits_pause = self.arguments.with_pause && !start.blockers.is_empty();
         if self.context.output.is_table() {
-            output::write(&render::start(&start, stdout_look()))?;
+            let render = if awaits_pause { render::start_after_pause } else { render::start };
+            output::write(&render(&start, stdout_look()))?;
         }
-        if self.arguments.with_pause && !start.blockers.is_empty() {
+        if awaits_pause {
             let app = &self.report.release.app;
             self.context.output.say(&sentence!(BeginPause { app }));
         }

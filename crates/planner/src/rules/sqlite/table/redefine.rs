@@ -59,7 +59,10 @@ impl Redefinition<'_> {
         if !tighter.is_empty() {
             let why =
                 format!("Clients write only values that the new definition accepts: {}.", tighter.join(", "));
-            steps.push(switch(Phase::SwitchWrites, format!("switch writes to the new {name}")).why(why));
+            steps.push(
+                switch(Phase::SwitchWrites, format!("wait until all writes fit the new definition of {name}"))
+                    .why(why),
+            );
         }
         let mut made = copy.steps(self.found, vec![create.clone()]);
         for (column, value) in self.must_be_filled() {
@@ -70,7 +73,10 @@ impl Redefinition<'_> {
         steps.extend(made.steps());
         if !self.is_harmless() {
             let why = "Clients must work with both definitions when the copy replaces the table.";
-            steps.push(switch(Phase::SwitchReads, format!("switch reads to the new {name}")).why(why));
+            steps.push(
+                switch(Phase::SwitchReads, format!("wait until no client needs the old definition of {name}"))
+                    .why(why),
+            );
         }
         steps.push(self.swap(&copy, create, attach));
         if self.is_needed() {
