@@ -85,8 +85,9 @@ impl fmt::Display for Difference {
         };
         let subject = match self.effect {
             Effect::WriteLost => "Table, after the finish",
-            Effect::Definition => "Definition",
-            _ => "Statement",
+            Effect::Definition => "Object",
+            Effect::ApplicationFails => "Your statement",
+            _ => "Test statement",
         };
         let when = match (&self.after_step, self.is_of_rollback) {
             (Some(step), false) => format!(", after step `{step}`"),

@@ -3,6 +3,7 @@
 use crate::Plan;
 use crate::explanation::{Line, Note};
 use crate::risks::{Assessed, Standing};
+use lockstep_core::step::Phase;
 use lockstep_core::upgrade::steps_before_deployment;
 use lockstep_core::usage::HazardKind;
 use lockstep_core::{Engine, Step};
@@ -120,6 +121,7 @@ fn of_hazard(Assessed { line, code, kind, text, heading, object, rows_estimate, 
 fn of_approval(step: &Step) -> Risk {
     let text = match (step.approval_reason.as_str(), &step.revert) {
         ("", None) => wording::APPROVAL_OF_IRREVERSIBLE,
+        ("", Some(_)) if step.phase == Phase::Contract => wording::APPROVAL_BEFORE_FINISH,
         ("", Some(_)) => wording::APPROVAL_BY_PLAN,
         (reason, _) => reason,
     };

@@ -219,7 +219,7 @@ fn bulleted(sentences: Vec<String>) -> Vec<String> {
 /// With its size, for an effect on data. `None` if that would only repeat the sentence.
 fn object(risk: &Risk, Occurrence { object, text, rows_estimate, .. }: &Occurrence) -> Option<String> {
     match rows_estimate.filter(|rows| *rows > 0 && risk.kind == HazardKind::Effect && !object.is_empty()) {
-        Some(rows) => Some(format!("{object} (~{})", count(rows, "row"))),
+        Some(rows) => Some(format!("{object} (table size: ~{})", count(rows, "row"))),
         None => (!risk.heading.is_empty() || !text.contains(object)).then(|| object.clone()),
     }
 }

@@ -271,9 +271,12 @@ mod tests {
             Detail::Short,
             Look { width: Some(300), ..Look::PLAIN },
         );
-        for text in
-            ["irreversible (allowed)", "update public.users", "delete from public.teams", "public.fax (~7 rows)"]
-        {
+        for text in [
+            "irreversible (allowed)",
+            "update public.users",
+            "delete from public.teams",
+            "public.fax (table size: ~7 rows)",
+        ] {
             assert!(screen.contains(text), "no {text}: {screen}");
         }
     }

@@ -157,7 +157,8 @@ fn judge_plain_index_drops(engine: Engine, statement: &ScriptStatement, drafts: 
     for Draft { step, .. } in &mut drafts.steps {
         step.needs_approval &= engine != Engine::Postgres;
         if step.needs_approval {
-            "statements with an index hint that names it fail".clone_into(&mut step.approval_reason);
+            "queries that name this index in a hint, such as FORCE INDEX, will fail"
+                .clone_into(&mut step.approval_reason);
         }
     }
 }

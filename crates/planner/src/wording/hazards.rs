@@ -109,8 +109,8 @@ messages! {
     ExtensionFiles: "the extension's files must be installed on every node";
     FillMeetsCheck { name }: "the backfill fails on a row that violates {name}, although that check is NOT VALID: correct \
          such rows first, or drop the check";
-    FollowsUpdate { column, sources }: "until the old release has stopped, a trigger repeats this UPDATE for each write to \
-         {sources}. Other writes do not update {column}, nor does an INSERT that leaves {sources} at the default";
+    FollowsUpdate { column, sources }: "until the old release has stopped, a trigger recomputes {column} whenever that \
+         release writes {sources}. It skips an UPDATE of other columns, and an INSERT that leaves {sources} at the default";
     FollowsSource { column, expression }: "until the last step, {column} is recomputed whenever an UPDATE changes `{expression}`, \
          unless the column held a different value. To prevent that, add the column in an earlier change, and backfill it with SET NOT NULL";
     ForeignServer:
@@ -135,8 +135,8 @@ messages! {
     TriggerChangesLater { column }: "the trigger functions that use {column} are replaced only after the old release has \
          stopped. Until then, the old functions run for both releases";
     LabelsMoveLater { name }: "until the old release has stopped, values of type {name} still sort in the old order";
-    LabelsGoLater { name, labels }: "{labels} can only be removed from type {name} once the old release has stopped, and \
-         no row has such a value";
+    LabelsGoLater { name, labels }: "removing {labels} from type {name} waits for two things: the old release must have \
+         stopped, and you must have updated all rows with such a value";
     NeitherName { from, to }: "clients must use neither {from} nor {to} until the change has settled";
     NoLongerComputed { column }: "between this step and the switch, written rows get no generated value in {column}";
     NullBecomesDefault { column }: "until the old column is dropped, inserting NULL into {column} stores the default \
@@ -201,8 +201,8 @@ messages! {
     TwoFormsMoveColumn { table, column }: "during the change, `SELECT *` returns both the old and the new {column}; \
          afterwards it is the last column, so an INSERT without a list of columns writes values into the wrong columns: \
          name the columns";
-    TypeChangesAtSwap { column, from, to }: "{column} stays {from} until the old release has stopped. A release that \
-         starts earlier must work with both {from} and {to}. Declare it with `--understands`, or give the column a new \
+    TypeChangesAtSwap { column, from, to }: "{column} stays {from} until the old release has stopped, and then becomes \
+         {to}. The new release can start before that only if it works with both types. Otherwise, give the column a new \
          name with `-- lockstep: as`";
     UniqueGap { old, new }: "duplicates can be written between the drop of {old} and the build of the new {new}: to \
          replace an index, create the new index first, under another name";

@@ -4,6 +4,8 @@ pub const ACCEPT_RELEASE_DIFFERENCES: &str = "if neither release depends on that
 pub const ACCEPT_SCHEMA_DIFFERENCES: &str = "if the differences are harmless, --accept-differences submits it";
 pub const APPLY_WITH_PAUSE: &str =
     "or stop the old release before you start the new one, and leave out --until-usable";
+pub const APPROVAL_BEFORE_FINISH: &str =
+    "this step must run before the deployment, so you approve it now instead of with `release finish`";
 pub const APPROVAL_BY_PLAN: &str = "this step needs your approval";
 pub const APPROVAL_OF_IRREVERSIBLE: &str = "it cannot be reverted";
 pub const FINISH_EARLIER_RELEASE: &str =

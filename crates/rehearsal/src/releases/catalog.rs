@@ -59,8 +59,9 @@ impl Catalog {
         let mut differences = Vec::new();
         for (release, own) in [(Release::Old, old), (Release::New, new)] {
             let lacking = self.lacks(own).into_iter();
-            differences
-                .extend(lacking.map(|(object, part)| difference(release, object, part, "that it exists", None)));
+            differences.extend(
+                lacking.map(|(object, part)| difference(release, object, part, "an existing object", None)),
+            );
         }
         for (name, before) in &old.schema.tables {
             let (Some(after), Some(found)) = (new.schema.tables.get(name), self.schema.tables.get(name)) else {
@@ -133,7 +134,7 @@ pub(super) async fn absent_checks(
     let tables = shared.iter().map(|(name, _)| Object::whole("table", name)).collect();
     let found = copy.database().schema_within(&Scope::of(Some(&Footprint::of(tables, BTreeSet::new())))).await?;
     shared.retain(|(name, check)| found.tables.get(*name).is_some_and(|table| !checks(table).contains(check)));
-    let absent = |(name, check): (&String, _)| difference(Release::Both, name, check, "that it exists", None);
+    let absent = |(name, check): (&String, _)| difference(Release::Both, name, check, "an existing object", None);
     Ok(shared.into_iter().map(absent).collect())
 }
 
@@ -180,7 +181,7 @@ fn difference(release: Release, object: &str, part: String, expected: &str, foun
         object: object.to_owned(),
         statement: if part.ends_with(object) { part } else { format!("{part} in {object}") },
         expected: expected.to_owned(),
-        found: found.map_or("none", String::as_str).to_owned(),
+        found: found.map_or("nothing", String::as_str).to_owned(),
         is_of_rollback: false,
         after_step: None,
         redefined: Vec::new(),

@@ -102,6 +102,6 @@ fn on_rollback(name: &str, check: Assertion) -> Draft {
 
 /// Follows the Contract step after which `what` has a definition that the new release needs, so that the release waits for that step.
 pub(crate) fn in_effect(what: &str) -> Draft {
-    Draft::traceless(format!("mark the new definition of {what} as ready"), Phase::Validate, Action::Nothing)
+    Draft::traceless(format!("confirm that {what} has its new definition"), Phase::Validate, Action::Nothing)
         .why("No-op; a release that needs the new definition may start after this step.")
 }

@@ -166,8 +166,12 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
     };
     let clause = |from: &str, to: &NewColumn| if from == to.name { to.moving() } else { to.changing(from) };
     let clauses = [clause(&there.name, new), clause(&new.name, &revert_clause::old(&found.table, there, new))];
-    let mut step =
-        rule.altering(found, format!("modify column {shown}"), phase, clauses, [algorithm, back]).why(why);
+    let name = match (from == to, allows_null, forbids_null) {
+        (true, true, _) => format!("drop NOT NULL on {shown}"),
+        (true, _, true) => format!("set NOT NULL on {shown}"),
+        _ => format!("modify column {shown}"),
+    };
+    let mut step = rule.altering(found, name, phase, clauses, [algorithm, back]).why(why);
     step.step.can_follow_release = !conversion::is_needed(there, made);
     if let Some(hazard) = stays_wider(change) {
         return Ok(on(found, vec![step.staying()]).with_hazard(hazard).of_columns(&[&there.name]));

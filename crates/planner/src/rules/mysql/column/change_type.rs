@@ -315,7 +315,7 @@ fn hold_name(change: &Redefinition<'_>, Shadow { new, shown, triggers, .. }: &Sh
     let add = [vec![rule.add_column(found, &placeholder(change, new))], triggers.create.clone()].concat();
     let drop = [triggers.drop.clone(), vec![rule.drop_column(found, &new.name)]].concat();
     found
-        .ddl(format!("add a placeholder for {shown}"), Phase::Contract, add, drop)
+        .ddl(format!("add a temporary column, needed to swap {shown}"), Phase::Contract, add, drop)
         .adding(format!("the placeholder for {shown}"))
         .why("With a third column, readers of the binary log can follow the swap.")
         .restored_at_once()

@@ -65,8 +65,14 @@ pub(crate) fn around_swap(found: &TableInfo, there: &Column, other: &str) -> Opt
         if rounds { format!("NOT ({written} <=> {kept})") } else { conversion::not_of(old_type, &written)? };
     let message = format!("the value of {} does not fit into its old type, {old_type}", there.name);
     let Triggers { create, drop } = rejecting(found, &there.name, &is_misfit, &message);
-    let seal =
-        found.ddl(format!("restrict {shown} to its old type"), Phase::Contract, create.clone(), drop.clone()).why(
+    let seal = found
+        .ddl(
+            format!("reject values of {shown} that a rollback would lose"),
+            Phase::Contract,
+            create.clone(),
+            drop.clone(),
+        )
+        .why(
             "No write can fail yet; during a rollback, \
              these triggers reject values that the old column would lose.",
         );

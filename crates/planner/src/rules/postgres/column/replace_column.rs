@@ -213,7 +213,7 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         built.add.append(search.create.clone(), search.drop.clone());
     }
     let introduce = if search.is_some() { accepting_misfits } else { ShadowColumn::introduce };
-    let mut steps = introduce(built, compare, &format!("{shown} as {to}"));
+    let mut steps = introduce(built, compare, &new_form);
 
     let mut swap = swap(
         found,
@@ -282,7 +282,7 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
         hazard!(WidensLater { column: shown, from: there.data_type, to })
     } else {
         let ready = Draft::traceless(
-            format!("mark the new definition of {shown} as ready"),
+            format!("confirm that {shown} has its new definition"),
             Phase::Validate,
             Action::Nothing,
         );
