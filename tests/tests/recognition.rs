@@ -203,7 +203,7 @@ async fn statements_are_tried_on_a_copy_through_a_view(engine: Engine) {
     write("0002_narrow.sql", &format!("-- lockstep: compatible\n{files}"));
     let said = story.exits(1, &prepare).await;
     assert!(said.contains("cannot both run") && said.contains("SELECT nick FROM people WHERE nick = ?"), "{said}");
-    assert!(said.contains("1 of the application's") && !said.contains("secret"), "{said}");
+    assert!(said.contains("1 of your application's") && !said.contains("secret"), "{said}");
 
     write("0002_narrow.sql", files);
     assert!(story.exits(8, &prepare).await.contains("definition_shared"));

@@ -50,15 +50,15 @@ pub fn refuse_gap(plan: &Plan) -> Result<(), Rejection> {
         None => Some("the old release"),
     };
     let Some(older) = older.filter(|_| plan.has_gap()) else { return Ok(()) };
-    let name = &plan.planned.change.name;
     let mut rejection =
-        Rejection::new(Problem::NoOverlap, sentence!(NoOverlap { name, older, causes: plan.gap_text() }));
+        Rejection::new(Problem::NoOverlap, sentence!(NoOverlap { older, causes: plan.gap_text() }));
     if plan.planned.gaps.is_empty() {
         rejection = rejection.hint(wording::REORDER_FILE);
     }
     if !plan.files.is_empty() {
         return Err(rejection.hint(wording::PREPARE_WITH_PAUSE));
     }
+    let name = &plan.planned.change.name;
     Err(rejection.hint(sentence!(DeclareUnderstood { name })).hint(wording::APPLY_WITH_PAUSE))
 }
 

@@ -1,5 +1,5 @@
 -- A default that the statement drops does not move to the new column.
--- hazard: gets the default
+-- hazard: stores the default
 CREATE TABLE items (id int PRIMARY KEY, price numeric(10, 2) DEFAULT 4.99);
 INSERT INTO items VALUES (1, 1.25);
 -- change

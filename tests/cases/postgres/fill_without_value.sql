@@ -1,5 +1,5 @@
 -- The running release's writes succeed where the backfill's expression gives NULL or an error.
--- hazard: cover such rows with COALESCE or CASE
+-- hazard: Cover these values with COALESCE or CASE
 
 CREATE TABLE orders (id int PRIMARY KEY, zip text);
 INSERT INTO orders VALUES (1, '12345'), (2, '54321');

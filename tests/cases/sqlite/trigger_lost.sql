@@ -1,5 +1,5 @@
 -- The trigger goes with the column, as with the plain statement, and the plan says so.
--- hazard: the rebuild drops trigger foos_log
+-- hazard: rebuilds the table without trigger foos_log
 
 CREATE TABLE foos (id INTEGER PRIMARY KEY, a TEXT);
 CREATE TABLE log (foo INTEGER);

@@ -158,7 +158,7 @@ pub(crate) async fn a_folder_is_planned_as_a_whole_where_its_files_leave_no_over
     // The old release uses the column under its name, and the new one needs the name for another column.
     shop.write("0002_tags", "ALTER TABLE users DROP COLUMN mail; ALTER TABLE users ADD COLUMN mail integer;");
     let said = shop.run("release prepare shop 2 FOLDER", BLOCKED).await;
-    assert!(said.starts_with("error: upgrade-0002_tags cannot be deployed while release shop 1"), "{said}");
+    assert!(said.starts_with("error: the new release cannot start while release shop 1"), "{said}");
     shop.assert_untouched().await;
 
     // As a change of its own, the index would wait until the rename has settled.

@@ -50,16 +50,17 @@ fn stretch(plan: &Plan, name: &str) -> &'static str {
 
 fn releases(plan: &Plan, comparison: &Comparison, look: Look) -> Vec<String> {
     let line = |tone, label, text: &str| look.paint(tone, &hanging(label, &one_line(text), look.width));
+    let own = |number| format!("{number} of your application's statements");
     let application = match (comparison.application_statements, plan.planned.change.engine) {
         (_, Engine::Sqlite) => String::new(),
         (0, _) => ". The server has no statement statistics, so your own queries were not tested".to_owned(),
-        (number, Engine::Postgres) => format!(", and with {number} from your application"),
+        (number, Engine::Postgres) => format!(", and with {}", own(number)),
         (number, _) => {
-            format!(", and with {number} from your application. Its prepared statements were not tested")
+            format!(", and with {}. Your prepared statements were not tested", own(number))
         }
     };
     let (statements, tables) =
-        (count(comparison.statements.into(), "statement"), count(comparison.tables.into(), "table"));
+        (count(comparison.statements.into(), "generated statement"), count(comparison.tables.into(), "table"));
     let mut lines =
         vec![line(Tone::Faint, "tested ", &format!("both releases with {statements} on {tables}{application}"))];
     lines.extend(comparison.not_tried.iter().map(|what| line(Tone::Care, "not tried: ", what)));

@@ -327,7 +327,7 @@ impl Hazard {
                 of("the new constraint also applies to the old release's writes:", name)
             }
             Self::WritesAfterCopyLost { what, .. } => of(
-                "your migration copies this data, and drops it later. If it is written in between, the drop waits for your decision:",
+                "your migration copies this data, then drops it. If the old release changes it after the copy, the drop waits until you copy or discard those changes:",
                 what,
             ),
 
@@ -355,9 +355,10 @@ impl Hazard {
             Self::PreparedSelectAll { table } => {
                 of("a prepared `SELECT *` fails once the columns change (docs/ship/prepared.md):", table)
             }
-            Self::RollbackNeedsValues { column, .. } => {
-                of("the new release leaves this NOT NULL column empty, so a rollback needs values for it:", column)
-            }
+            Self::RollbackNeedsValues { column, .. } => of(
+                "the new release no longer writes this column. A rollback restores NOT NULL, so you must fill those rows first:",
+                column,
+            ),
             Self::RollbackCopiesNarrower { table, .. } | Self::RollbackRewritesNarrower { table, .. } => {
                 of("a rollback rewrites the table and blocks writes; all values must fit the old type:", table)
             }

@@ -65,7 +65,7 @@ sentences! {
     NamesakeDiffers { file, name }: "{file}: the cluster has a change {name} with another text";
     NeededByNewerRelease { release, change }:
         "the newer release {release} needs {change} too; nothing was changed";
-    NoOverlap { name, older, causes }: "{name} cannot be deployed while {older} runs: {causes}";
+    NoOverlap { older, causes }: "the new release cannot start while {older} is running: {causes}";
     NotRehearsed { reason }: "the upgrade cannot be rehearsed: {reason}; nothing was submitted";
     OtherEngine { file, found, expected }: "{file}: it is for {found}, not for {expected}";
     OutOfOrder { name, after }: "note: {name} runs out of order, after {after}";
