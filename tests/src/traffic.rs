@@ -13,8 +13,8 @@ use std::time::Duration;
 /// A lease that outlasts elections on a busy machine.
 pub(crate) const TTL: Duration = Duration::from_secs(15);
 
-/// A lease short enough that a test of its end does not take long.
-pub const SHORT_TTL: Duration = Duration::from_secs(3);
+/// Only for a lease that is meant to run out: on a busy machine it can do so at any time.
+pub(crate) const SHORT_TTL: Duration = Duration::from_secs(3);
 
 /// What a release knows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

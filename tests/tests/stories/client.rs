@@ -8,16 +8,12 @@ use lockstep_core::limits::{Kind as Reading, Limits};
 use lockstep_core::session::Compatibility;
 use lockstep_tests::cluster::{Cluster, node};
 use lockstep_tests::plan::add_column;
-use lockstep_tests::traffic::{Release, SHORT_TTL};
+use lockstep_tests::traffic::Release;
 use std::time::Duration;
 
 fn stubborn() -> SessionOptions {
     let never = Acknowledge::callback(|_| std::future::pending());
-    SessionOptions {
-        ttl: SHORT_TTL,
-        acknowledge: never,
-        ..SessionOptions::new("shop", "stubborn", Compatibility::default())
-    }
+    SessionOptions { acknowledge: never, ..SessionOptions::new("shop", "stubborn", Compatibility::default()) }
 }
 
 pub(crate) async fn client_paused_past_its_lease_stops(engine: Engine) {

@@ -10,7 +10,6 @@ use lockstep_core::{Engine, Version};
 use lockstep_tests::agent::program;
 use lockstep_tests::cluster::Cluster;
 use lockstep_tests::plan::add_column;
-use lockstep_tests::traffic::SHORT_TTL;
 use std::path::Path;
 use std::process::Command;
 
@@ -70,7 +69,6 @@ pub(crate) async fn an_older_backup_goes_on(engine: Engine) {
 pub(crate) async fn a_change_that_went_on_after_the_backup_is_accepted(engine: Engine) {
     let mut cluster = Cluster::start_with(engine, 3, 100, Default::default()).await;
     let holding = |instance: &str| SessionOptions {
-        ttl: SHORT_TTL,
         acknowledge: Acknowledge::callback(|_| std::future::pending()),
         ..SessionOptions::new("shop", instance, Compatibility::default())
     };
