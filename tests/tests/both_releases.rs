@@ -205,7 +205,7 @@ async fn what_cannot_be_tried_is_listed_and_chance_is_no_difference() {
     let found = compare(ground, "listed", &Case { before, files: &FILES, steps: &FILES }).await;
     assert_eq!((found.tables, &found.differences[..]), (2, &[][..]), "{found:#?}");
     assert!(
-        matches!(&found.not_tried[..], [only] if only.starts_with("table public.picky: no row")),
+        matches!(&found.not_tried[..], [only] if only.starts_with("table public.picky, because")),
         "{found:#?}"
     );
 

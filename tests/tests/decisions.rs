@@ -140,7 +140,7 @@ async fn a_risk_that_is_present_asks_and_names_its_evidence() {
     answer_for_the_driver(&shop);
     shop.sql(&["us"], "CREATE PUBLICATION warehouse FOR ALL TABLES").await;
     shop.write("migrations/0002_name.sql", "ALTER TABLE users RENAME COLUMN name TO title;");
-    asks("subscribers_need_columns", "us has publication warehouse");
+    asks("subscribers_need_columns", "node us: publication warehouse");
     shop.sql(&["us"], "DROP PUBLICATION warehouse").await;
 
     send("us", "INSERT INTO users VALUES (1, 'a', 'b') ON CONFLICT DO NOTHING").await;

@@ -133,7 +133,7 @@ async fn harm_between_steps_is_found_on_postgres() {
     case.is_found(
         ground,
         "dependent",
-        (Release::New, Effect::Fails, "after step `2`. Test statement: `INSERT INTO public.t "),
+        (Release::New, Effect::Fails, "after step `2` (statement: INSERT INTO public.t "),
     )
     .await;
 
@@ -259,6 +259,8 @@ async fn a_slow_rehearsal_names_the_steps_that_it_leaves_out() {
         .unwrap()
         .comparison
         .unwrap();
-    assert_eq!(found.not_tried, ["both releases after step `1` and 1 more, up to step `3`: the time ran out"]);
+    let left_out = "the releases between some steps, because the rehearsal reached its time limit. \
+        Details: after step `1` and 1 more, up to step `3`";
+    assert_eq!(found.not_tried, [left_out]);
     assert_has("slow", &found, (Release::New, Effect::ReadsDiffer, "b = "));
 }

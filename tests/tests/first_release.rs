@@ -425,7 +425,7 @@ async fn a_job_runs_in_the_pause_and_misses_no_write() {
     );
     let said = shop.run("release prepare 2 --with-pause", 8, "");
     let unwrapped = Vec::from_iter(said.split_whitespace()).join(" ");
-    assert!(unwrapped.contains("you cannot roll back after `drop users.name`"), "{said}");
+    assert!(unwrapped.contains("impossible after the downtime step `drop users.name`"), "{said}");
     let flag = said.lines().find_map(|line| line.split_once("to accept it, add: ")).unwrap().1;
     let said = shop.run(&format!("release prepare 2 --with-pause {flag}"), 4, "need downtime have not run");
     assert!(!said.contains("waits for job"), "{said}");

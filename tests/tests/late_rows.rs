@@ -78,11 +78,11 @@ async fn an_update_of_an_old_column_is_named_after_the_deployment() {
     shop.init(&["--release", "1"], 0, "");
     shop.write("migrations/0001_nick.sql", "ALTER TABLE users ADD nick text; UPDATE users SET nick = name;");
     prepare_with_all_accepted(&shop, 0, "shop 2 may start");
-    assert!(!shop.run("release deployed 2", 0, "").contains("wrote later"));
+    assert!(!shop.run("release deployed 2", 0, "").contains("repeat the statement"));
 
     shop.write("migrations/0002_lower.sql", "UPDATE users SET mail = lower(mail);");
     shop.run("release prepare 3 --allow update_of_column_in_use,irreversible", 0, "shop 3 may start");
     for line in ["release deployed 3", "release finish 3 --old-release-stopped"] {
-        shop.run(line, 0, "repeat it in a new migration:\n  update public.users");
+        shop.run(line, 0, "repeat the statement in a new migration:\n  UPDATE \"public\".\"users\" SET ");
     }
 }

@@ -47,7 +47,7 @@ async fn check(scene: &mut Scene, change: &str, planned: &[usize], days: &[usize
     let mut days = days.to_vec();
     reset(scene, &days).await;
     for (number, step) in steps.iter().enumerate() {
-        if !days.is_empty() && step.name.starts_with("switch reads ") {
+        if !days.is_empty() && step.name.starts_with("let clients read ") {
             days.push(100 + number);
             scene.sql(&partition(100 + number)).await;
         }

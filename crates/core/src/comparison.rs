@@ -75,26 +75,59 @@ pub struct Difference {
     pub redefined: Vec<String>,
 }
 
+impl Difference {
+    /// What goes wrong and when, without the statement and its answers.
+    #[must_use]
+    pub fn summary(&self) -> String {
+        let object = &self.object;
+        let who = match self.release {
+            Release::Old => "the old release",
+            Release::New => "the new release",
+            Release::Both => "either release",
+        };
+        let what = match self.effect {
+            Effect::Fails => format!("a statement of {who} fails on {object}"),
+            Effect::ApplicationFails => format!("one of your application's statements fails on {object}"),
+            Effect::ReadsDiffer => format!("{who} reads unexpected data from {object}"),
+            Effect::WritesDiffer => format!("a write of {who} stores unexpected values in {object}"),
+            Effect::Accepts => format!("{object} accepts a write of {who} that it should reject"),
+            Effect::Definition => format!("{object} does not have the definition that {who} expects"),
+            Effect::WriteLost => {
+                format!("a write of {who} to {object} is lost or altered by the end of the upgrade")
+            }
+        };
+        match (&self.after_step, self.is_of_rollback) {
+            (Some(step), false) => format!("{what}, after step `{step}`"),
+            (Some(step), true) => format!("{what}, after the revert of step `{step}`"),
+            (None, true) => format!("{what}, during a rollback"),
+            (None, false) => what,
+        }
+    }
+
+    /// What was compared and both answers, each with its label.
+    #[must_use]
+    pub fn details(&self) -> [(&'static str, &str); 3] {
+        let subject = match self.effect {
+            Effect::WriteLost => "table",
+            Effect::Definition => "object",
+            _ => "statement",
+        };
+        [(subject, &self.statement), ("expected", &self.expected), ("actual", &self.found)]
+    }
+}
+
 impl fmt::Display for Difference {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { statement, expected, found, .. } = self;
-        let who = match self.release {
-            Release::Old => "the old release gets",
-            Release::New => "the new release gets",
-            Release::Both => "both releases get",
-        };
-        let subject = match self.effect {
-            Effect::WriteLost => "Table, after the finish",
-            Effect::Definition => "Object",
-            Effect::ApplicationFails => "Your statement",
-            _ => "Test statement",
-        };
-        let when = match (&self.after_step, self.is_of_rollback) {
-            (Some(step), false) => format!(", after step `{step}`"),
-            (Some(step), true) => format!(", after the revert of step `{step}`"),
-            (None, true) => ", during a rollback".to_owned(),
-            (None, false) => String::new(),
-        };
-        write!(formatter, "{who} {found} instead of {expected}{when}. {subject}: `{statement}`")
+        let details = self.details().map(|(label, value)| format!("{label}: {value}"));
+        write!(formatter, "{} ({})", self.summary(), details.join("; "))
     }
+}
+
+/// In a line of [`Comparison::not_tried`], what follows is for those who ask, such as the server's error.
+pub const DETAILS: &str = ". Details: ";
+
+/// A line of [`Comparison::not_tried`], up to its [`DETAILS`].
+#[must_use]
+pub fn without_details(line: &str) -> &str {
+    line.split_once(DETAILS).map_or(line, |(what, _)| what)
 }

@@ -141,7 +141,7 @@ fn late_writes_are_compared_after_an_approval() {
         ALTER TABLE t DROP name;";
     for (engine, version) in [(Engine::Postgres, 15), (Engine::Mariadb, 1011)] {
         let steps = planned(Target { engine, version }, "change", file).unwrap().change.steps;
-        let comparison = steps.iter().find(|step| step.name.ends_with("since it was read")).unwrap();
+        let comparison = steps.iter().find(|step| step.name.ends_with("match their checksums")).unwrap();
         assert!(comparison.needs_approval, "{engine}");
     }
 }

@@ -116,7 +116,7 @@ fn of_rehearsal(plan: &Plan) -> Option<Blame> {
     let Some(Rehearsal::Done { problems }) = &plan.rehearsal else { return None };
     let of_difference = |difference: &Difference| Blame {
         files: suspects(plan, difference.after_step.as_deref(), &difference.object),
-        reason: format!("in a rehearsal of those steps, {difference}"),
+        reason: format!("a test of those steps showed that {}", difference.summary()),
     };
     problems
         .iter()

@@ -47,7 +47,7 @@ async fn check(engine: Engine, cases: &[Case]) {
 #[tokio::test(flavor = "multi_thread")]
 async fn postgres() {
     const RETYPE: &str = "ALTER TABLE users ALTER COLUMN badge TYPE bigint";
-    let renamed = Case { change: RENAME, last: "switch reads", ..ADDED };
+    let renamed = Case { change: RENAME, last: "let clients read", ..ADDED };
     let retyped = Case { change: RETYPE, last: "drop the old column", indexed: "users (badge)", waiting: "add" };
     check(Engine::Postgres, &[ADDED, renamed, retyped]).await;
 }
@@ -64,7 +64,7 @@ async fn mariadb_or_mysql() {
 async fn sqlite() {
     const REBUILD: &str = "CREATE TABLE new_users (id int PRIMARY KEY, badge int DEFAULT 0);
         INSERT INTO new_users SELECT * FROM users; DROP TABLE users; ALTER TABLE new_users RENAME TO users;";
-    let renamed = Case { change: RENAME, last: "switch reads", waiting: "make a copy", ..ADDED };
+    let renamed = Case { change: RENAME, last: "let clients read", waiting: "make a copy", ..ADDED };
     let rebuilt =
         Case { change: REBUILD, last: "rebuild users", indexed: "users (badge)", waiting: "rebuild users" };
     check(Engine::Sqlite, &[ADDED, renamed, rebuilt]).await;

@@ -80,7 +80,7 @@ pub(crate) async fn a_file_as_written_runs_beside_the_old_release(engine: Engine
     assert!(said.trim_end().ends_with("release prepare --as-written"), "{said}");
     let said = shop.run(&format!("{PREPARE} --as-written"), NEEDS_DECISION).await;
     assert!(
-        said.contains("only generated rows were tested") && said.contains("add: --allow as_written\n"),
+        said.contains("in a test with generated rows") && said.contains("add: --allow as_written\n"),
         "{said}"
     );
     shop.assert_untouched().await;
@@ -188,7 +188,7 @@ pub(crate) async fn a_file_as_written_that_breaks_the_old_release_needs_a_pause(
         (empty, "empties table"),
         (&swap, "drops or renames table"),
         (&hidden_swap, " table "),
-        ("UPDATE users SET mail = 'x'", "changes a query's result"),
+        ("UPDATE users SET mail = 'x'", "fails a test: the old release reads"),
         ("ALTER TABLE users DROP COLUMN mail", "drops or renames column"),
     ] {
         shop.write("0001_breaks", &format!("{DIRECTIVE}{sql};"));

@@ -113,7 +113,7 @@ async fn of_node(
     let findings = if Instant::now() < deadline { timeout_at(deadline, look).await.ok().flatten() } else { None };
     let Some(findings) = findings else { return unknown(questions, format!("{node} does not answer in time")) };
     let on_node = |finding| match finding {
-        Finding::Present { evidence } => Finding::Present { evidence: format!("{node} has {evidence}") },
+        Finding::Present { evidence } => Finding::Present { evidence: format!("seen on node {node}: {evidence}") },
         other => other,
     };
     findings.into_iter().map(on_node).collect()

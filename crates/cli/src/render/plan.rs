@@ -105,7 +105,7 @@ pub(super) fn overlap(plan: &Plan, look: Look) -> String {
     let cannot = |why: &str| look.paint(Tone::Bad, &format!("the old and the new release cannot both run: {why}"));
     match plan.has_gap() {
         true => cannot(&plan.gap_text()),
-        false if plan.unannounced().next().is_some() => cannot("see the rehearsal below"),
+        false if plan.unannounced().next().is_some() => cannot("a test has failed, see below"),
         false if plan.planned.notes.is_empty() => {
             "its steps were written by hand, and are not analysed".to_owned()
         }
@@ -114,7 +114,7 @@ pub(super) fn overlap(plan: &Plan, look: Look) -> String {
         }
         false if plan.planned.change.has_file_as_written() => look.paint(
             Tone::Care,
-            "the old release still works after the file has run as written; only generated rows were tested",
+            "a file runs as written; in a test with generated rows, the old release still works afterwards",
         ),
         false if plan.planned.change.steps.iter().any(|step| step.job.is_some()) => look
             .paint(Tone::Care, "both releases can use the schema, but the rows that jobs write are not checked"),
@@ -267,7 +267,7 @@ fn remarks(plan: &Plan, detail: Detail, look: Look) -> Vec<String> {
     remarks.extend(plan.notices());
     remarks.extend(plan.planned.remarks.iter().cloned());
     remarks.extend(basis(&plan.basis));
-    remarks.extend(rehearsal::lines(plan, look));
+    remarks.extend(rehearsal::lines(plan, detail, look));
     remarks.extend(limits(&plan.planned.change.limits));
     let is_long = |step: &Step| {
         let is_cut =

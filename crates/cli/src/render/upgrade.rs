@@ -2,16 +2,17 @@
 
 use super::look::{Look, Tone};
 use super::risks::Hazards;
-use super::text::{count, hanging};
+use super::text::{count, hanging, one_line};
 use super::{Detail, gate, plan, rehearsal};
 use crate::view::{Finished, Missed, RolledBack, Upgrade};
 use lockstep_core::objects::listed;
 use lockstep_core::release::ReleaseName;
 use lockstep_core::step::ClientRequirement;
+use lockstep_core::text::cut;
 use lockstep_core::{Step, Timestamp};
 use lockstep_presentation::{Stretch, sentence, wording};
 use lockstep_proto::view::Gate;
-use lockstep_rollout::explanation::Note;
+use std::ops::Range;
 
 /// Where lines are broken when the width of the terminal is not known.
 const COLUMNS: u16 = 100;
@@ -19,7 +20,10 @@ const COLUMNS: u16 = 100;
 /// Of the label before a fact.
 const LABEL_COLUMNS: usize = 12;
 
-/// The question of `release prepare`: the verdict, the hazards, and the three stretches. `allowed` are the codes
+/// Enough to recognize an UPDATE.
+const UPDATE_CHARS_MAX: usize = 98;
+
+/// The question of `release prepare`: the verdict, the hazards, and what runs when. `allowed` are the codes
 /// that flags or the project accept.
 pub(crate) fn upgrade(
     release: &ReleaseName,
@@ -31,94 +35,107 @@ pub(crate) fn upgrade(
     let whole = (detail != Detail::Short).then(|| format!("\n{}\n", super::plan(&upgrade.plan, detail, look)));
     let look = Look { width: look.width.or(Some(COLUMNS)), ..look };
     let hazards = Hazards::of(upgrade, allowed);
+    let plan = &upgrade.plan;
+    let has_failed = plan.unannounced().next().is_some() || plan.fails();
     let decisions = match hazards.decision_count() {
-        0 => "no decision needed".to_owned(),
-        number => look.paint(Tone::Care, &format!("{} needed", count(number as u64, "decision"))),
+        0 if has_failed => None,
+        0 => Some("no decision needed".to_owned()),
+        number => Some(look.paint(Tone::Care, &format!("{} needed", count(number as u64, "decision")))),
     };
     let more = match upgrade.notes.iter().map(|note| note.occurrences.len() as u64).sum() {
         _ if detail != Detail::Short => "the whole plan follows".to_owned(),
         0 => "-v shows the whole plan".to_owned(),
-        notes => format!("-v shows {} and the whole plan", count(notes, "note")),
+        notes => format!("-v shows the whole plan, with {}", count(notes, "minor note")),
+    };
+    let verdict = match plan.has_gap() {
+        true => look.paint(Tone::Bad, "needs downtime: the old release must stop before the new one starts"),
+        false => plan::overlap(plan, look),
     };
     let mut lines = vec![
-        format!("{}: {}", look.paint(Tone::Strong, &release.to_string()), plan::overlap(&upgrade.plan, look)),
-        format!("{decisions}; {}", look.paint(Tone::Faint, &more)),
+        format!("{}: {verdict}", look.paint(Tone::Strong, &release.to_string())),
+        Vec::from_iter(decisions.into_iter().chain([look.paint(Tone::Faint, &more)])).join("; "),
     ];
     lines.extend(hazards.lines(look));
     let fact = |(label, value): (String, String)| {
         hanging(&look.paint(Tone::Faint, &format!("{label:LABEL_COLUMNS$}")), &value, look.width)
     };
-    let facts = stretches(upgrade, look).into_iter().chain(warnings(upgrade));
+    let facts = timeline(upgrade, look).into_iter().chain(warnings(upgrade));
     lines.extend(facts.filter(|(_, value)| !value.is_empty()).map(fact));
-    lines.extend(rehearsal::lines(&upgrade.plan, look));
+    lines.extend(rehearsal::lines(plan, detail, look));
     lines.extend(whole);
     lines.join("\n")
 }
 
-/// A line each.
-fn stretches(upgrade: &Upgrade, look: Look) -> [(String, String); 3] {
+/// What runs when, and where the way back ends. A fact that does not apply is empty.
+fn timeline(upgrade: &Upgrade, look: Look) -> [(String, String); 5] {
     let plan = &upgrade.plan;
-    let (before, after) = plan.planned.change.steps.split_at(upgrade.steps_before_deployment);
-    let (early_notes, late_notes) = plan.planned.notes.split_at(before.len());
+    let (steps, notes) = (&plan.planned.change.steps, &plan.planned.notes);
+    let deployment = upgrade.steps_before_deployment;
+    let pause = match plan.has_gap() {
+        true => steps[..deployment].iter().take_while(|step| step.requires == ClientRequirement::Nothing).count(),
+        false => deployment,
+    };
     let columns = usize::from(look.width.unwrap_or(COLUMNS)).saturating_sub(LABEL_COLUMNS);
-    let of_steps = |steps: &[Step], notes: &[Note]| {
-        if steps.is_empty() {
-            return "nothing to do".to_owned();
+    let of_steps = |range: Range<usize>, when: &str| {
+        let (steps, notes) = (&steps[range.clone()], notes.get(range).unwrap_or_default());
+        let total = format!("{} ({}){when}", count(steps.len() as u64, "step"), plan::duration(steps, notes));
+        let named = format!("{total}: {}", Vec::from_iter(steps.iter().map(|step| step.name.as_str())).join("; "));
+        match steps {
+            [] => "nothing to do".to_owned(),
+            _ if named.chars().count() <= columns => named,
+            _ => total,
         }
-        let total = format!("{} ({})", count(steps.len() as u64, "step"), plan::duration(steps, notes));
-        let line = |shown: &[Step]| {
-            let more = (shown.len() < steps.len()).then(|| format!("and {} more", steps.len() - shown.len()));
-            format!(
-                "{total}: {}",
-                Vec::from_iter(shown.iter().map(|step| step.name.clone()).chain(more)).join("; ")
-            )
-        };
-        let lines = (1..=steps.len()).map(|number| line(&steps[..number]));
-        lines.take_while(|line| line.chars().count() <= columns).last().unwrap_or_else(|| total.clone())
     };
 
-    let older = Vec::from_iter(plan.cluster.iter().flat_map(|check| &check.waits_for).map(String::as_str));
-    let both = if plan.planned.change.has_job() {
+    let deploy = if plan.has_gap() {
+        "start the new release; that ends the downtime"
+    } else if plan.unannounced().next().is_some() {
+        "unsafe, unless the failed test below does not matter to your application"
+    } else if plan.planned.change.has_job() {
         "both releases run, if both can read the rows that jobs write; if in doubt, stop the old one first"
     } else if plan.has_unproved_statement() {
         "both releases run, if the opaque statement breaks neither; if in doubt, stop the old one first"
     } else {
         "both releases run"
     };
-    let deploy = match (plan.has_gap(), &older[..]) {
-        (true, _) => pause(before, early_notes),
-        _ if plan.unannounced().next().is_some() => "unsafe: see the failed test below".to_owned(),
-        (false, []) => both.to_owned(),
-        (false, older) => format!("{both}; the finish waits until {} has stopped", older.join(" and ")),
+    let (early, downtime) = match plan.has_gap() {
+        true => (", before the downtime", of_steps(pause..deployment, ", once you have stopped the old release")),
+        false => ("", String::new()),
     };
+    let older = plan.cluster.iter().flat_map(|check| &check.waits_for).filter(|_| !plan.has_gap());
+    let late = match &Vec::from_iter(older.map(String::as_str))[..] {
+        [] => String::new(),
+        older => format!(", once {} has stopped", older.join(" and ")),
+    };
+    let rollback = steps.iter().position(Step::blocks_rollback).map(|position| {
+        let when = match position {
+            _ if position < pause => "prepare",
+            _ if position < deployment => "downtime",
+            _ => "finish",
+        };
+        format!("impossible after the {when} step `{}`", steps[position].name)
+    });
     [
-        (Stretch::Prepare.to_string(), of_steps(before, early_notes)),
-        (Stretch::Deploy.to_string(), deploy),
-        (Stretch::Finish.to_string(), of_steps(after, late_notes)),
+        (Stretch::Prepare.to_string(), of_steps(0..pause, early)),
+        ("downtime".to_owned(), downtime),
+        (Stretch::Deploy.to_string(), deploy.to_owned()),
+        (Stretch::Finish.to_string(), of_steps(deployment..steps.len(), &late)),
+        ("rollback".to_owned(), rollback.unwrap_or_default()),
     ]
-}
-
-/// A pause runs steps that would otherwise wait for the finish, so it can end the way back, unless an earlier step has.
-fn pause(before_deployment: &[Step], notes: &[Note]) -> String {
-    let start = before_deployment.iter().take_while(|step| step.requires == ClientRequirement::Nothing).count();
-    let (earlier, steps) = before_deployment.split_at(start);
-    let (number, duration) = (count(steps.len() as u64, "step"), plan::duration(steps, &notes[start..]));
-    let is_way_back_open = !earlier.iter().any(Step::blocks_rollback);
-    let last_way_back = steps.iter().find(|step| is_way_back_open && step.blocks_rollback());
-    let warning = last_way_back.map(|step| format!("; you cannot roll back after `{}`", step.name));
-    format!("needs downtime: both releases are stopped for {number} ({duration}){}", warning.unwrap_or_default())
 }
 
 fn warnings(upgrade: &Upgrade) -> Vec<(String, String)> {
     let plan = &upgrade.plan;
-    let long_locks = Vec::from_iter(plan.long_locks().map(|(step, _)| step.name.as_str()));
-    let facts = [
-        ("long locks", long_locks.join("; ")),
-        ("not joined", plan.not_joined().join("; ")),
-        ("warning", plan::rails(plan).unwrap_or_default()),
-    ];
+    let long_lock = |(step, _): (&Step, _)| {
+        (
+            "long lock",
+            format!("the step `{}` blocks your application until it has processed the whole table", step.name),
+        )
+    };
+    let facts = [("not joined", plan.not_joined().join("; ")), ("warning", plan::rails(plan).unwrap_or_default())];
     let skips = plan.planned.skips.iter().map(|skip| ("skipped", skip.clone()));
-    facts.into_iter().chain(skips).map(|(label, value)| (label.to_owned(), value)).collect()
+    let facts = plan.long_locks().map(long_lock).chain(facts).chain(skips);
+    facts.map(|(label, value)| (label.to_owned(), value)).collect()
 }
 
 /// Whether a release is finished, and its blockers.
@@ -146,11 +163,11 @@ pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> Strin
 }
 
 /// Advice for the data steps that have missed writes.
-pub(crate) fn missed(Missed { jobs, updates }: &Missed, look: Look) -> Vec<String> {
+pub(crate) fn missed(Missed { jobs, update_statements, .. }: &Missed, look: Look) -> Vec<String> {
     let mut lines = Vec::new();
-    if !updates.is_empty() {
+    if !update_statements.is_empty() {
         lines.push(look.paint(Tone::Care, wording::UPDATES_MISSED_WRITES));
-        lines.extend(updates.iter().map(|step| format!("  {step}")));
+        lines.extend(update_statements.iter().map(|sql| format!("  {}", cut(&one_line(sql), UPDATE_CHARS_MAX))));
     }
     if !jobs.is_empty() {
         lines.push(look.paint(Tone::Care, wording::JOBS_MISSED_WRITES));
@@ -197,7 +214,8 @@ fn gates(gates: &[Gate], look: Look, now: Timestamp) -> String {
 mod tests {
     use super::{RolledBack, Timestamp, rolled_back, upgrade};
     use crate::render::{Detail, Look};
-    use crate::view::{Rehearsal, Upgrade, sample};
+    use crate::view::{Plan, Rehearsal, Upgrade, sample};
+    use lockstep_core::comparison::{Comparison, DETAILS, Difference, Effect, Release};
     use lockstep_core::release::ReleaseName;
 
     #[test]
@@ -272,7 +290,7 @@ mod tests {
             Look { width: Some(300), ..Look::PLAIN },
         );
         for text in [
-            "irreversible (allowed)",
+            "irreversible (already accepted)",
             "update public.users",
             "delete from public.teams",
             "public.fax (table size: ~7 rows)",
@@ -300,18 +318,75 @@ mod tests {
             "at line 3",
             "duplicates_fail:",
             "public.by_mail",
-            "3. ALTER TABLE teams ADD a int",
-            "at line 1",
+            "3. queries that can break",
+            "because of line 1",
             "prepared_select_all:",
             "public.teams; public.users",
-            "Other consequences:",
+            "Later, once the old release has stopped",
             "- DROP TABLE fax",
             "at line 5",
-            "rows_lost (after the deployment):",
+            "rows_lost:",
         ];
         let lines = Vec::from_iter(screen.lines().skip(1).map(str::trim_start));
         assert!(lines.iter().zip(expected).all(|(line, start)| line.starts_with(start)), "{screen}");
         assert!(lines[13].ends_with(", and 1 other statement"), "{screen}");
+    }
+
+    fn wide(plan: Plan, detail: Detail) -> String {
+        upgrade(&shop("2"), &Upgrade::of(plan), &[], detail, Look { width: Some(300), ..Look::PLAIN })
+    }
+
+    #[test]
+    fn a_pause_is_a_stretch_of_its_own_with_one_point_of_no_return() {
+        let reuse = "ALTER TABLE users DROP mail;\nALTER TABLE users ADD mail date";
+        for (first, stretch) in [("", "downtime"), ("UPDATE users SET name = lower(name);\n", "prepare")] {
+            let screen = wide(sample::upgrade_plan(&[("0002_a", &format!("{first}{reuse}"))]), Detail::Short);
+            assert!(screen.starts_with("shop 2: needs downtime") && screen.contains("\ndowntime "), "{screen}");
+            assert!(!screen.contains("both releases run") && !screen.contains("->"), "{screen}");
+            assert_eq!(screen.matches("impossible after").count(), 1, "{screen}");
+            assert!(screen.contains(&format!("impossible after the {stretch} step")), "{screen}");
+        }
+    }
+
+    #[test]
+    fn a_failed_test_has_no_good_news_beside_it_and_details_of_the_untested_need_verbose() {
+        let mut plan = sample::upgrade_plan(&[("0002_a", "CREATE TABLE a (id int)")]);
+        let difference = Difference {
+            release: Release::Old,
+            effect: Effect::Fails,
+            object: "public.users".to_owned(),
+            statement: "SELECT 1".to_owned(),
+            expected: "success".to_owned(),
+            found: "an error".to_owned(),
+            is_of_rollback: false,
+            after_step: None,
+            redefined: Vec::new(),
+        };
+        let not_tried = vec![format!("table a{DETAILS}error 42")];
+        plan.rehearsal = Some(Rehearsal::Done { problems: Vec::new() });
+        plan.comparison = Some(Comparison { differences: vec![difference], not_tried, ..Comparison::default() });
+
+        let screen = wide(plan.clone(), Detail::Short);
+        for text in ["unsafe", "test failed: a statement of the old", "actual     an error", "not tested: table a"]
+        {
+            assert!(screen.contains(text), "no {text}: {screen}");
+        }
+        for text in ["no decision needed", "every step works", "error 42"] {
+            assert!(!screen.contains(text), "{text}: {screen}");
+        }
+        assert!(wide(plan, Detail::Statements).contains("error 42"));
+    }
+
+    #[test]
+    fn a_statement_appears_once_without_its_comments_and_with_its_approval() {
+        let mut plan = sample::upgrade_plan(&[(
+            "0002_a",
+            "ALTER TABLE users -- for search\nADD UNIQUE (mail);\nALTER TABLE users RENAME mail TO email",
+        )]);
+        plan.planned.change.steps[0].needs_approval = true;
+        let screen = wide(plan, Detail::Short);
+        assert_eq!(screen.matches("ALTER TABLE users ADD UNIQUE (mail)\n").count(), 1, "{screen}");
+        assert!(screen.contains("approval: ") && !screen.contains(". step "), "{screen}");
     }
 
     #[test]

@@ -43,6 +43,9 @@ pub(crate) struct Missed {
     pub(crate) jobs: Vec<String>,
     /// The names of the steps that have updated existing columns.
     pub(crate) updates: Vec<String>,
+    /// What those steps have run.
+    #[serde(skip)]
+    pub(crate) update_statements: Vec<String>,
 }
 
 /// A step of a change.

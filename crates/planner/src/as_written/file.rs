@@ -88,7 +88,7 @@ impl WrittenFile<'_> {
 
         let because = self
             .reason
-            .map(|reason| format!(". It cannot be split into online steps: {reason}"))
+            .map(|reason| format!(". Lockstep cannot split it into online steps: {reason}"))
             .unwrap_or_default();
         let hazard = verdict.as_ref().map(|verdict| hazard!(AsWritten { file, cost: verdict.cost, because }));
         let note = Note {

@@ -14,7 +14,7 @@ const MEASURABLE_MS: u64 = 1_000;
 pub(super) struct Verdict {
     /// Why the old release must be gone first. Follows "it".
     pub(super) pause: Option<String>,
-    /// What is locked and what is dropped, each part after a semicolon.
+    /// What is locked and what is dropped, each part as a further sentence.
     pub(super) cost: String,
     pub(super) impact: Impact,
 }
@@ -23,7 +23,7 @@ impl Verdict {
     /// `catalog` is the one before the file.
     pub(super) fn of(trial: Option<&Trial>, catalog: &Catalog) -> Self {
         let Some(trial) = trial else {
-            let cost = "; its locks and its effect are not known".to_owned();
+            let cost = ". Its locks and its effect are not known".to_owned();
             return Self { pause: Some("was not rehearsed".to_owned()), cost, impact: Impact::default() };
         };
         let scanned = Vec::from_iter(trial.locked.iter().filter(|(_, locked)| **locked > Locked::Briefly));
@@ -41,8 +41,10 @@ impl Verdict {
         let difference = trial.comparison.differences.first();
         let pause = (losses().next())
             .or_else(|| is_long.then(|| format!("{locks}, longer than locks.queue_wait_max")))
-            .or_else(|| difference.map(|difference| format!("changes a query's result: {difference}")))
-            .or_else(|| Some(format!("could not be fully rehearsed: {}", trial.comparison.not_tried.first()?)));
+            .or_else(|| difference.map(|difference| format!("fails a test: {difference}")))
+            .or_else(|| {
+                Some(format!("could not be fully rehearsed. Not tested: {}", trial.comparison.not_tried.first()?))
+            });
         let pause = pause.filter(|_| !trial.is_in_pause);
         let costs = (!tables.is_empty())
             .then_some(locks)
@@ -57,7 +59,7 @@ impl Verdict {
         let (locks, scans) = (trial.locked.keys().map(lock).collect(), !scanned.is_empty());
         Self {
             pause,
-            cost: costs.map(|cost| format!("; it {cost}")).collect(),
+            cost: costs.map(|cost| format!(". It {cost}")).collect(),
             impact: Impact { locks, scans, rewrites: false, rows_estimate: scans.then_some(rows) },
         }
     }

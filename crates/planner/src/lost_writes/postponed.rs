@@ -169,7 +169,7 @@ impl Copies {
             // `release finish` approves it.
             delete.step.needs_approval = true;
             let late = [delete, rows.discard(Phase::Backfill).role(Role::RowWrite)];
-            steps.push(removal::do_without(format!("the deleted rows of {}", target.name)));
+            steps.push(removal::do_without(format!("the rows to be deleted from {}", target.name)));
             steps.extend(late.map(|draft| draft.can_follow_release().finishes(Finish::DeleteRows)));
         }
     }

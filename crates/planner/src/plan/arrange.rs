@@ -139,7 +139,7 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
 }
 
 /// The name of a step must fit into the command that approves it, with the number that [`settle_names`] may add.
-const NAME_BYTES_MAX: usize = lockstep_core::change::NAME_BYTES_MAX - " (no. 99999)".len();
+const NAME_BYTES_MAX: usize = lockstep_core::change::NAME_BYTES_MAX - " (99999th such step)".len();
 
 /// The approval reason of a merged step must fit in one line.
 const REASON_BYTES_MAX: usize = 250;
@@ -253,9 +253,20 @@ pub(crate) fn settle_names<'a>(steps: impl IntoIterator<Item = &'a mut Step>) {
         let number = last_numbers.entry(plain.clone()).or_insert(1);
         while !taken.insert(step.name.clone()) {
             *number += 1;
-            step.name = format!("{plain} (no. {number})");
+            step.name = format!("{plain} ({} such step)", ordinal(*number));
         }
     }
+}
+
+fn ordinal(number: usize) -> String {
+    let suffix = match (number % 100, number % 10) {
+        (11..=13, _) => "th",
+        (_, 1) => "st",
+        (_, 2) => "nd",
+        (_, 3) => "rd",
+        _ => "th",
+    };
+    format!("{number}{suffix}")
 }
 
 #[cfg(test)]

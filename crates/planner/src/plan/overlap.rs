@@ -225,10 +225,8 @@ fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked
         return message!(GapCause UnknownEffects { line: waiting, other: line });
     }
 
-    let steps = earlier.late.iter().map(|placed| &placed.draft);
-    let step = steps.min_by_key(|draft| arrange::is_switch(draft)).map_or("", |draft| &draft.step.name);
     let edit = if compatible::only_drops_indexes(earlier.drafts) { DROP_KEY_EARLY } else { "" };
     let repeat = if earlier.keeps_filling() { REPEAT_FILL } else { "" };
     let split = split_after(line, earlier.drafts.is_rebuild(), schedule.absent_after(blocker));
-    message!(GapCause DependsOnLateStep { step, line, edit, split, repeat })
+    message!(GapCause DependsOnLateStep { line, edit, split, repeat })
 }

@@ -56,13 +56,13 @@ impl CopiedRows<'_> {
     pub(crate) fn note_by(&self, phase: Phase, fill: Vec<String>) -> [Draft; 2] {
         let name = self.names[0];
         let why = "A checksum of each row later reveals which rows clients have written since the copy.";
-        let create = self.ddl(
-            format!("create a helper table to detect late writes to {name}"),
+        let create =
+            self.ddl(format!("create a table for row checksums of {name}"), phase, self.create(), self.drop());
+        let fill = Draft::traceless(
+            format!("checksum the rows of {name} to detect later changes"),
             phase,
-            self.create(),
-            self.drop(),
+            together(fill),
         );
-        let fill = Draft::traceless(format!("checksum the rows of {name}"), phase, together(fill));
         [create, fill.scans(None)].map(|draft| draft.role(Role::RowWrite).why(why))
     }
 
@@ -85,7 +85,7 @@ impl CopiedRows<'_> {
         );
 
         let compare = Draft::new(
-            format!("verify that {name} has not changed since it was read"),
+            format!("verify that the rows of {name} still match their checksums"),
             Phase::Contract,
             Action::Nothing,
             Some(together(self.fill(name))),
@@ -108,7 +108,7 @@ impl CopiedRows<'_> {
     /// The step that drops the helper table.
     pub(crate) fn discard(&self, phase: Phase) -> Draft {
         let mut drop =
-            self.ddl(format!("drop the helper table for {}", self.names[1]), phase, self.drop(), self.create());
+            self.ddl(format!("drop the row checksums of {}", self.names[1]), phase, self.drop(), self.create());
         drop.step.needs_approval = false;
         drop.why("The checksums have been compared.")
     }

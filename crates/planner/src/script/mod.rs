@@ -124,6 +124,13 @@ pub struct Text {
     pub sql: String,
 }
 
+/// For showing a statement on one line, where a `--` would swallow the rest.
+#[must_use]
+pub fn without_comments(engine: Engine, sql: &str) -> String {
+    let pieces = lockstep_sql::pieces(engine, sql);
+    pieces.map(|piece| if piece.kind == lockstep_sql::Kind::Comment { " " } else { piece.text }).collect()
+}
+
 /// Cuts a text into statements. Unlike [`parse`], it leaves none out.
 ///
 /// # Errors

@@ -4,16 +4,16 @@ messages! {
     /// Why a step that the new release needs must wait until the old release has left.
     pub(crate) enum GapCause[2];
 
-    DependsOnLateStep { step, line, edit, split, repeat }: "it depends on `{step}` (line {line}), which would break the old release",
+    DependsOnLateStep { line, edit, split, repeat }: "it must run after line {line}, which cannot be completed until the old release has stopped",
         "{edit}{split}{repeat}";
     FileNeedsPause { why }: "the file runs as written, and it {why}",
-        "deploy with a pause, or rewrite the file so that it can be planned";
+        "rewrite the file so that Lockstep can split it into online steps";
     FollowsEarlierFiles { step }: "a file that runs as written needs all earlier files to be complete, but `{step}` waits \
          until the running release has left",
         "write `-- lockstep: as-written` and `-- lockstep: touches NAME, NAME` at the top of that file, or deploy the \
          earlier files first";
     NameStillInUse { name, line, split }:
-        "it reuses the name of {name}, which the old release still needs (see line {line})",
+        "it reuses the name of {name}, but line {line} can free that name only after the old release has stopped",
         "choose another name; or {split}";
     NeedsLateStep { step, because }: "the new release needs the step `{step}`, which must wait until the old release has stopped{because}",
         "first deploy a release that works with and without this statement";
@@ -30,7 +30,7 @@ pub(crate) const DROP_KEY_EARLY: &str = "if the running release needs that key n
 
 /// The `repeat` of a gap whose late step belongs to the fill of a new column.
 pub(crate) const REPEAT_FILL: &str =
-    ". Repeat the backfill at the start of the second part, for the rows that were written in between";
+    ". Begin the second release by repeating the UPDATE, for the rows written in between";
 
 /// The `because` of a gap whose statement replaces a primary key.
 pub(crate) const ONE_PRIMARY_KEY: &str = ": each release needs its own primary key, and a table has only one";
@@ -48,9 +48,7 @@ pub(crate) fn split_after(
 ) -> String {
     let rebuild = if begins_rebuild { "the rebuild that begins at " } else { "" };
     match absent {
-        None => format!(
-            "split the files after {rebuild}line {line}: deploy the first part with one release, and the rest with the next"
-        ),
+        None => format!("ship everything up to {rebuild}line {line} in one release, and the rest in the next"),
         Some(object) => format!(
             "stop the old release for this upgrade (splitting the files would leave a release without {object})"
         ),

@@ -23,8 +23,8 @@ messages! {
     // Several engines.
     AbsentMeanwhile { object, line }:
         "{object} is missing until line {line} creates it again; requests that need it fail meanwhile";
-    AnnouncedTooEarly: "an application that uses Lockstep's client library is told about this object before it exists. \
-         If you use that library, move the statement to its own file";
+    AnnouncedTooEarly: "this matters only if your application uses Lockstep's client library, which would report the new object \
+         before it exists. In that case, move the statement to its own file";
     AsWritten { file, cost, because }: "{file} runs as written, and no rollback is possible after it{cost}{because}";
     BackfillFiresTrigger { trigger, remedy }: "{trigger} fires for every backfilled row, also during a rollback, so the \
          backfill needs your approval{remedy}";
@@ -209,7 +209,7 @@ messages! {
     UpsertsRace { column }: "{column} has a second unique index until the old column is dropped. If two concurrent `INSERT \
          ... ON CONFLICT` insert the same new value, one can fail with a duplicate key (23505) or a deadlock (40P01), and \
          must be retried";
-    UniqueUntilDropped: "the unique key stays until `release finish`. If the new release writes a duplicate before then, \
+    UniqueUntilDropped: "the unique key stays until the old release has stopped. If the new release writes a duplicate before then, \
          an INSERT fails, and an upsert overwrites the existing row";
     ViolationsBlockRollback { name }: "rows that violate {name} block a rollback";
     ViolationsFail { name }: "from this step on, a write fails if it violates {name}";
@@ -310,13 +310,13 @@ messages! {
          afterwards: drop the index and create it again";
     GoesWithOldTable { kind, name }: "the migration rebuilds the table without {kind} {name}. If you still need it, create \
          it again afterwards";
-    InsertMissesWrites: "the INSERT runs once, and does not copy rows that are written later";
+    InsertMissesWrites: "the migration's INSERT runs once, and misses rows that are written to its source tables later";
     UpdateMissesWrites: "the UPDATE runs once, and misses rows that the old release writes later";
     InsertsGetDefault { name }: "rows that clients insert without `{name}` get its default, not the backfill's value";
     PragmaIgnored { sql }: "`{sql}` is skipped: it affects only one connection, and the agent uses its own";
     QueriesScan: "queries that used the index will scan the table";
     ConflictClausesDiffer { column }:
-        "during the change, OR IGNORE and OR REPLACE mishandle a value that violates NOT NULL or a CHECK of {column}";
+        "during the change, do not rely on OR IGNORE or OR REPLACE to handle a value that violates NOT NULL or a CHECK of {column}";
     Rebuilt { table }: "`{table}` is rebuilt: it loses its comments and constraint names, and its triggers may fire in another order";
     ReplaceActsAsUpdate { table }: "during the change, a REPLACE of an existing key in `{table}` can act as an UPDATE, \
          without ON DELETE actions or INSERT triggers";

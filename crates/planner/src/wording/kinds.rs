@@ -244,7 +244,7 @@ impl Hazard {
         let of = |heading, object: &str| Some(Summary { heading, object: object.to_owned() });
         match self {
             Self::ActsWhileHidden { name } => of(
-                "until the final drop, these constraints can still reject your writes, or cascade deletes:",
+                "a dropped table or column stays until the last step. Until then, its constraints can still reject writes or cascade deletes:",
                 name,
             ),
             Self::AsWritten { file, .. } => of("", file),
@@ -259,11 +259,12 @@ impl Hazard {
                 "until `release finish`, the new release's inserts get the old default, not NULL:",
                 &format!("{column} = {default}"),
             ),
-            Self::DefinitionShared { what } => {
-                of("this changes while both releases run, so each must work before and after the change:", what)
-            }
+            Self::DefinitionShared { what } => of(
+                "the database has one definition at a time, so a release can get the other release's behaviour:",
+                what,
+            ),
             Self::DuplicatesFail { key } => {
-                of("the new unique key also rejects duplicates from the old release:", key)
+                of("writes that violate the new unique key fail, in either release:", key)
             }
             Self::ImplicitValue { value, column, .. } => of(
                 "existing rows, and rows that the old release inserts, get the type's implicit default:",
@@ -277,7 +278,7 @@ impl Hazard {
                 name,
             ),
             Self::KeyActionStarts { name, table, action, .. } => of(
-                "the new foreign key also applies to the old release's writes and deletes:",
+                "the new foreign key applies to writes and deletes, in either release:",
                 &format!("{name} of {table}, ON DELETE {action}"),
             ),
             Self::KeyActionsStop { name } => {
@@ -288,7 +289,7 @@ impl Hazard {
                 name,
             ),
             Self::KeyGap { name } => {
-                of("the foreign key is absent for a while, so both releases can leave orphan rows:", name)
+                of("the foreign key is absent for a while, so writes can leave orphan rows:", name)
             }
             Self::NullUntilRefilled { column } => {
                 of("the old release inserts NULL into the column; `release finish` fills in every NULL:", column)
@@ -304,15 +305,36 @@ impl Hazard {
                 "the old release can still insert NULL; `release finish` waits until you fix those rows:",
                 column,
             ),
-            Self::RowsDeletedEarly { table, cascades, .. } => {
-                of("rows are deleted while the old release is still running:", &format!("{table}{cascades}"))
-            }
+            Self::RowsDeletedEarly { table, cascades, .. } => of(
+                "rows are deleted before the deployment, although the old release may need them:",
+                &format!("{table}{cascades}"),
+            ),
             Self::RowsDeletedLate { table, cascades, .. } => {
                 of("rows are deleted after the old release has stopped:", &format!("{table}{cascades}"))
             }
             Self::RoundedUntilFinish { column, .. } => {
                 of("until `release finish`, new values are rounded to the column's old type:", column)
             }
+            Self::ExplicitNullLost { new, .. } => of(
+                "until the old column is dropped, inserting NULL stores the default instead. To store NULL, use an UPDATE:",
+                new,
+            ),
+            Self::DefaultComesLate { name } => of(
+                "until the old release has stopped, an UPDATE that sets the column to DEFAULT writes NULL. Specify the value instead:",
+                name,
+            ),
+            Self::FollowsUpdate { column, sources } => of(
+                "a trigger repeats this UPDATE for a row whenever the old release writes its source columns. It skips an INSERT that leaves them at their defaults:",
+                &format!("{column}, computed from {sources}"),
+            ),
+            Self::OldNameIgnored { column } => of(
+                "near the end of the rename, an INSERT that uses the old name starts to lose that value. No release may use this name by then:",
+                column,
+            ),
+            Self::UpsertDuplicates { name } => of(
+                "an upsert (ON DUPLICATE KEY UPDATE, REPLACE) inserts a second row if it relies on the dropped unique key:",
+                name,
+            ),
             Self::RowsLost { table } => of("the table is dropped with all its rows:", table),
             Self::TriggerFiresForAll { table } => of("the old release's writes also fire the new trigger:", table),
             Self::UpdateOfColumnInUse { column } => of(
@@ -324,7 +346,7 @@ impl Hazard {
             }
             Self::ValuesLost { column } => of("the column is dropped with all its values:", column),
             Self::ViolationsFail { name } => {
-                of("the new constraint also applies to the old release's writes:", name)
+                of("writes that violate the new constraint fail, in either release:", name)
             }
             Self::WritesAfterCopyLost { what, .. } => of(
                 "your migration copies this data, then drops it. If the old release changes it after the copy, the drop waits until you copy or discard those changes:",
@@ -340,8 +362,24 @@ impl Hazard {
                 &format!("{column} from {from} to {to}"),
             ),
             Self::HiddenKeepsPosition { table, .. } | Self::HiddenColumnBreaksInsert { table, .. } => of(
-                "an INSERT without a column list must still give a value for the dropped column, until the final drop:",
+                "a dropped column stays in its table until the last step. Until then, it still needs a value in an INSERT without a column list into:",
                 table,
+            ),
+            Self::DeclaredTypeStays { column, from, to } => of(
+                "the column keeps its old declared type until `release finish`. That matters if your driver converts values by their declared type, or if you store numbers in a text column:",
+                &format!("{column} from {from} to {to}"),
+            ),
+            Self::GoesWithOldTable { kind, name } => of(
+                "the migration does not recreate these on the rebuilt table. If you still need them, create them again afterwards:",
+                &format!("{kind} {name}"),
+            ),
+            Self::InsertOfBothNames { old, new } => of(
+                "if an INSERT gives the old and the new column different values, one is lost. An ORM that discovers columns, such as Rails, must ignore the unused one:",
+                &format!("{old} and {new}"),
+            ),
+            Self::InsertSelectNeedsName { column } => of(
+                "INSERT ... SELECT must use the column's old name until the old release has stopped, and its new name afterwards:",
+                column,
             ),
             Self::MoreColumns { table } => {
                 of("`SELECT *` returns more columns, and an INSERT without a column list fails:", table)

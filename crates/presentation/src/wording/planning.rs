@@ -1,13 +1,14 @@
 //! Why files cannot be submitted or a release cannot be rolled back, and the ways on.
 
-pub const ACCEPT_RELEASE_DIFFERENCES: &str = "if neither release depends on that, --accept-differences submits it";
+pub const ACCEPT_RELEASE_DIFFERENCES: &str =
+    "if that does not matter to your application, add --accept-differences";
 pub const ACCEPT_SCHEMA_DIFFERENCES: &str = "if the differences are harmless, --accept-differences submits it";
 pub const APPLY_WITH_PAUSE: &str =
     "or stop the old release before you start the new one, and leave out --until-usable";
 pub const APPROVAL_BEFORE_FINISH: &str =
-    "this step must run before the deployment, so you approve it now instead of with `release finish`";
-pub const APPROVAL_BY_PLAN: &str = "this step needs your approval";
-pub const APPROVAL_OF_IRREVERSIBLE: &str = "it cannot be reverted";
+    "this must run before the deployment, so it cannot wait for your `release finish`";
+pub const APPROVAL_BY_PLAN: &str = "Lockstep runs this statement only with your approval";
+pub const APPROVAL_OF_IRREVERSIBLE: &str = "a rollback cannot undo this";
 pub const FINISH_EARLIER_RELEASE: &str =
     "if an earlier release has left it unfinished: lockstep release finish APP VERSION";
 pub const GO_FORWARD: &str = "go forward instead: reverse it with a new migration in a new release";
@@ -80,8 +81,7 @@ sentences! {
         "{name} cannot be deployed: it waits until {other} has finished, which waits for {older}";
     RehearsalFailed { name }:
         "{name} fails on an empty copy of the schema, as the plan shows; nothing was submitted";
-    ReleasesDiffer { name, first }:
-        "the rehearsal of {name} shows that both releases cannot run: {first}; nothing was submitted";
+    ReleasesDiffer { first }: "nothing was submitted, because a test has failed: {first}";
     Renumbered { file, name }: "{file} has the same text as change {name}, which is applied";
     RetryOnceFixed { name }: "if you have fixed the cause: lockstep change retry {name}";
     RevertByHand { sql }: "a failure or a rollback runs SQL that Lockstep has not analysed: {sql}";

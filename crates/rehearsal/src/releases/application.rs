@@ -5,7 +5,7 @@ use super::answer::rejection;
 use super::definition::{bare, words};
 use super::route::Move;
 use crate::copy::Copy;
-use lockstep_core::comparison::{Comparison, Difference, Effect, Release};
+use lockstep_core::comparison::{Comparison, DETAILS, Difference, Effect, Release};
 use lockstep_database::{Database, Error};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -56,9 +56,11 @@ impl Statements {
             }
         }
         if let Some(first) = not_tried.first() {
-            comparison
-                .not_tried
-                .push(format!("{} of the queries in the server's statistics, which could not be prepared or were too many. Example: `{first}`", not_tried.len()));
+            comparison.not_tried.push(format!(
+                "{} of your application's statements, which Lockstep could not replay{DETAILS}they cannot be prepared from the \
+                 server's statistics, or are too many. Example: `{first}`",
+                not_tried.len()
+            ));
         }
         comparison.application_statements = working.len() as u32;
         Ok(Self(working))

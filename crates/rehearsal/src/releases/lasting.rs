@@ -11,7 +11,7 @@ use super::writer::Writer;
 use super::{ReleaseView, Upgrade, redefined};
 use crate::Impossible;
 use crate::stage::Stage;
-use lockstep_core::comparison::{Difference, Effect};
+use lockstep_core::comparison::{DETAILS, Difference, Effect};
 use lockstep_database::Error;
 use lockstep_database::plain::Connection;
 use std::collections::BTreeSet;
@@ -57,7 +57,7 @@ pub(super) async fn compare(
     let tables = record.new.iter().map(|recorded| &recorded.script).filter(|script| !script.writes.is_empty());
     let trial = Trial { upgrade, route, record, tables: tables.collect() };
     let reason = match upgrade.numbers_rows() {
-        true => "they would take the numbers that the files give to rows".to_owned(),
+        true => "test rows would take the numbers that the migration assigns".to_owned(),
         false => match trial.run(stage, Traffic::Full).await? {
             Ok(differences) => return Ok(Ok(differences)),
             Err(reason) => reason,
@@ -65,7 +65,7 @@ pub(super) async fn compare(
     };
     let reduced = trial.run(stage, Traffic::Reduced).await?;
     not_tried.extend(
-        reduced.is_ok().then(|| format!("whether the old release's writes survive the upgrade: {reason}")),
+        reduced.is_ok().then(|| format!("whether the old release's writes survive the upgrade, because {reason}")),
     );
     Ok(reduced)
 }
@@ -91,7 +91,9 @@ impl Trial<'_> {
             match self.twin(stage, &writes, not_before).await? {
                 Ok(twin) => twins.push(twin),
                 Err(reason) => {
-                    return Ok(Err(format!("the migration fails on the generated test rows ({reason})")));
+                    return Ok(Err(format!(
+                        "the migration rejects the rows that Lockstep generated for this test{DETAILS}{reason}"
+                    )));
                 }
             }
         }

@@ -31,7 +31,7 @@ use crate::Impossible;
 use crate::stage::Stage;
 use definition::{bare, references, words};
 use dependents::{Objects, changed_parents};
-use lockstep_core::comparison::{self, Comparison};
+use lockstep_core::comparison::{self, Comparison, DETAILS};
 use lockstep_core::facts::Facts;
 use lockstep_core::rehearsal::Change;
 use lockstep_core::schema::{Column, Table};
@@ -48,7 +48,7 @@ use visits::Visits;
 const NETWORK_EXTENSIONS: [&str; 8] =
     ["aws_lambda", "aws_s3", "dblink", "http", "pg_amqp", "pg_curl", "pg_net", "plproxy"];
 
-const OUT_OF_TIME: &str = "the time ran out";
+const OUT_OF_TIME: &str = "the rehearsal reached its time limit";
 
 /// An upgrade, and the catalogs before and after its plain files.
 pub(crate) struct Upgrade<'a> {
@@ -254,9 +254,13 @@ pub(crate) async fn compare(
     let (record, mut comparison) =
         match within(deadline, after_each_step(stage, original, (upgrade, route), deadline)).await? {
             Ok(compared) => compared,
-            Err(reason) => {
-                (None, Comparison { not_tried: vec![format!("both releases: {reason}")], ..Comparison::default() })
-            }
+            Err(reason) => (
+                None,
+                Comparison {
+                    not_tried: vec![format!("the old and the new release, because {reason}")],
+                    ..Comparison::default()
+                },
+            ),
         };
     if let Some(record) = record {
         match within(deadline, lasting::compare(stage, (upgrade, route), &record, &mut comparison.not_tried))
@@ -264,7 +268,9 @@ pub(crate) async fn compare(
             .flatten()
         {
             Ok(differences) => comparison.differences.extend(differences),
-            Err(reason) => comparison.not_tried.push(format!("whether writes survive the upgrade: {reason}")),
+            Err(reason) => {
+                comparison.not_tried.push(format!("whether writes survive the upgrade, because {reason}"))
+            }
         }
     }
     Ok(comparison)
@@ -293,10 +299,12 @@ async fn after_each_step(
     let visits_deadline = Instant::now() + deadline.saturating_duration_since(Instant::now()) / 3;
     let mut comparison = Comparison::default();
     if let Some(extension) = upgrade.network_extension {
-        comparison.not_tried.push(format!("generated rows: triggers could send them out through {extension}"));
+        comparison.not_tried.push(format!(
+            "any reads or writes, because triggers could send the test rows out through {extension}"
+        ));
     }
     let mut record = twin::record(stage, upgrade).await?.unwrap_or_else(|reason| {
-        comparison.not_tried.push(format!("generated rows: the migration fails on them ({reason})"));
+        comparison.not_tried.push(format!("any reads or writes, because the migration rejects the rows that Lockstep generated for the test{DETAILS}{reason}"));
         Record::default()
     });
 
@@ -318,9 +326,9 @@ fn count(record: &Record, comparison: &mut Comparison) {
     for (table, rejection) in &record.rejections {
         match rejection {
             None => comparison.tables += 1,
-            Some(reason) => {
-                comparison.not_tried.push(format!("table {table}: no row could be generated ({reason})"))
-            }
+            Some(reason) => comparison.not_tried.push(format!(
+                "table {table}, because Lockstep cannot generate a valid row for it{DETAILS}{reason}"
+            )),
         }
     }
 }

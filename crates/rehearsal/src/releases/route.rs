@@ -5,6 +5,7 @@ use super::{ReleaseView, Upgrade};
 use crate::Impossible;
 use crate::copy::Copy;
 use lockstep_core::Engine;
+use lockstep_core::comparison::DETAILS;
 use lockstep_core::step::{Action, ClientRequirement, Step};
 use lockstep_sql::tokens;
 use std::collections::BTreeSet;
@@ -65,7 +66,7 @@ impl<'a> Move<'a> {
             Err(error @ Impossible::Interrupted(_)) => return Err(error),
             Err(error) => error.to_string(),
         };
-        Ok(Err(format!("Lockstep's made-up test rows fail in {self} ({reason})")))
+        Ok(Err(format!("{self} rejects the rows that Lockstep generated for this test{DETAILS}{reason}")))
     }
 }
 

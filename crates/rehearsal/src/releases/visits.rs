@@ -10,7 +10,7 @@ use super::{OUT_OF_TIME, ReleaseView, Upgrade};
 use crate::Impossible;
 use crate::copy::Copy;
 use crate::stage::Stage;
-use lockstep_core::comparison::{self, Comparison, Difference};
+use lockstep_core::comparison::{self, Comparison, DETAILS, Difference};
 use lockstep_database::{Database, Error};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -60,20 +60,22 @@ impl<'a> Visits<'a> {
         let copy = record.copy(stage).await?;
         let statements = Statements::find(original, &copy, upgrade, comparison).await?;
         if let Err(reason) = visits.there_and_back(copy, record, statements, comparison).await? {
-            comparison.not_tried.push(reason);
+            comparison.not_tried.push(format!("the releases during the whole upgrade, because {reason}"));
         } else {
             let preparation = if upgrade.numbers_rows() { 0..route.meeting_point.saturating_sub(1) } else { 0..0 };
             for steps in [preparation, route.turn..route.end].into_iter().filter(|steps| !steps.is_empty()) {
                 let reason = visits.apart(stage, record, steps).await?.err();
                 comparison
                     .not_tried
-                    .extend(reason.map(|reason| format!("both releases between the steps: {reason}")));
+                    .extend(reason.map(|reason| format!("the releases between some steps, because {reason}")));
             }
         }
         if let [first, others @ ..] = &visits.skipped[..] {
             let others = others.last().map(|last| format!(" and {} more, up to {last}", others.len()));
             let steps = format!("{first}{}", others.unwrap_or_default());
-            comparison.not_tried.push(format!("both releases after {steps}: {OUT_OF_TIME}"));
+            comparison
+                .not_tried
+                .push(format!("the releases between some steps, because {OUT_OF_TIME}{DETAILS}after {steps}"));
         }
         Ok(visits)
     }

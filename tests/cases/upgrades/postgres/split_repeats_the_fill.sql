@@ -1,6 +1,6 @@
 -- After a split, the DELETE would take the rows that the first part has missed. The remedy says to fill those first.
 -- gap: depends_on_late_step
--- advice: Repeat the backfill at the start of the second part
+-- advice: Begin the second release by repeating the UPDATE
 CREATE TABLE note (id int PRIMARY KEY);
 CREATE TABLE doc (id int PRIMARY KEY, note_id int);
 INSERT INTO note VALUES (1), (2);

@@ -1,6 +1,6 @@
 -- The files cannot be split between the statements of a rebuild.
 -- gap: name_still_in_use
--- advice: split the files after the rebuild that begins at line 1
+-- advice: ship everything up to the rebuild that begins at line 1
 CREATE TABLE notes (id integer PRIMARY KEY, body text, rank text);
 INSERT INTO notes VALUES (1, 'a', 'first');
 -- file

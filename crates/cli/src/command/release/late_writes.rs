@@ -7,7 +7,7 @@ use crate::view::Missed;
 use lockstep_client::Client;
 use lockstep_core::Step;
 use lockstep_core::release::ReleaseName;
-use lockstep_core::step::{Action, RowWrite};
+use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_proto::view::ChangeSummary;
 
 /// Fills what can be filled safely, and returns the release's other data steps, in their order. `changes` begin with the newest.
@@ -23,19 +23,25 @@ pub(super) async fn catch_up(
         missed.jobs.extend(job::fill_required(&change, client, context).await?);
         let settled =
             job::early_steps(&change).filter(|record| job::is_settled(record)).map(|record| &record.step);
-        missed.updates.extend(settled.filter(|step| updates_old_columns(step)).map(|step| step.name.clone()));
+        for (step, sql) in settled.filter_map(|step| Some((step, update_of_old_columns(step)?))) {
+            missed.updates.push(step.name.clone());
+            missed.update_statements.push(sql);
+        }
     }
     Ok(missed)
 }
 
 /// An UPDATE of new columns alone can be reverted. A stored step has its statements only as text.
-fn updates_old_columns(step: &Step) -> bool {
+fn update_of_old_columns(step: &Step) -> Option<String> {
     let is_update =
-        |sql: &String| sql.split_whitespace().next().is_some_and(|word| word.eq_ignore_ascii_case("update"));
-    step.blocks_rollback()
-        && match &step.forward {
-            Action::Backfill(backfill) => matches!(backfill.write, RowWrite::Set(_)),
-            Action::Statements { statements, .. } => statements.iter().any(is_update),
-            Action::Nothing | Action::Assert { .. } => false,
+        |sql: &&String| sql.split_whitespace().next().is_some_and(|word| word.eq_ignore_ascii_case("update"));
+    let sql = match &step.forward {
+        Action::Backfill(Backfill { table, write: RowWrite::Set(assignments), only_where, .. }) => {
+            let condition = only_where.as_ref().map(|condition| format!(" WHERE {condition}"));
+            Some(format!("UPDATE {table} SET {assignments}{}", condition.unwrap_or_default()))
         }
+        Action::Statements { statements, .. } => statements.iter().find(is_update).cloned(),
+        Action::Backfill(_) | Action::Nothing | Action::Assert { .. } => None,
+    };
+    sql.filter(|_| step.blocks_rollback())
 }

@@ -163,7 +163,7 @@ fn holds_up(plan: &Plan) -> Vec<String> {
 
 fn checks(plan: &Plan) -> Vec<String> {
     let mut checks = match &plan.rehearsal {
-        Some(_) => crate::render::rehearsal::lines(plan, Look::PLAIN),
+        Some(_) => crate::render::rehearsal::lines(plan, crate::render::Detail::Statements, Look::PLAIN),
         None => vec![wording::NOT_REHEARSED_YET.to_owned()],
     };
     checks.extend(terminal::basis(&plan.basis));

@@ -64,7 +64,7 @@ pub(super) fn plan(
         format!("ANALYZE {helper}"),
     ];
     let compute = Draft::new(
-        format!("compute the update of {found}"),
+        format!("compute the new values for the update of {found}"),
         Phase::Backfill,
         together(create),
         Some(together(drop.clone())),

@@ -67,8 +67,8 @@ impl Retirement {
 /// Clients write `what`, and then read it.
 pub(crate) fn switches(what: &str) -> [Draft; 2] {
     [
-        switch(Phase::SwitchWrites, format!("switch writes to {what}")),
-        switch(Phase::SwitchReads, format!("switch reads to {what}")),
+        switch(Phase::SwitchWrites, format!("let clients write {what}")),
+        switch(Phase::SwitchReads, format!("let clients read {what}")),
     ]
 }
 

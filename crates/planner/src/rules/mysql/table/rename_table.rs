@@ -86,7 +86,7 @@ fn both_names(found: &TableInfo, to: &str) -> Planned {
         step(format!("drop the old name {from}"), Phase::Contract, vec![drop(&second), drop(from)], views)
             .holds(to, EXCLUSIVE)
             .why("Only views are dropped.");
-    let mut steps = vec![introduced, switch(Phase::SwitchReads, format!("switch to the name {to}"))];
+    let mut steps = vec![introduced, switch(Phase::SwitchReads, format!("let clients use the name {to}"))];
     steps.extend([prepared.restored_at_once(), renamed, dropped.restored_at_once()].map(Draft::unmerged));
     Ok(removal::of_name(found, from, steps).with_hazard(Hazard::NewNameIsView))
 }

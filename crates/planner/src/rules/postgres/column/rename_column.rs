@@ -24,9 +24,10 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to
     found.refuse_taken(&to)?;
     let (forward, revert) = (found.name.rename_column(&from, &to), found.name.rename_column(&to, &from));
     let drafts = if found.is_new {
-        removal::rename_new(found, found.display_name(&from), forward, revert)
+        removal::rename_new(found, format!("{} to {to}", found.display_name(&from)), forward, revert)
     } else if rule.catalog.is_column_created_here(&found.name.key(), &from) {
-        let step = found.ddl(format!("rename {}", found.display_name(&from)), Phase::Expand, forward, revert);
+        let step =
+            found.ddl(format!("rename {} to {to}", found.display_name(&from)), Phase::Expand, forward, revert);
         on(found, vec![step.why("The column is new, so no client uses the old name.")])
     } else {
         in_place(rule, found, &there, &to)?
@@ -164,7 +165,7 @@ fn names_exchanged(found: &TableInfo, [from, to]: [&str; 2], [before, after]: [V
     let exchange = |one, other, trigger| {
         [vec![rename(one, &spare), rename(other, one), rename(&spare, other)], trigger].concat()
     };
-    let name = format!("rename {} to {to}", found.display_name(from));
+    let name = format!("swap the names of {} and {to}", found.display_name(from));
     found
         .ddl(name, Phase::Contract, exchange(from, to, after), exchange(to, from, before))
         .why(

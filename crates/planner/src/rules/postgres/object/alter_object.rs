@@ -91,7 +91,7 @@ fn with_both_names(old: &Object, new: &Object, [forward, back]: [String; 2]) -> 
         .why("No remaining client uses the old name.");
     anywhere(vec![
         both,
-        switch(Phase::SwitchReads, format!("switch to the name {new}")),
+        switch(Phase::SwitchReads, format!("let clients use the name {new}")),
         dropped.restored_at_once(),
     ])
     .with_hazards([

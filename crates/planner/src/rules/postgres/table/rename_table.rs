@@ -81,7 +81,7 @@ fn both_names(
         .drops_object("view", &from.key(), None)
         .finishes(Finish::OldTableName { old: from.key(), new: to.key() })
         .why("No remaining client uses the old name.");
-    let steps = vec![renamed, switch(Phase::SwitchReads, format!("switch to the name {to}")), dropped];
+    let steps = vec![renamed, switch(Phase::SwitchReads, format!("let clients use the name {to}")), dropped];
     Ok(functions.note_in(removal::of_name(found, from, steps)).with_hazard(Hazard::OldNameIsView))
 }
 
