@@ -122,12 +122,3 @@ impl fmt::Display for Difference {
         write!(formatter, "{} ({})", self.summary(), details.join("; "))
     }
 }
-
-/// In a line of [`Comparison::not_tried`], what follows is for those who ask, such as the server's error.
-pub const DETAILS: &str = ". Details: ";
-
-/// A line of [`Comparison::not_tried`], up to its [`DETAILS`].
-#[must_use]
-pub fn without_details(line: &str) -> &str {
-    line.split_once(DETAILS).map_or(line, |(what, _)| what)
-}

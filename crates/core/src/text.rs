@@ -12,6 +12,9 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::fmt::Write as _;
 
+/// Ends a sentence that stands alone. What follows, such as a server's error, is left out of a short screen.
+pub const DETAILS: &str = ". Details: ";
+
 /// Fields whose texts may have several lines. All others, also those that are added later, are names and sentences.
 const SEVERAL_LINES: [&str; 8] =
     ["description", "statements", "set", "copy", "select", "end", "only_where", "violations_query"];

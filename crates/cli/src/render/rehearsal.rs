@@ -2,10 +2,10 @@
 
 use super::Detail;
 use super::look::{Look, Tone};
-use super::text::{count, hanging, one_line};
+use super::text::{brief, count, hanging, one_line};
 use crate::view::{Plan, Rehearsal};
 use lockstep_core::Engine;
-use lockstep_core::comparison::{self, Comparison};
+use lockstep_core::comparison::Comparison;
 use lockstep_core::rehearsal::Problem;
 
 /// None for a plan that was not rehearsed.
@@ -51,10 +51,7 @@ fn releases(plan: &Plan, comparison: &Comparison, detail: Detail, look: Look) ->
         _ => Some("your application's prepared statements, because the server's statistics do not show them"),
     };
     lines.extend(unseen.map(|what| line(Tone::Faint, "not tested: ", what)));
-    for what in &comparison.not_tried {
-        let what = if detail == Detail::Short { comparison::without_details(what) } else { what };
-        lines.push(line(Tone::Care, "not tested: ", what));
-    }
+    lines.extend(comparison.not_tried.iter().map(|what| line(Tone::Care, "not tested: ", &brief(what, detail))));
     for difference in &comparison.differences {
         let is_known = plan.announced.contains(difference);
         let (tone, label) =

@@ -3,8 +3,9 @@
 //! A statement appears once, with all its consequences, and statements with the same consequences share an item. Only the risks that
 //! depend on the application's queries, such as a prepared `SELECT *`, cut across statements: they are one item.
 
+use super::Detail;
 use super::look::{Look, Tone};
-use super::text::{count, hanging, one_line};
+use super::text::{brief, count, hanging, one_line};
 use crate::view::{Plan, Risk, Upgrade};
 use lockstep_core::text::cut;
 use lockstep_core::usage::HazardKind;
@@ -197,7 +198,7 @@ impl Hazards {
         self.items(Section::ToDecide).count()
     }
 
-    pub(super) fn lines(&self, look: Look) -> Vec<String> {
+    pub(super) fn lines(&self, detail: Detail, look: Look) -> Vec<String> {
         let (mut lines, mut shown_evidence) = (Vec::new(), BTreeSet::new());
         for (section, heading) in [
             (Section::ToDecide, "To decide:"),
@@ -212,7 +213,7 @@ impl Hazards {
                 let origin = item.origin.iter().map(|origin| hanging(&INDENT[2..], origin, look.width));
                 lines.extend(origin.map(|origin| look.paint(Tone::Faint, &origin)));
                 for hazard in &item.hazards {
-                    lines.extend(paragraphs(hazard, section, &mut shown_evidence, look));
+                    lines.extend(paragraphs(hazard, section, &mut shown_evidence, detail, look));
                 }
             }
         }
@@ -255,13 +256,14 @@ fn paragraphs(
     Hazard { risk, standing }: &Hazard,
     section: Section,
     shown_evidence: &mut BTreeSet<String>,
+    detail: Detail,
     look: Look,
 ) -> Vec<String> {
     let objects_max = if risk.kind == HazardKind::Effect { usize::MAX } else { OBJECTS_MAX };
     let mut objects = distinct(risk.occurrences.iter().filter_map(|one| object(risk, one)), objects_max);
     let sentences = if risk.heading.is_empty() {
         objects.iter_mut().take(1).for_each(|first| first.insert_str(0, "affects "));
-        distinct(risk.occurrences.iter().map(|occurrence| one_line(&occurrence.text)), objects_max)
+        distinct(risk.occurrences.iter().map(|occurrence| brief(&occurrence.text, detail)), objects_max)
     } else {
         vec![risk.heading.clone()]
     };

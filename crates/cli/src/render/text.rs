@@ -1,10 +1,20 @@
 //! Lines of text: numbers as people write them, and paragraphs with a hanging indent.
 
+use super::Detail;
+use lockstep_core::text::DETAILS;
 pub(super) use lockstep_proto::view::{bytes, count, grouped};
 
 /// The text with all white space as single spaces.
 pub(super) fn one_line(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// The text on one line. In short, it ends before its [`DETAILS`].
+pub(super) fn brief(text: &str, detail: Detail) -> String {
+    match text.split_once(DETAILS).filter(|_| detail == Detail::Short) {
+        Some((sentence, _)) => format!("{} (-v shows the details)", one_line(sentence)),
+        None => one_line(text),
+    }
 }
 
 /// The lines, each cut to so many characters, with a mark where something was left out.

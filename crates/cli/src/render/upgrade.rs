@@ -48,6 +48,7 @@ pub(crate) fn upgrade(
         notes => format!("-v shows the whole plan, with {}", count(notes, "minor note")),
     };
     let verdict = match plan.has_gap() {
+        _ if plan.fails() => look.paint(Tone::Bad, "a step fails in the rehearsal, see below"),
         true => look.paint(Tone::Bad, "needs downtime: the old release must stop before the new one starts"),
         false => plan::overlap(plan, look),
     };
@@ -55,7 +56,7 @@ pub(crate) fn upgrade(
         format!("{}: {verdict}", look.paint(Tone::Strong, &release.to_string())),
         Vec::from_iter(decisions.into_iter().chain([look.paint(Tone::Faint, &more)])).join("; "),
     ];
-    lines.extend(hazards.lines(look));
+    lines.extend(hazards.lines(detail, look));
     let fact = |(label, value): (String, String)| {
         hanging(&look.paint(Tone::Faint, &format!("{label:LABEL_COLUMNS$}")), &value, look.width)
     };
@@ -215,8 +216,9 @@ mod tests {
     use super::{RolledBack, Timestamp, rolled_back, upgrade};
     use crate::render::{Detail, Look};
     use crate::view::{Plan, Rehearsal, Upgrade, sample};
-    use lockstep_core::comparison::{Comparison, DETAILS, Difference, Effect, Release};
+    use lockstep_core::comparison::{Comparison, Difference, Effect, Release};
     use lockstep_core::release::ReleaseName;
+    use lockstep_core::text::DETAILS;
 
     #[test]
     fn the_plan_of_a_rename_fits_100_by_30_and_repeats_no_hazard() {

@@ -14,6 +14,7 @@ use lockstep_core::change::Spec;
 use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 use lockstep_core::tenant_schema::Part;
+use lockstep_core::text::DETAILS;
 use lockstep_core::{Engine, Step};
 use lockstep_sql::postgres::set_search_path;
 use lockstep_sql::session::{Control, act_as_table_owner, begins_with_any, is_setting};
@@ -88,7 +89,7 @@ impl WrittenFile<'_> {
 
         let because = self
             .reason
-            .map(|reason| format!(". Lockstep cannot split it into online steps: {reason}"))
+            .map(|reason| format!(". Lockstep cannot split the file into online steps{DETAILS}{reason}"))
             .unwrap_or_default();
         let hazard = verdict.as_ref().map(|verdict| hazard!(AsWritten { file, cost: verdict.cost, because }));
         let note = Note {

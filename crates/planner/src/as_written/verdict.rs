@@ -59,7 +59,7 @@ impl Verdict {
         let (locks, scans) = (trial.locked.keys().map(lock).collect(), !scanned.is_empty());
         Self {
             pause,
-            cost: costs.map(|cost| format!(". It {cost}")).collect(),
+            cost: costs.map(|cost| format!(". The file {cost}")).collect(),
             impact: Impact { locks, scans, rewrites: false, rows_estimate: scans.then_some(rows) },
         }
     }

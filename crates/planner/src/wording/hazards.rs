@@ -22,9 +22,9 @@ messages! {
 
     // Several engines.
     AbsentMeanwhile { object, line }:
-        "{object} is missing until line {line} creates it again; requests that need it fail meanwhile";
-    AnnouncedTooEarly: "this matters only if your application uses Lockstep's client library, which would report the new object \
-         before it exists. In that case, move the statement to its own file";
+        "{object} is missing until line {line} creates it again, so your application cannot rely on it in between";
+    AnnouncedTooEarly: "Lockstep's optional client library would tell your application too early that this statement has run. \
+         If you use that library, move the statement to its own file";
     AsWritten { file, cost, because }: "{file} runs as written, and no rollback is possible after it{cost}{because}";
     BackfillFiresTrigger { trigger, remedy }: "{trigger} fires for every backfilled row, also during a rollback, so the \
          backfill needs your approval{remedy}";

@@ -362,7 +362,7 @@ impl Hazard {
                 &format!("{column} from {from} to {to}"),
             ),
             Self::HiddenKeepsPosition { table, .. } | Self::HiddenColumnBreaksInsert { table, .. } => of(
-                "a dropped column stays in its table until the last step. Until then, it still needs a value in an INSERT without a column list into:",
+                "a dropped column keeps its position until the last step, so an INSERT without a column list must still supply a value for it. Tables:",
                 table,
             ),
             Self::DeclaredTypeStays { column, from, to } => of(
@@ -394,7 +394,7 @@ impl Hazard {
                 of("a prepared `SELECT *` fails once the columns change (docs/ship/prepared.md):", table)
             }
             Self::RollbackNeedsValues { column, .. } => of(
-                "the new release no longer writes this column. A rollback restores NOT NULL, so you must fill those rows first:",
+                "the new release inserts rows without this column. Before a rollback can restore its NOT NULL, you must give those rows a value:",
                 column,
             ),
             Self::RollbackCopiesNarrower { table, .. } | Self::RollbackRewritesNarrower { table, .. } => {

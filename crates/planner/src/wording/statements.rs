@@ -44,7 +44,7 @@ pub(crate) const POSTGRES: &[Entry] = &[
     ),
     (
         &["WITH"],
-        "the effects of its functions and subqueries are not known",
+        "Lockstep cannot tell what the functions and subqueries of this statement change",
         "write one INSERT, UPDATE or DELETE, or accept it with `-- lockstep: opaque` and `-- lockstep: revert ...`",
     ),
     (
@@ -105,7 +105,11 @@ pub(crate) const MYSQL: &[Entry] = &[
     (&["OPTIMIZE", "ANALYZE", "REPAIR", "CHECK TABLE", "FLUSH"], MAINTENANCE, "run it by hand, or remove it"),
     (&["USE"], "each agent works in its own database", "remove it"),
     (&["SELECT", "DO"], "a query changes nothing, and the effects of its functions are not known", "remove it"),
-    (&["WITH"], "the effects of its subqueries are not known", "write one INSERT, UPDATE or DELETE"),
+    (
+        &["WITH"],
+        "Lockstep cannot tell what the subqueries of this statement change",
+        "write one INSERT, UPDATE or DELETE",
+    ),
     (&["SHOW", "DESCRIBE"], "a query changes nothing", "remove it"),
     (&["LOAD"], "it reads a file on the server", "load rows from a client"),
     (

@@ -28,7 +28,7 @@ pub const UPGRADE_AGENTS: &str = "upgrade all agents; lockstep cluster status sh
 
 sentences! {
     BeginPause { app }:
-        "to begin the pause, stop the old release and run `lockstep release retire {app} VERSION --reason \
+        "to begin the downtime, stop the old release and run `lockstep release retire {app} OLD_VERSION --reason \
          ...`; then repeat this command";
     ChangeNotInFolder { name }:
         "warning: the cluster has an unfinished change {name} that is not in the folder\nhint: deleting a file \
