@@ -96,7 +96,7 @@ impl Violation {
     }
 
     pub(crate) fn into_obstacle(self) -> Obstacle {
-        let remedy = format!("{}; the agent looks again by itself", self.remedy);
+        let remedy = format!("the agent continues by itself once you {}", self.remedy);
         Obstacle { kind: ObstacleKind::Violations, message: self.problem, remedy }
     }
 

@@ -164,7 +164,7 @@ async fn sqlite_waits_for_a_row_that_is_missing_from_the_copy() {
         INSERT INTO new_parts SELECT * FROM parts; DROP TABLE parts; ALTER TABLE new_parts RENAME TO parts;";
     let ground = ground(Engine::Sqlite).await;
     let (mut stand, plan) = Golden::of("count", PARTS, REBUILD).stand(&ground, "count").await.unwrap();
-    let (before, rest) = plan.change.steps.split_at(position(&plan.change.steps, "rebuild parts"));
+    let (before, rest) = plan.change.steps.split_at(position(&plan.change.steps, "replace parts with"));
     execute(&mut stand, before).await;
     let client = stand.application().await.unwrap();
     client.batch("INSERT OR IGNORE INTO parts (id) VALUES (77)").await.unwrap();

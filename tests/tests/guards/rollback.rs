@@ -65,7 +65,11 @@ async fn sqlite() {
     const REBUILD: &str = "CREATE TABLE new_users (id int PRIMARY KEY, badge int DEFAULT 0);
         INSERT INTO new_users SELECT * FROM users; DROP TABLE users; ALTER TABLE new_users RENAME TO users;";
     let renamed = Case { change: RENAME, last: "let clients read", waiting: "make a copy", ..ADDED };
-    let rebuilt =
-        Case { change: REBUILD, last: "rebuild users", indexed: "users (badge)", waiting: "rebuild users" };
+    let rebuilt = Case {
+        change: REBUILD,
+        last: "replace users with",
+        indexed: "users (badge)",
+        waiting: "replace users with",
+    };
     check(Engine::Sqlite, &[ADDED, renamed, rebuilt]).await;
 }

@@ -178,7 +178,7 @@ async fn sqlite() {
         INSERT INTO new_users SELECT * FROM users; DROP TABLE users; ALTER TABLE new_users RENAME TO users;";
     let index = |change, step, create| Case { change, step, create, drop: "DROP INDEX try_it" };
     let cases = [
-        index(REBUILD, "rebuild users", "CREATE UNIQUE INDEX try_it ON users (team)"),
+        index(REBUILD, "replace users with", "CREATE UNIQUE INDEX try_it ON users (team)"),
         index(RENAME, "rename users.badge", "CREATE INDEX try_it ON users (number)"),
         index("ALTER TABLE users DROP COLUMN team", "hide", "CREATE INDEX try_it ON users (team)"),
         Case {

@@ -288,11 +288,12 @@ fn rows(objects: &[String], columns: usize) -> Vec<String> {
     let mut rows: Vec<String> = Vec::new();
     for object in objects.iter().map(|object| one_line(object)) {
         let length = SEPARATOR.len() + object.chars().count();
-        match rows.last_mut().filter(|row| row.chars().count() + length <= columns) {
+        match rows.last_mut().filter(|row| row.chars().count() + length < columns) {
             Some(row) => row.extend([SEPARATOR, &object]),
             None => rows.push(object),
         }
     }
+    rows.iter_mut().rev().skip(1).for_each(|row| row.push(';'));
     rows
 }
 

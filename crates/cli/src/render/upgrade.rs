@@ -4,7 +4,7 @@ use super::look::{Look, Tone};
 use super::risks::Hazards;
 use super::text::{count, hanging, one_line};
 use super::{Detail, gate, plan, rehearsal};
-use crate::view::{Finished, Missed, RolledBack, Upgrade};
+use crate::view::{Finished, Missed, Plan, RolledBack, Upgrade};
 use lockstep_core::objects::listed;
 use lockstep_core::release::ReleaseName;
 use lockstep_core::step::ClientRequirement;
@@ -60,15 +60,15 @@ pub(crate) fn upgrade(
     let fact = |(label, value): (String, String)| {
         hanging(&look.paint(Tone::Faint, &format!("{label:LABEL_COLUMNS$}")), &value, look.width)
     };
-    let facts = timeline(upgrade, look).into_iter().chain(warnings(upgrade));
+    let facts = timeline(upgrade, look).into_iter().chain(warnings(plan));
     lines.extend(facts.filter(|(_, value)| !value.is_empty()).map(fact));
     lines.extend(rehearsal::lines(plan, detail, look));
     lines.extend(whole);
     lines.join("\n")
 }
 
-/// What runs when, and where the way back ends. A fact that does not apply is empty.
-fn timeline(upgrade: &Upgrade, look: Look) -> [(String, String); 5] {
+/// What runs when, which step ends the way back, and which hold a long lock. A fact that does not apply is empty.
+fn timeline(upgrade: &Upgrade, look: Look) -> Vec<(String, String)> {
     let plan = &upgrade.plan;
     let (steps, notes) = (&plan.planned.change.steps, &plan.planned.notes);
     let deployment = upgrade.steps_before_deployment;
@@ -108,35 +108,34 @@ fn timeline(upgrade: &Upgrade, look: Look) -> [(String, String); 5] {
         [] => String::new(),
         older => format!(", once {} has stopped", older.join(" and ")),
     };
-    let rollback = steps.iter().position(Step::blocks_rollback).map(|position| {
-        let when = match position {
+    let step_at = |position: usize| {
+        let stretch = match position {
             _ if position < pause => "prepare",
             _ if position < deployment => "downtime",
             _ => "finish",
         };
-        format!("impossible after the {when} step `{}`", steps[position].name)
-    });
-    [
+        format!("the {stretch} step `{}`", steps[position].name)
+    };
+    let rollback = steps.iter().position(Step::blocks_rollback).map(step_at);
+    let long_locks =
+        plan.long_locks().filter_map(|(long, _)| steps.iter().position(|step| step.name == long.name));
+    let long_lock = |step| {
+        ("long lock".to_owned(), format!("{step} blocks your application until it has processed the whole table"))
+    };
+    let stretches = [
         (Stretch::Prepare.to_string(), of_steps(0..pause, early)),
         ("downtime".to_owned(), downtime),
         (Stretch::Deploy.to_string(), deploy.to_owned()),
         (Stretch::Finish.to_string(), of_steps(deployment..steps.len(), &late)),
-        ("rollback".to_owned(), rollback.unwrap_or_default()),
-    ]
+        ("rollback".to_owned(), rollback.map(|step| format!("impossible after {step}")).unwrap_or_default()),
+    ];
+    stretches.into_iter().chain(long_locks.map(step_at).map(long_lock)).collect()
 }
 
-fn warnings(upgrade: &Upgrade) -> Vec<(String, String)> {
-    let plan = &upgrade.plan;
-    let long_lock = |(step, _): (&Step, _)| {
-        (
-            "long lock",
-            format!("the step `{}` blocks your application until it has processed the whole table", step.name),
-        )
-    };
+fn warnings(plan: &Plan) -> Vec<(String, String)> {
     let facts = [("not joined", plan.not_joined().join("; ")), ("warning", plan::rails(plan).unwrap_or_default())];
     let skips = plan.planned.skips.iter().map(|skip| ("skipped", skip.clone()));
-    let facts = plan.long_locks().map(long_lock).chain(facts).chain(skips);
-    facts.map(|(label, value)| (label.to_owned(), value)).collect()
+    facts.into_iter().chain(skips).map(|(label, value)| (label.to_owned(), value)).collect()
 }
 
 /// Whether a release is finished, and its blockers.

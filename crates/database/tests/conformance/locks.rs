@@ -158,5 +158,5 @@ pub(crate) async fn preflight_shows_problems_and_remedies_of_the_catalog(stand: 
     let obstacles = database.preflight(&step, &Limits::default()).await;
     assert_eq!(obstacles.len(), 1, "{obstacles:?}");
     assert_eq!(obstacles[0].message, "the check `nothing needs it` failed: a view needs it");
-    assert_eq!(obstacles[0].remedy, "drop the view; the agent looks again by itself");
+    assert_eq!(obstacles[0].remedy, "the agent continues by itself once you drop the view");
 }

@@ -83,7 +83,7 @@ messages! {
     InsertOfBothNames { old, new }: "if an INSERT sets {old} and {new} to different values, one value is lost. In \
          an ORM that discovers columns, such as Rails, ignore the unused column";
     UnexpectedNull { column }: "older releases may not expect NULL in {column}, and rows with NULL block a rollback";
-    ActsWhileHidden { name }: "{name} is enforced until the drop, and can reject writes or delete rows: drop it in an \
+    ActsWhileHidden { name, table }: "{name} of {table} is enforced until the drop, and can reject writes or delete rows: drop it in an \
          earlier statement, or approve the last steps together";
     AgentIsDefiner { kind, name }: "whenever Lockstep creates {kind} {name}, including in a rollback, the agent's user \
          becomes its DEFINER: if it must run with fewer privileges, recreate it by hand";

@@ -243,9 +243,9 @@ impl Hazard {
     pub fn summary(&self) -> Option<Summary> {
         let of = |heading, object: &str| Some(Summary { heading, object: object.to_owned() });
         match self {
-            Self::ActsWhileHidden { name } => of(
+            Self::ActsWhileHidden { name, table } => of(
                 "a dropped table or column stays until the last step. Until then, its constraints can still reject writes or cascade deletes:",
-                name,
+                &format!("{name} of {table}"),
             ),
             Self::AsWritten { file, .. } => of("", file),
             Self::CopyFailsIgnore { key, table } => of(
@@ -260,7 +260,7 @@ impl Hazard {
                 &format!("{column} = {default}"),
             ),
             Self::DefinitionShared { what } => of(
-                "the database has one definition at a time, so a release can get the other release's behaviour:",
+                "the migration changes or drops these, but not at the exact moment of the deployment. So the old release may see the change, or the new release may run without it:",
                 what,
             ),
             Self::DuplicatesFail { key } => {
@@ -349,7 +349,7 @@ impl Hazard {
                 of("writes that violate the new constraint fail, in either release:", name)
             }
             Self::WritesAfterCopyLost { what, .. } => of(
-                "your migration copies this data, then drops it. If the old release changes it after the copy, the drop waits until you copy or discard those changes:",
+                "the migration copies this data elsewhere, then drops the original. The copy misses later writes of the old release. If there are any, Lockstep stops before the drop and tells you what to do:",
                 what,
             ),
 

@@ -229,7 +229,7 @@ pub(crate) fn with_constraints_named<D: Dialect>(
 ) -> Drafts {
     for name in in_force(found, column) {
         let label = found.table.constraints.get(&name).map(|known| constraint::label(D::ENGINE, &name, known));
-        drafts.warn(hazard!(ActsWhileHidden { name: label.unwrap_or(name) }));
+        drafts.warn(hazard!(ActsWhileHidden { name: label.unwrap_or(name), table: found }));
         drafts.steps.iter_mut().for_each(|draft| draft.step.is_housekeeping = false);
     }
     drafts

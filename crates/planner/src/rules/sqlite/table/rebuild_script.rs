@@ -242,7 +242,8 @@ impl<'a> Sequence<'a> {
                 column.data_type.clone_from(&old.data_type);
             }
         }
-        let (values, purpose) = (self.values(&found.table, &becomes)?, format!("rebuild {found}"));
+        let (values, purpose) =
+            (self.values(&found.table, &becomes)?, format!("replace {found} with its rebuilt copy"));
         let copy = copy_name(&found.name);
         let create = format!("CREATE TABLE {} {}", quote(&copy), for_table(&renamed.text, &copy));
         let redefinition = Redefinition {

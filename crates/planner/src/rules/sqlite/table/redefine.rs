@@ -215,8 +215,9 @@ impl Redefinition<'_> {
             let looser = self.looser().join(", ");
             draft.step.needs_approval = draft.step.revert.is_none() || !looser.is_empty();
             if draft.step.revert.is_some() && !looser.is_empty() {
-                draft.step.approval_reason =
-                    format!("the old release may read rows that violate {looser}, and such rows block a rollback");
+                draft.step.approval_reason = format!(
+                    "the rebuilt table no longer enforces {looser}. Rows that violate that may surprise the old release, and block a rollback"
+                );
             }
             draft.step.requires = ClientRequirement::Nothing;
         }
