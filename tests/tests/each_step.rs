@@ -133,7 +133,7 @@ async fn harm_between_steps_is_found_on_postgres() {
     case.is_found(
         ground,
         "dependent",
-        (Release::New, Effect::Fails, "after step `2` (statement: INSERT INTO public.t "),
+        (Release::New, Effect::Fails, "after step `2`. Details: statement: INSERT INTO public.t "),
     )
     .await;
 

@@ -3,6 +3,7 @@
 //! The plain files are the specification. The old release must get what it would get from the database before them, and the new release
 //! what it would get after them. These two databases are the *twins* of the copy on which the steps run.
 
+use crate::text::DETAILS;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -119,6 +120,6 @@ impl Difference {
 impl fmt::Display for Difference {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         let details = self.details().map(|(label, value)| format!("{label}: {value}"));
-        write!(formatter, "{} ({})", self.summary(), details.join("; "))
+        write!(formatter, "{}{DETAILS}{}", self.summary(), details.join("; "))
     }
 }

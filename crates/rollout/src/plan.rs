@@ -1,12 +1,13 @@
 //! A planned change, with how it fits the cluster and what its rehearsal has shown.
 
 use crate::Cluster;
-use crate::explanation::{Explanation, Line, Lock, MessageKind, Note, Stall};
+use crate::explanation::{Explanation, Gap, Line, Lock, MessageKind, Note, Stall};
 use crate::risks::{Answer, Assessed, Standing, assess};
 use lockstep_core::change::Spec;
 use lockstep_core::comparison::{Comparison, Difference, Effect};
 use lockstep_core::rehearsal::{self, Outcome, Problem};
 use lockstep_core::step::Prediction;
+use lockstep_core::text::DETAILS;
 use lockstep_core::upgrade::{UpgradeFile, steps_before_deployment};
 use lockstep_core::{Engine, Step, Version};
 use lockstep_planner::bookkeeping::is_permission_insertion;
@@ -248,7 +249,8 @@ impl Plan {
             return sentence!(StepBetweenReleases { step: step.name });
         }
         let causes = gaps.chunk_by(|one, next| one.remedy == next.remedy).map(|alike| {
-            let reasons = Vec::from_iter(alike.iter().map(|gap| format!("line {}: {}", gap.line, gap.reason)));
+            let reason = |gap: &Gap| format!("line {}: {}", gap.line, gap.reason.replacen(DETAILS, "\n    ", 1));
+            let reasons = Vec::from_iter(alike.iter().map(reason));
             format!("{}\n    -> {}", reasons.join("\n  "), alike[0].remedy)
         });
         format!("{}\n  {}", count(gaps.len() as u64, "cause"), Vec::from_iter(causes).join("\n  "))

@@ -228,5 +228,7 @@ fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked
     let edit = if compatible::only_drops_indexes(earlier.drafts) { DROP_KEY_EARLY } else { "" };
     let repeat = if earlier.keeps_filling() { REPEAT_FILL } else { "" };
     let split = split_after(line, earlier.drafts.is_rebuild(), schedule.absent_after(blocker));
-    message!(GapCause DependsOnLateStep { line, edit, split, repeat })
+    let earlier =
+        if line == waiting { "an earlier part of the same line".to_owned() } else { format!("line {line}") };
+    message!(GapCause DependsOnLateStep { earlier, edit, split, repeat })
 }

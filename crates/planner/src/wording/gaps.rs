@@ -4,7 +4,7 @@ messages! {
     /// Why a step that the new release needs must wait until the old release has left.
     pub(crate) enum GapCause[2];
 
-    DependsOnLateStep { line, edit, split, repeat }: "it must run after line {line}, which cannot be completed until the old release has stopped",
+    DependsOnLateStep { earlier, edit, split, repeat }: "it must run after {earlier}, which cannot be completed until the old release has stopped",
         "{edit}{split}{repeat}";
     FileNeedsPause { why }: "the file runs as written, and it {why}",
         "rewrite the file so that Lockstep can split it into online steps";

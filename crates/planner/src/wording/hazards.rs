@@ -23,8 +23,8 @@ messages! {
     // Several engines.
     AbsentMeanwhile { object, line }:
         "{object} is missing until line {line} creates it again, so your application cannot rely on it in between";
-    AnnouncedTooEarly: "Lockstep's optional client library would tell your application too early that this statement has run. \
-         If you use that library, move the statement to its own file";
+    AnnouncedTooEarly: "harmless, unless your application uses Lockstep's optional client library. That library would report \
+         this statement as done before it has run: move the statement to its own file";
     AsWritten { file, cost, because }: "{file} runs as written, and no rollback is possible after it{cost}{because}";
     BackfillFiresTrigger { trigger, remedy }: "{trigger} fires for every backfilled row, also during a rollback, so the \
          backfill needs your approval{remedy}";
@@ -209,8 +209,8 @@ messages! {
     UpsertsRace { column }: "{column} has a second unique index until the old column is dropped. If two concurrent `INSERT \
          ... ON CONFLICT` insert the same new value, one can fail with a duplicate key (23505) or a deadlock (40P01), and \
          must be retried";
-    UniqueUntilDropped: "the unique key stays until the old release has stopped. If the new release writes a duplicate before then, \
-         an INSERT fails, and an upsert overwrites the existing row";
+    UniqueUntilDropped: "the unique key is dropped only after the old release has stopped. As long as it exists, an INSERT of \
+         a duplicate fails, and an upsert overwrites the existing row";
     ViolationsBlockRollback { name }: "rows that violate {name} block a rollback";
     ViolationsFail { name }: "from this step on, a write fails if it violates {name}";
     WiderKeyRaces { key }: "{key} is implied by an existing key; if two concurrent `INSERT ... ON CONFLICT` insert the \

@@ -244,7 +244,7 @@ impl Hazard {
         let of = |heading, object: &str| Some(Summary { heading, object: object.to_owned() });
         match self {
             Self::ActsWhileHidden { name, table } => of(
-                "a dropped table or column stays until the last step. Until then, its constraints can still reject writes or cascade deletes:",
+                "until Lockstep finally drops the table or column, its constraints can still reject writes or cascade deletes:",
                 &format!("{name} of {table}"),
             ),
             Self::AsWritten { file, .. } => of("", file),
@@ -324,12 +324,24 @@ impl Hazard {
                 name,
             ),
             Self::FollowsUpdate { column, sources } => of(
-                "a trigger repeats this UPDATE for a row whenever the old release writes its source columns. It skips an INSERT that leaves them at their defaults:",
+                "when the old release writes a source column, a trigger repeats this UPDATE for that row. The trigger does not fire for an INSERT that leaves the source columns at their defaults:",
                 &format!("{column}, computed from {sources}"),
             ),
             Self::OldNameIgnored { column } => of(
                 "near the end of the rename, an INSERT that uses the old name starts to lose that value. No release may use this name by then:",
                 column,
+            ),
+            Self::AbsentMeanwhile { object, line } => of(
+                "the migration drops these, and creates them again later. Your application cannot rely on them in between:",
+                &format!("{object}, until line {line}"),
+            ),
+            Self::ConflictClausesDiffer { column } => of(
+                "during the upgrade, do not rely on OR IGNORE or OR REPLACE to handle a value that violates NOT NULL or a CHECK in:",
+                column,
+            ),
+            Self::UniqueGap { new, .. } => of(
+                "the unique index is dropped and then built again, so duplicates can be written in between. To avoid that, create the new index first, under another name:",
+                new,
             ),
             Self::UpsertDuplicates { name } => of(
                 "an upsert (ON DUPLICATE KEY UPDATE, REPLACE) inserts a second row if it relies on the dropped unique key:",
@@ -346,7 +358,7 @@ impl Hazard {
             }
             Self::ValuesLost { column } => of("the column is dropped with all its values:", column),
             Self::ViolationsFail { name } => {
-                of("writes that violate the new constraint fail, in either release:", name)
+                of("once the new constraint exists, writes that violate it fail, in either release:", name)
             }
             Self::WritesAfterCopyLost { what, .. } => of(
                 "the migration copies this data elsewhere, then drops the original. The copy misses later writes of the old release. If there are any, Lockstep stops before the drop and tells you what to do:",
@@ -362,7 +374,7 @@ impl Hazard {
                 &format!("{column} from {from} to {to}"),
             ),
             Self::HiddenKeepsPosition { table, .. } | Self::HiddenColumnBreaksInsert { table, .. } => of(
-                "a dropped column keeps its position until the last step, so an INSERT without a column list must still supply a value for it. Tables:",
+                "the column stays in its table until Lockstep finally drops it. Until then, an INSERT without a column list must still supply a value for it. Tables:",
                 table,
             ),
             Self::DeclaredTypeStays { column, from, to } => of(
@@ -400,6 +412,13 @@ impl Hazard {
             Self::RollbackCopiesNarrower { table, .. } | Self::RollbackRewritesNarrower { table, .. } => {
                 of("a rollback rewrites the table and blocks writes; all values must fit the old type:", table)
             }
+            Self::RollbackRewrites { table } => {
+                of("a rollback rewrites the table, and blocks reads and writes:", table)
+            }
+            Self::StaleReturning { name } => of(
+                "while the column has both names, a statement that sets one name and returns the other with RETURNING gets the previous value:",
+                name,
+            ),
             Self::RollbackUnchecked { name } => {
                 of("a rollback restores the foreign key without checking for orphan rows:", name)
             }

@@ -6,7 +6,7 @@ pub const ACCEPT_SCHEMA_DIFFERENCES: &str = "if the differences are harmless, --
 pub const APPLY_WITH_PAUSE: &str =
     "or stop the old release before you start the new one, and leave out --until-usable";
 pub const APPROVAL_BEFORE_FINISH: &str =
-    "this would normally wait for your `release finish`, but it must run before the new release can start";
+    "the statement takes effect before the new release starts, and does not wait for `release finish`";
 pub const APPROVAL_BY_PLAN: &str = "Lockstep runs this statement only with your approval";
 pub const APPROVAL_OF_IRREVERSIBLE: &str = "a rollback cannot undo this";
 pub const FINISH_EARLIER_RELEASE: &str =

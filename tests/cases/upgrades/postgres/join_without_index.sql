@@ -1,5 +1,5 @@
 -- A join that no index answers runs once, not for each row. The old release's later row is filled all the same.
--- writes before: drop the computed values
+-- writes before: drop the work table
 CREATE TABLE person (id int PRIMARY KEY);
 CREATE TABLE profile (id int PRIMARY KEY, person_id int, name text);
 INSERT INTO person VALUES (1), (2);

@@ -64,16 +64,19 @@ pub(super) fn plan(
         format!("ANALYZE {helper}"),
     ];
     let compute = Draft::new(
-        format!("compute the new values for the update of {found}"),
+        format!("fill a work table for the update of {found}"),
         Phase::Backfill,
         together(create),
         Some(together(drop.clone())),
     )
     .scans(found.rows)
     .why("The values are computed once, from one snapshot; no row is locked.");
-    let discard =
-        Draft::traceless(format!("drop the computed values of {found}"), Phase::Backfill, together(drop))
-            .why("All rows have their values.");
+    let discard = Draft::traceless(
+        format!("drop the work table for the update of {found}"),
+        Phase::Backfill,
+        together(drop),
+    )
+    .why("All rows have their values.");
 
     let lookup = format!("FROM {helper} WHERE ({own_key}) = ({})", of(&found.sql(), &key));
     let set = format!("({}) = (SELECT {new} {lookup})", columns.join(", "));

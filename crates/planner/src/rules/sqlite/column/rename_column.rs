@@ -155,8 +155,14 @@ impl Rename<'_> {
         let swap_back = rename_silently(&[(name, both), (aside, name)]);
         let revert = [drop_equalizers, keeping.drop_triggers(), swap_back, filling.start()].concat();
         let why = "The copy has both columns, which triggers keep in sync, so each release finds its column.";
-        let stand_in =
-            found.ddl(format!("swap in {name} with old and new columns"), Phase::Expand, forward, revert).why(why);
+        let stand_in = found
+            .ddl(
+                format!("replace {name} with a copy that has the old and the new columns"),
+                Phase::Expand,
+                forward,
+                revert,
+            )
+            .why(why);
 
         let forward = [vec![format!("DROP TABLE {}", found.sql())], rename_silently(&[(aside, name)]), forth];
         let fill = [vec![self.forth(aside, both).insert("")], same_sequence(&found.table, aside, both)].concat();
