@@ -110,7 +110,7 @@ pub(super) fn overlap(plan: &Plan, look: Look) -> String {
             "its steps were written by hand, and are not analysed".to_owned()
         }
         false if plan.has_unproved_statement() => {
-            look.paint(Tone::Care, "an opaque statement runs unchanged, and may break the old or the new release")
+            look.paint(Tone::Care, "a statement that Lockstep cannot analyse may break the old or the new release")
         }
         false if plan.planned.change.has_file_as_written() => look.paint(
             Tone::Care,

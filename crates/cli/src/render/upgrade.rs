@@ -95,7 +95,7 @@ fn timeline(upgrade: &Upgrade, look: Look) -> Vec<(String, String)> {
     } else if plan.planned.change.has_job() {
         "both releases run, if both can read the rows that jobs write; if in doubt, stop the old one first"
     } else if plan.has_unproved_statement() {
-        "both releases run, if the opaque statement breaks neither; if in doubt, stop the old one first"
+        "both releases run, if the unanalysed statement breaks neither; if in doubt, stop the old one first"
     } else {
         "both releases run"
     };

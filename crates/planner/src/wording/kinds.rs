@@ -296,22 +296,23 @@ impl Hazard {
             }
             Self::ObjectLost { object } => of("a rollback cannot restore this object:", object),
             Self::OldRowsKeepDefault { column } => {
-                of("the UPDATE runs once, so the old release's later rows do not get its value:", column)
+                of("the UPDATE runs once, and does not reach rows that the old release writes afterwards:", column)
             }
             Self::OnConflictFails { name } => {
                 of("an INSERT ... ON CONFLICT fails if it needs the dropped unique key:", name)
             }
             Self::RequiredLater { column } => of(
-                "the old release can still insert NULL; `release finish` waits until you fix those rows:",
+                "the column becomes NOT NULL only after the old release has stopped. If that release inserts NULL, the upgrade waits until you give those rows a value:",
                 column,
             ),
             Self::RowsDeletedEarly { table, cascades, .. } => of(
                 "rows are deleted before the deployment, although the old release may need them:",
                 &format!("{table}{cascades}"),
             ),
-            Self::RowsDeletedLate { table, cascades, .. } => {
-                of("rows are deleted after the old release has stopped:", &format!("{table}{cascades}"))
-            }
+            Self::RowsDeletedLate { table, cascades, .. } => of(
+                "the deletion is postponed until the old release has stopped. Until then, the new release still sees the rows:",
+                &format!("{table}{cascades}"),
+            ),
             Self::RoundedUntilFinish { column, .. } => {
                 of("until `release finish`, new values are rounded to the column's old type:", column)
             }
@@ -369,6 +370,10 @@ impl Hazard {
                 "the new release must work with the old and the new type:",
                 &format!("{column} from {from} to {to}"),
             ),
+            Self::TypeChangesAtSwap { column, from, to } => of(
+                "the type changes only after the old release has stopped. A release that runs across that moment must work with both types:",
+                &format!("{column} from {from} to {to}"),
+            ),
             Self::WidensLater { column, from, to } => of(
                 "the type changes after the deployment, so the new release must work with both types:",
                 &format!("{column} from {from} to {to}"),
@@ -386,7 +391,7 @@ impl Hazard {
                 &format!("{kind} {name}"),
             ),
             Self::InsertOfBothNames { old, new } => of(
-                "if an INSERT gives the old and the new column different values, one is lost. An ORM that discovers columns, such as Rails, must ignore the unused one:",
+                "if an INSERT gives the old and the new column different values, one is lost. With an ORM that discovers columns, such as Rails, make each release ignore the other release's column:",
                 &format!("{old} and {new}"),
             ),
             Self::InsertSelectNeedsName { column } => of(
