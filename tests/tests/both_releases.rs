@@ -65,7 +65,7 @@ async fn harm_is_found_on_postgres() {
         ground,
         "overwritten",
         case,
-        (Release::New, Effect::WritesDiffer, "gets verified = 'true' instead of verified = 'false'"),
+        (Release::New, Effect::WritesDiffer, "expected: verified = 'false'; actual: verified = 'true'"),
     )
     .await;
 
@@ -80,7 +80,7 @@ async fn harm_is_found_on_postgres() {
     finds(ground, "followed", case, (Release::New, Effect::WritesDiffer, "theme = ")).await;
 
     let case = Case { before: users, files: &["DELETE FROM users"], steps: &["DELETE FROM users"] };
-    finds(ground, "deleted", case, (Release::Old, Effect::ReadsDiffer, "gets 0 rows instead of 3 rows")).await;
+    finds(ground, "deleted", case, (Release::Old, Effect::ReadsDiffer, "expected: 3 rows; actual: 0 rows")).await;
 
     let case = Case {
         before: "CREATE TABLE t (id int PRIMARY KEY, a int); CREATE VIEW v AS SELECT id, a FROM t;",

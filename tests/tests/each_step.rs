@@ -159,7 +159,7 @@ async fn lost_writes_are_found_on_postgres() {
             "ALTER TABLE cards DROP done",
         ],
     };
-    refill.is_found(ground, "refill", (Release::New, Effect::WriteLost, "instead of archived = NULL")).await;
+    refill.is_found(ground, "refill", (Release::New, Effect::WriteLost, "expected: archived = NULL")).await;
 
     let copy = Faulty {
         before: "CREATE TABLE t (id int PRIMARY KEY, a int);",
@@ -178,7 +178,7 @@ async fn lost_writes_are_found_on_postgres() {
         prepare: &["ALTER TABLE t ALTER a TYPE varchar(30)"],
         finish: &["UPDATE t SET a = a::varchar(9)"],
     };
-    cut.is_found(ground, "cut", (Release::New, Effect::WriteLost, "gets a = '111111111'")).await;
+    cut.is_found(ground, "cut", (Release::New, Effect::WriteLost, "actual: a = '111111111'")).await;
 
     let defaults = Faulty {
         before: "CREATE TABLE t (id int PRIMARY KEY, a int);",
