@@ -12,7 +12,8 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::fmt::Write as _;
 
-/// Ends a sentence that stands alone. What follows, such as a server's error, is left out of a short screen.
+/// Ends a sentence that stands alone. What follows, such as a server's error, is left out of a short screen. The API has each such text
+/// as one string, so the details cannot be a field.
 pub const DETAILS: &str = ". Details: ";
 
 /// Fields whose texts may have several lines. All others, also those that are added later, are names and sentences.

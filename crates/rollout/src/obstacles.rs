@@ -152,8 +152,8 @@ fn refuse_mismatch(plans: &[Plan]) -> Result<(), Rejection> {
 
 /// Fails for a plan that does something else than its statements: it may lose an object, or values.
 pub fn refuse_differences(plans: &[Plan]) -> Result<(), Rejection> {
-    if let Some(first) = plans.iter().flat_map(Plan::unannounced).next() {
-        let problem = sentence!(ReleasesDiffer { first: first.summary() });
+    if let Some((plan, first)) = plans.iter().find_map(|plan| Some((plan, plan.unannounced().next()?))) {
+        let problem = sentence!(ReleasesDiffer { name: plan.planned.change.name, first: first.summary() });
         return Err(Rejection::new(Problem::RehearsalDiffers, problem)
             .hint(wording::ACCEPT_RELEASE_DIFFERENCES)
             .offering_as_written());

@@ -318,11 +318,13 @@ impl Plan {
         differences.filter(|difference| !self.announced.contains(difference))
     }
 
-    /// The locks that make applications wait while a step goes through a table that is not known to be small.
-    pub fn long_locks(&self) -> impl Iterator<Item = (&Step, &Lock)> {
-        self.planned.change.steps.iter().zip(&self.planned.notes).filter_map(|(step, Note { impact, .. })| {
+    /// The locks that make applications wait while a step goes through a table that is not known to be small, each with
+    /// the position of its step.
+    pub fn long_locks(&self) -> impl Iterator<Item = (usize, &Lock)> {
+        let steps = self.planned.change.steps.iter().zip(&self.planned.notes).enumerate();
+        steps.filter_map(|(position, (step, Note { impact, .. }))| {
             let is_long = step.is_heavy && (impact.scans || impact.rewrites);
-            Some((step, impact.locks.iter().find(|lock| is_long && lock.stall == Stall::Throughout)?))
+            Some((position, impact.locks.iter().find(|lock| is_long && lock.stall == Stall::Throughout)?))
         })
     }
 

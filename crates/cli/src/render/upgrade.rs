@@ -117,9 +117,8 @@ fn timeline(upgrade: &Upgrade, look: Look) -> Vec<(String, String)> {
         format!("the {stretch} step `{}`", steps[position].name)
     };
     let rollback = steps.iter().position(Step::blocks_rollback).map(step_at);
-    let long_locks =
-        plan.long_locks().filter_map(|(long, _)| steps.iter().position(|step| step.name == long.name));
-    let long_lock = |step| {
+    let long_lock = |(position, _)| {
+        let step = step_at(position);
         ("long lock".to_owned(), format!("{step} blocks your application until it has processed the whole table"))
     };
     let stretches = [
@@ -129,7 +128,7 @@ fn timeline(upgrade: &Upgrade, look: Look) -> Vec<(String, String)> {
         (Stretch::Finish.to_string(), of_steps(deployment..steps.len(), &late)),
         ("rollback".to_owned(), rollback.map(|step| format!("impossible after {step}")).unwrap_or_default()),
     ];
-    stretches.into_iter().chain(long_locks.map(step_at).map(long_lock)).collect()
+    stretches.into_iter().chain(plan.long_locks().map(long_lock)).collect()
 }
 
 fn warnings(plan: &Plan) -> Vec<(String, String)> {
@@ -163,11 +162,11 @@ pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> Strin
 }
 
 /// Advice for the data steps that have missed writes.
-pub(crate) fn missed(Missed { jobs, update_statements, .. }: &Missed, look: Look) -> Vec<String> {
+pub(crate) fn missed(Missed { jobs, updates }: &Missed, look: Look) -> Vec<String> {
     let mut lines = Vec::new();
-    if !update_statements.is_empty() {
+    if !updates.is_empty() {
         lines.push(look.paint(Tone::Care, wording::UPDATES_MISSED_WRITES));
-        lines.extend(update_statements.iter().map(|sql| format!("  {}", cut(&one_line(sql), UPDATE_CHARS_MAX))));
+        lines.extend(updates.iter().map(|update| format!("  {}", cut(&one_line(&update.sql), UPDATE_CHARS_MAX))));
     }
     if !jobs.is_empty() {
         lines.push(look.paint(Tone::Care, wording::JOBS_MISSED_WRITES));
@@ -215,9 +214,13 @@ mod tests {
     use super::{RolledBack, Timestamp, rolled_back, upgrade};
     use crate::render::{Detail, Look};
     use crate::view::{Plan, Rehearsal, Upgrade, sample};
+    use lockstep_core::Engine;
     use lockstep_core::comparison::{Comparison, Difference, Effect, Release};
+    use lockstep_core::rehearsal::Problem;
     use lockstep_core::release::ReleaseName;
     use lockstep_core::text::DETAILS;
+    use lockstep_rollout::Grouping;
+    use lockstep_rollout::explanation::{Explanation, Stall};
 
     #[test]
     fn the_plan_of_a_rename_fits_100_by_30_and_repeats_no_hazard() {
@@ -376,6 +379,64 @@ mod tests {
             assert!(!screen.contains(text), "{text}: {screen}");
         }
         assert!(wide(plan, Detail::Statements).contains("error 42"));
+    }
+
+    #[test]
+    fn a_step_that_fails_in_the_rehearsal_is_the_verdict() {
+        let mut plan = sample::upgrade_plan(&[("0002_a", "CREATE TABLE a (id int)")]);
+        let failure = Problem::StepFails { step: "create a".to_owned(), reason: "no such type".to_owned() };
+        plan.rehearsal = Some(Rehearsal::Done { problems: vec![failure] });
+        let screen = wide(plan, Detail::Short);
+        assert!(screen.starts_with("shop 2: a step fails in the rehearsal"), "{screen}");
+        assert!(screen.contains("no such type") && !screen.contains("no decision needed"), "{screen}");
+    }
+
+    #[test]
+    fn a_long_lock_names_its_step_and_when_it_comes() {
+        let mut plan = sample::upgrade_plan(&[("0002_a", "ALTER TABLE users ADD a int;\nDROP TABLE fax")]);
+        assert!(!wide(plan.clone(), Detail::Short).contains("long lock"));
+
+        let Explanation { change, notes, .. } = &mut plan.planned;
+        let (step, impact) = (change.steps.last_mut().unwrap(), &mut notes.last_mut().unwrap().impact);
+        (step.is_heavy, impact.scans, impact.locks[0].stall) = (true, true, Stall::Throughout);
+        let expected = format!("\nlong lock   the finish step `{}` blocks", step.name);
+        let screen = wide(plan, Detail::Short);
+        assert!(screen.contains(&expected), "{screen}");
+    }
+
+    #[test]
+    fn an_effect_that_is_allowed_is_shown_and_not_counted() {
+        let plan = sample::upgrade_plan(&[("0002_a", "UPDATE users SET mail = lower(mail)")]);
+        let allowed = Vec::from_iter(plan.assessed.iter().map(|hazard| hazard.code.clone()));
+        let screen = upgrade(&shop("2"), &Upgrade::of(plan), &allowed, Detail::Short, Look::PLAIN);
+        assert!(screen.contains("\nAlready accepted:\n   - UPDATE users"), "{screen}");
+        assert!(screen.contains("no decision needed") && !screen.contains("To decide"), "{screen}");
+    }
+
+    #[test]
+    fn a_hazard_without_a_heading_lists_its_sentences() {
+        let sql = "DROP TABLE fax; DROP TABLE teams CASCADE";
+        let mut planned = Upgrade::of(sample::upgrade_plan(&[("0002_a", sql)]));
+        let risk = planned.later_hazards.iter_mut().find(|risk| risk.code == "rows_lost").unwrap();
+        risk.heading.clear();
+        let listed = Vec::from_iter(risk.occurrences.iter().map(|one| format!("       - {}\n", one.text)));
+        let screen = upgrade(&shop("2"), &planned, &[], Detail::Short, Look { width: Some(300), ..Look::PLAIN });
+        assert!(listed.len() == 2 && screen.contains(&format!("rows_lost:\n{}", listed.concat())), "{screen}");
+    }
+
+    #[test]
+    fn the_hazards_of_a_rebuild_are_not_put_down_to_its_first_statement() {
+        let sql = "CREATE TABLE new_users (id bigint PRIMARY KEY);\nINSERT INTO new_users SELECT id FROM users;\n\
+            DROP TABLE users;\nALTER TABLE new_users RENAME TO users";
+        let screen = wide(sample::planned(Engine::Sqlite, &[("0002_a", sql)], Grouping::Upgrade), Detail::Short);
+        assert!(screen.contains("the table rebuild that begins with CREATE TABLE new_users"), "{screen}");
+    }
+
+    #[test]
+    fn a_gap_within_a_line_does_not_say_that_the_line_waits_for_itself() {
+        let sql = "ALTER TABLE users DROP mail; CREATE VIEW everyone AS SELECT * FROM users";
+        let causes = sample::upgrade_plan(&[("0002_a", sql)]).gap_text();
+        assert!(causes.contains("after an earlier part of the same line"), "{causes}");
     }
 
     #[test]

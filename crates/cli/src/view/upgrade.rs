@@ -41,11 +41,16 @@ pub(crate) struct Finished {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub(crate) struct Missed {
     pub(crate) jobs: Vec<String>,
-    /// The names of the steps that have updated existing columns.
-    pub(crate) updates: Vec<String>,
-    /// What those steps have run.
+    pub(crate) updates: Vec<Update>,
+}
+
+/// A step that has updated existing columns. JSON has only its name.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[serde(transparent)]
+pub(crate) struct Update {
+    pub(crate) step: String,
     #[serde(skip)]
-    pub(crate) update_statements: Vec<String>,
+    pub(crate) sql: String,
 }
 
 /// A step of a change.

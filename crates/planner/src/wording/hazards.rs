@@ -22,7 +22,7 @@ messages! {
 
     // Several engines.
     AbsentMeanwhile { object, line }:
-        "{object} is missing until line {line} creates it again, so your application cannot rely on it in between";
+        "{object} is missing until line {line} creates it again, so until then it has no effect, and a query that names it fails";
     AnnouncedTooEarly: "harmless, unless your application uses Lockstep's optional client library. That library would report \
          this statement as done before it has run: move the statement to its own file";
     AsWritten { file, cost, because }: "{file} runs as written, and no rollback is possible after it{cost}{because}";

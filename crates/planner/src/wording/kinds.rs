@@ -333,7 +333,7 @@ impl Hazard {
                 column,
             ),
             Self::AbsentMeanwhile { object, line } => of(
-                "the migration drops these, and creates them again later. Your application cannot rely on them in between:",
+                "the migration drops these, and creates them again later. In between, they have no effect, and a query that names one fails:",
                 &format!("{object}, until line {line}"),
             ),
             Self::ConflictClausesDiffer { column } => of(
@@ -371,7 +371,7 @@ impl Hazard {
                 &format!("{column} from {from} to {to}"),
             ),
             Self::TypeChangesAtSwap { column, from, to } => of(
-                "the type changes only after the old release has stopped. A release that runs across that moment must work with both types:",
+                "the type changes only after the old release has stopped. If the new release cannot work with both types, give the column a new name with `-- lockstep: as`:",
                 &format!("{column} from {from} to {to}"),
             ),
             Self::WidensLater { column, from, to } => of(

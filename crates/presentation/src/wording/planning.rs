@@ -81,7 +81,7 @@ sentences! {
         "{name} cannot be deployed: it waits until {other} has finished, which waits for {older}";
     RehearsalFailed { name }:
         "{name} fails on an empty copy of the schema, as the plan shows; nothing was submitted";
-    ReleasesDiffer { first }: "nothing was submitted, because a test has failed: {first}";
+    ReleasesDiffer { name, first }: "nothing was submitted, because a test of {name} has failed: {first}";
     Renumbered { file, name }: "{file} has the same text as change {name}, which is applied";
     RetryOnceFixed { name }: "if you have fixed the cause: lockstep change retry {name}";
     RevertByHand { sql }: "a failure or a rollback runs SQL that Lockstep has not analysed: {sql}";

@@ -12,7 +12,6 @@ use super::{ReleaseView, Upgrade, redefined};
 use crate::Impossible;
 use crate::stage::Stage;
 use lockstep_core::comparison::{Difference, Effect};
-use lockstep_core::text::DETAILS;
 use lockstep_database::Error;
 use lockstep_database::plain::Connection;
 use std::collections::BTreeSet;
@@ -91,11 +90,7 @@ impl Trial<'_> {
             let not_before = twins.first().map(|first| first.finished_at + CLOCK_TICK);
             match self.twin(stage, &writes, not_before).await? {
                 Ok(twin) => twins.push(twin),
-                Err(reason) => {
-                    return Ok(Err(format!(
-                        "the migration rejects the rows that Lockstep generated for this test{DETAILS}{reason}"
-                    )));
-                }
+                Err(reason) => return Ok(Err(super::rejects_rows("the migration", &reason))),
             }
         }
         Ok(Ok(self.differences(&twins, &found)))

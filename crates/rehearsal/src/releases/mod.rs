@@ -305,7 +305,9 @@ async fn after_each_step(
         ));
     }
     let mut record = twin::record(stage, upgrade).await?.unwrap_or_else(|reason| {
-        comparison.not_tried.push(format!("any reads or writes, because the migration rejects the rows that Lockstep generated for the test{DETAILS}{reason}"));
+        comparison
+            .not_tried
+            .push(format!("any reads or writes, because {}", rejects_rows("the migration", &reason)));
         Record::default()
     });
 
@@ -319,6 +321,11 @@ async fn after_each_step(
     comparison.differences.extend(visits.differences(&record));
     count(&record, &mut comparison);
     Ok((Some(record), comparison))
+}
+
+/// Why a test cannot be made. `reason` is the server's error.
+fn rejects_rows(subject: impl std::fmt::Display, reason: &str) -> String {
+    format!("{subject} rejects the rows that Lockstep generated for the test{DETAILS}{reason}")
 }
 
 fn count(record: &Record, comparison: &mut Comparison) {

@@ -1,12 +1,11 @@
 //! The ways through an upgrade's steps, and which releases may run along them.
 
 use super::definition::{loose_words, words};
-use super::{ReleaseView, Upgrade};
+use super::{ReleaseView, Upgrade, rejects_rows};
 use crate::Impossible;
 use crate::copy::Copy;
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, ClientRequirement, Step};
-use lockstep_core::text::DETAILS;
 use lockstep_sql::tokens;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -66,7 +65,7 @@ impl<'a> Move<'a> {
             Err(error @ Impossible::Interrupted(_)) => return Err(error),
             Err(error) => error.to_string(),
         };
-        Ok(Err(format!("{self} rejects the rows that Lockstep generated for this test{DETAILS}{reason}")))
+        Ok(Err(rejects_rows(self, &reason)))
     }
 }
 

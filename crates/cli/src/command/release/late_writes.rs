@@ -3,7 +3,7 @@
 use crate::command::change::job;
 use crate::context::Context;
 use crate::failure::Failure;
-use crate::view::Missed;
+use crate::view::{Missed, Update};
 use lockstep_client::Client;
 use lockstep_core::Step;
 use lockstep_core::release::ReleaseName;
@@ -23,16 +23,13 @@ pub(super) async fn catch_up(
         missed.jobs.extend(job::fill_required(&change, client, context).await?);
         let settled =
             job::early_steps(&change).filter(|record| job::is_settled(record)).map(|record| &record.step);
-        for (step, sql) in settled.filter_map(|step| Some((step, update_of_old_columns(step)?))) {
-            missed.updates.push(step.name.clone());
-            missed.update_statements.push(sql);
-        }
+        missed.updates.extend(settled.filter_map(update_of_old_columns));
     }
     Ok(missed)
 }
 
 /// An UPDATE of new columns alone can be reverted. A stored step has its statements only as text.
-fn update_of_old_columns(step: &Step) -> Option<String> {
+fn update_of_old_columns(step: &Step) -> Option<Update> {
     let is_update =
         |sql: &&String| sql.split_whitespace().next().is_some_and(|word| word.eq_ignore_ascii_case("update"));
     let sql = match &step.forward {
@@ -43,5 +40,5 @@ fn update_of_old_columns(step: &Step) -> Option<String> {
         Action::Statements { statements, .. } => statements.iter().find(is_update).cloned(),
         Action::Backfill(_) | Action::Nothing | Action::Assert { .. } => None,
     };
-    sql.filter(|_| step.blocks_rollback())
+    sql.filter(|_| step.blocks_rollback()).map(|sql| Update { step: step.name.clone(), sql })
 }

@@ -54,8 +54,8 @@ pub(super) fn hazards(plan: &Plan) -> Vec<(Severity, String)> {
             format!("The new release needs step {step}, which runs only after older releases have left"),
         );
     }
-    for (step, lock) in plan.long_locks() {
-        let (step, table) = (code(&step.name), code(&lock.table));
+    for (position, lock) in plan.long_locks() {
+        let (step, table) = (code(&plan.planned.change.steps[position].name), code(&lock.table));
         add(
             Severity::Blocks,
             format!("Step {step} blocks {} while it goes through all rows of {table}", lock.blocks),

@@ -6,7 +6,7 @@ mod plan;
 
 pub(crate) use change::{change_view, reverted_view};
 pub(crate) use overview::{blocked_overview, calm_overview, large_overview, stale_overview};
-pub(crate) use plan::{conflict, explained_plan, file_plan, plan, plan_of, safe_plan, upgrade_plan};
+pub(crate) use plan::{conflict, explained_plan, file_plan, plan, plan_of, planned, safe_plan, upgrade_plan};
 
 use super::{Answer, Observation, Status};
 use lockstep_core::advice::RemedyKind;

@@ -41,15 +41,15 @@ pub(crate) fn plan_of(path: &str, sql: &str) -> Plan {
 
 /// An upgrade for PostgreSQL of files with these names and texts, planned by the real rules.
 pub(crate) fn upgrade_plan(files: &[(&str, &str)]) -> Plan {
-    planned(files, Grouping::Upgrade)
+    planned(Engine::Postgres, files, Grouping::Upgrade)
 }
 
 /// The same for a single file.
 pub(crate) fn file_plan(sql: &str) -> Plan {
-    planned(&[("0002_email", sql)], Grouping::ByFile)
+    planned(Engine::Postgres, &[("0002_email", sql)], Grouping::ByFile)
 }
 
-fn planned(files: &[(&str, &str)], grouping: Grouping) -> Plan {
+pub(crate) fn planned(engine: Engine, files: &[(&str, &str)], grouping: Grouping) -> Plan {
     let schema =
         "CREATE TABLE users (id bigint PRIMARY KEY, mail text); CREATE TABLE teams (id bigint PRIMARY KEY);
         CREATE TABLE fax (id bigint PRIMARY KEY);";
@@ -58,8 +58,9 @@ fn planned(files: &[(&str, &str)], grouping: Grouping) -> Plan {
         source::file(File { path, shown, text: (*text).to_owned() }, None).unwrap()
     };
     let changes: Vec<_> = files.iter().map(change).collect();
-    let context = PlanContext::offline(Some(Engine::Postgres), Some(15), Some(("schema.sql", schema))).unwrap();
-    Plan { cluster: Some(check(Engine::Postgres)), ..context.plan(&changes, grouping).unwrap().remove(0) }
+    let version = (engine == Engine::Postgres).then_some(15);
+    let context = PlanContext::offline(Some(engine), version, Some(("schema.sql", schema))).unwrap();
+    Plan { cluster: Some(check(engine)), ..context.plan(&changes, grouping).unwrap().remove(0) }
 }
 
 /// With a rename that is half-way.
