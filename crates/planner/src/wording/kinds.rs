@@ -375,7 +375,7 @@ impl Hazard {
                 &format!("{column} from {from} to {to}"),
             ),
             Self::WidensLater { column, from, to } => of(
-                "the type changes after the deployment, so the new release must work with both types:",
+                "the old type stays until the finish, and by default for up to 24 hours more. The new release's queries must work with both types:",
                 &format!("{column} from {from} to {to}"),
             ),
             Self::HiddenKeepsPosition { table, .. } | Self::HiddenColumnBreaksInsert { table, .. } => of(

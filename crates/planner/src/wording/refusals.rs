@@ -245,8 +245,8 @@ messages! {
     ReadsUnconverted { column, from, to, name, new }: "{column} would be {from} for one release and {to} for the other, \
          and each would read the other's writes unconverted",
         "if the values are already JSON, write `-- lockstep: as {name} using {name}::{to} back {name}::{from}` above the \
-         statement; otherwise let the new release use a new name: `-- lockstep: as {new} using to_jsonb({name})::{to} back \
-         {new} #>> '{{}}'`";
+         statement, and `-- lockstep: compatible` if the new release works with both types; if they are not JSON, let the new \
+         release use a new name: `-- lockstep: as {new} using to_jsonb({name})::{to} back {new} #>> '{{}}'`";
     ShorterText { to, from, column, table, name, length }:
         "{to} cannot hold every {from}: values that running releases write to {column} could be altered or rejected",
         "keep the type, and limit the length with a check: `ALTER TABLE {table} ADD CHECK (length({name}) <= {length})`";

@@ -36,6 +36,8 @@ sentences! {
     CheckRelease { release }: "to check whether it may start: lockstep release check {release}";
     ConfirmOldReleaseStopped { release }:
         "once it has stopped everywhere: lockstep release finish {release} --old-release-stopped";
+    ConfirmRollback { changes, previous, name }:
+        "roll back {changes} to return to {previous}, and lose any data that is only in the new tables and columns of {name}";
     ReleaseFinished { release }: "{release} is finished";
     FinishWaits { release }: "{release} will finish in the background, once these blockers are gone:";
     FinishBlocked { release }: "{release} cannot finish, because of these blockers:";

@@ -15,11 +15,11 @@ use crate::view::RolledBack;
 use lockstep_client::{Client, Kind, view};
 use lockstep_core::change::Status;
 use lockstep_core::release::{Liveness, Mark, ReleaseName};
-use lockstep_presentation::wording;
+use lockstep_presentation::{sentence, wording};
 use lockstep_rollout::rollback::{has_meeting_point, own_changes, refuse_if_needed_by, refuse_irreversible};
 
 /// While the release still runs, the command restores what the previous one needs, and exits with 4: deploy that one, and repeat the
-/// command. Once the release is gone, it is retired.
+/// command. Once the release is gone, it is retired, and the tables and columns that it added are dropped with their data.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
     #[command(flatten)]
@@ -57,7 +57,8 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         context.output.say(&format!("warning: {} may be unable to start until {name} has stopped", previous.name));
     }
     if changes.iter().any(|found| found.status != Status::Reverting) {
-        confirm(arguments.yes, &format!("roll back {}, to return to {}", names.join(", "), previous.name))?;
+        let (changes, previous) = (names.join(", "), &previous.name);
+        confirm(arguments.yes, &sentence!(ConfirmRollback { changes, previous, name }))?;
     }
     if !is_live(release) && release.mark != Some(Mark::Retired) {
         client.mark_release(&name, Mark::Retired, &arguments.reason).await?;
