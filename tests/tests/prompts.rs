@@ -1,4 +1,4 @@
-//! The questions of `init`, `release prepare` and `release finish`, answered in a pseudo-terminal.
+//! The questions of `init`, `release prepare`, `release rollback` and `release finish`, answered in a pseudo-terminal.
 
 use crate::project::Shop;
 use lockstep_core::Engine;
@@ -53,6 +53,10 @@ async fn a_release_follows_the_answers() {
     assert!(has_column("email").await, "{said}");
 
     shop.run("release deployed 2", 0, "");
+    let answers = [("only in the new tables and columns of shop 2? [y/N]", "n")];
+    let said = converse(&shop, "release rollback 2 --reason slow", &answers, 1).await;
+    assert!(said.contains("nothing was submitted"), "{said}");
+
     for (answer, keeps_old_column) in [("n", true), ("y", false)] {
         let answers = [("has shop 1 stopped everywhere? [y/N]", answer)];
         let said = converse(&shop, "release finish 2 --now --reason done", &answers, 0).await;
