@@ -43,13 +43,10 @@ impl Faulty {
         Change { name: "faulty".to_owned(), steps, statements: statements(self.files), meeting_point }
     }
 
-    async fn compared(self, ground: &Ground, name: &str) -> Comparison {
-        let outcome = ground.rehearse(&stand(ground, name, self.before).await, self.change()).await.unwrap();
-        outcome.comparison.unwrap_or_else(|| panic!("{name}: {:?}", outcome.findings))
-    }
-
     async fn is_found(self, ground: &Ground, name: &str, expected: Expected) {
-        assert_has(name, &self.compared(ground, name).await, expected);
+        let outcome = ground.rehearse(&stand(ground, name, self.before).await, self.change()).await.unwrap();
+        let found = outcome.comparison.unwrap_or_else(|| panic!("{name}: {:?}", outcome.findings));
+        assert_has(name, &found, expected);
     }
 }
 
@@ -243,43 +240,6 @@ async fn known_harms_are_stopped_or_asked_on_mariadb_or_mysql() {
         finish: &["ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4"],
     };
     late_swap.is_found(ground, "late_swap", (Release::New, Effect::Fails, "Incorrect string value")).await;
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_new_value_is_not_forbidden_by_the_rows_that_the_files_insert_with_it() {
-    let ground = &Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
-    const COPY: &str = "INSERT INTO t SELECT -id, owner, 'b' FROM t";
-    let label = Faulty {
-        before: "CREATE TYPE kind AS ENUM ('a');
-            CREATE TABLE t (id int PRIMARY KEY, owner int NOT NULL, kind kind NOT NULL, UNIQUE (owner, kind));",
-        files: "ALTER TYPE kind ADD VALUE 'b' ;; INSERT INTO t SELECT -id, owner, 'b' FROM t",
-        prepare: &["ALTER TYPE kind ADD VALUE 'b'", COPY],
-        finish: &[],
-    };
-    let check = Faulty {
-        before: "CREATE TABLE t (id int PRIMARY KEY, owner int NOT NULL, kind text NOT NULL, UNIQUE (owner, kind),
-            CONSTRAINT known CHECK (kind IN ('a')));",
-        files: "ALTER TABLE t DROP CONSTRAINT known, ADD CONSTRAINT known CHECK (kind IN ('a', 'b')) ;;
-            INSERT INTO t SELECT -id, owner, 'b' FROM t",
-        prepare: &["ALTER TABLE t DROP CONSTRAINT known, ADD CONSTRAINT known CHECK (kind IN ('a', 'b'))", COPY],
-        finish: &[],
-    };
-    for (name, case) in [("label", label), ("check", check)] {
-        let found = case.compared(ground, name).await;
-        let is_accepted = found.differences.iter().any(|one| one.effect == Effect::Accepts);
-        assert!(found.tables == 1 && !is_accepted, "{name}: {found:#?}");
-    }
-
-    let unchecked = Faulty {
-        before: "CREATE TABLE t (id int PRIMARY KEY, a int UNIQUE, CONSTRAINT positive CHECK (a > 0));",
-        files: "ALTER TABLE t ADD b int, ALTER a SET DEFAULT 5",
-        prepare: &[
-            "ALTER TABLE t ADD b int, ALTER a SET DEFAULT 5, DROP CONSTRAINT positive",
-            "ALTER TABLE t ADD CONSTRAINT positive CHECK (a > 0)",
-        ],
-        finish: &[],
-    };
-    unchecked.is_found(ground, "unchecked", (Release::Both, Effect::Accepts, "positive")).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -158,19 +158,15 @@ impl<'a> Judge<'a> {
             return None;
         }
 
-        let table = self.release.schema().tables.get(&self.twins.script.relation);
-        let own_keys = table.map(|table| unique_keys(self.release.engine(), table)).unwrap_or_default();
-        // A value in a unique key may collide with a row that only one twin has. So the twins must reject it for the same reason.
-        let may_collide = probe.intent.column().is_some_and(|column| own_keys.concat().contains(column));
         let both_reject = self.other.is_some_and(|other| {
-            let agrees = |at: usize| other.answers[0].writes[at] == self.twins.answers[0].writes[position];
-            other.script.writes.iter().enumerate().any(|(at, same)| {
-                self.is_same(probe, same, other) && is_rejected(other, at) && (!may_collide || agrees(at))
-            })
+            let mut writes = other.script.writes.iter().enumerate();
+            writes.any(|(at, same)| self.is_same(probe, same, other) && is_rejected(other, at))
         });
+        let own_keys =
+            || unique_keys(self.release.engine(), &self.release.schema().tables[&self.twins.script.relation]);
         let release = match &probe.intent {
             _ if both_reject => comparison::Release::Both,
-            Intent::Duplicate(key) if !self.release.is_old() && own_keys.contains(key) => self.release.name,
+            Intent::Duplicate(key) if !self.release.is_old() && own_keys().contains(key) => self.release.name,
             _ => return None,
         };
         let answers = [format!("an error ({message})"), "success".to_owned()];
