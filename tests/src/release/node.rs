@@ -104,6 +104,10 @@ impl Node {
         self.count_firings(true).await
     }
 
+    pub(super) fn let_old_release_cast(&mut self, casts: bool) {
+        self.releases[OLD].casts = casts;
+    }
+
     async fn count_firings(&mut self, may_be_more: bool) -> Result<()> {
         self.witness.count(&self.stand.connection, &mut self.model.writes, may_be_more).await
     }

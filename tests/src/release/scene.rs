@@ -45,6 +45,8 @@ pub(super) struct Scene {
     loses_values: bool,
     /// The plan says that going back needs values in rows that clients of the new form wrote.
     needs_values: bool,
+    /// The plan says that going back invalidates prepared statements that cast to a type's old name.
+    invalidates_casts: bool,
     /// By point: all of the new form is there. Known once the point was reached.
     fits: Vec<bool>,
 }
@@ -64,9 +66,10 @@ impl Scene {
         let ahead = Node::begin(golden, ground, "ahead", &forms, &witness, seed).await?;
         let behind = Node::begin(golden, ground, "behind", &forms, &witness, seed).await?;
         let loses_values = golden.forgets();
-        let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
-        let needs_values = hazards.any(|hazard| matches!(hazard, Hazard::RollbackNeedsValues { .. }));
-        Ok(Self { plan, forms, ahead, behind, loses_values, needs_values, fits: Vec::new() })
+        let hazards = || plan.statements.iter().flat_map(|statement| &statement.hazards);
+        let needs_values = hazards().any(|hazard| matches!(hazard, Hazard::RollbackNeedsValues { .. }));
+        let invalidates_casts = hazards().any(|hazard| matches!(hazard, Hazard::RollbackDropsTypeName { .. }));
+        Ok(Self { plan, forms, ahead, behind, loses_values, needs_values, invalidates_casts, fits: Vec::new() })
     }
 
     fn at_work(&self, point: usize) -> AtWork {
@@ -123,7 +126,12 @@ impl Scene {
             self.ahead.work(meanwhile, &whence).await?;
         }
         self.behind.work(meanwhile, &format!("before `{name}`")).await?;
-        self.behind.execute(&name, &action, meanwhile).await
+        // The hazard also hits a statement in flight, because the driver prepares and executes in two round trips.
+        let drops_type_name = self.invalidates_casts && !forward && step.phase == Phase::Expand;
+        self.behind.let_old_release_cast(!drops_type_name);
+        self.behind.execute(&name, &action, meanwhile).await?;
+        self.behind.let_old_release_cast(true);
+        Ok(())
     }
 
     async fn forward(&mut self, end: usize) -> Result<()> {

@@ -17,6 +17,8 @@ pub(super) struct RunningRelease {
     pub(super) dialect: Dialect,
     /// How often it was not there yet, or not any more.
     pub(super) times: u64,
+    /// Whether some of its statements cast a value to the column's type.
+    pub(super) casts: bool,
 }
 
 /// Columns of a row and their values, as the old form has them.
@@ -26,7 +28,7 @@ impl RunningRelease {
     pub(super) async fn connect(stand: &Stand, name: &'static str, form: Form) -> Result<Self> {
         let (connection, dialect) = (stand.application().await?, Dialect(stand.engine));
         connection.batch(dialect.session()).await?;
-        Ok(Self { name, connection, form, dialect, times: 0 })
+        Ok(Self { name, connection, form, dialect, times: 0, casts: true })
     }
 
     /// One statement; a quiet one makes no rows and takes none away.
@@ -68,6 +70,11 @@ impl RunningRelease {
             return Cow::Owned(format!("{sql} /* {} */", self.times));
         }
         Cow::Borrowed(sql)
+    }
+
+    /// Decides whether a statement casts its values; see [`Dialect::place`].
+    fn says_type(&self, model: &Model, random: &mut Random) -> Option<i64> {
+        (random.chance(2) && self.casts).then_some(model.used)
     }
 
     /// A value for a column of a new row; `None`: it is left out.
@@ -162,7 +169,7 @@ impl RunningRelease {
         random: &mut Random,
     ) -> Result<()> {
         let Some(mut values) = self.new_row(table, model, random) else { return Ok(()) };
-        let says_type = random.chance(2).then_some(model.used);
+        let says_type = self.says_type(model, random);
         let is_given = table.key.len() == 1
             && (table.gives_key && random.chance(2)
                 || values.iter().all(|(column, _)| column.name != table.key[0]));
@@ -246,7 +253,7 @@ impl RunningRelease {
         };
         let mut bound = Vec::new();
         let shown = column.shown(&value).unwrap_or(Value::Null);
-        let place = self.dialect.place(column, &shown, random.chance(2).then_some(model.used), &mut bound);
+        let place = self.dialect.place(column, &shown, self.says_type(model, random), &mut bound);
         let condition = self.condition(table, &row, &mut bound)?;
         let (relation, name) = (self.dialect.relation(&table.name), self.dialect.written(column));
         let sql = format!("UPDATE {relation} SET {name} = {place} WHERE {condition}");
@@ -278,7 +285,7 @@ impl RunningRelease {
         if set.is_empty() {
             return Ok(());
         }
-        let (sql, bound) = self.insert_text("INSERT", table, &values, random.chance(2).then_some(model.used));
+        let (sql, bound) = self.insert_text("INSERT", table, &values, self.says_type(model, random));
         self.run(&format!("{sql} {}", self.dialect.or_update(table, &set)), &bound).await?;
         model.wrote(meaning);
         let values: Values<'_> = values.into_iter().filter(|(column, _)| is_set(column)).collect();
