@@ -233,8 +233,7 @@ impl Update {
         let file = self.cluster.shards.directory().join(format!("{table}.sql"));
         std::fs::write(&file, format!("CREATE TABLE {table} (id INTEGER PRIMARY KEY);")).expect("it is writable");
         let file = file.display().to_string();
-        let apply = ["change", "apply", &file, "--yes", "--no-rehearsal", "--timeout", &wait::timeout()];
-        self.operate(program, &apply).await;
+        self.operate(program, &["change", "apply", &file, "--yes", "--no-rehearsal", "--timeout", "2m"]).await;
         self.say(&format!("the {program:?} command line has applied {table}.sql"));
     }
 

@@ -14,12 +14,6 @@ const INTERVAL: Duration = Duration::from_millis(25);
 /// The same on a busy machine, where looking would take the time that the work needs.
 const INTERVAL_MAX: Duration = Duration::from_millis(200);
 
-/// [`PATIENCE`] as the program's `--timeout`, for a command that is expected to end before it.
-#[must_use]
-pub fn timeout() -> String {
-    format!("{}s", PATIENCE.as_secs())
-}
-
 /// Looks until `look` gives a value, and returns it.
 ///
 /// # Panics

@@ -309,7 +309,7 @@ impl Machines {
             .env("PATH", path_with_program())
             .env("LOCKSTEP_ENDPOINTS", format!("{}{number}:7400", self.network))
             // What waits for ever fails instead.
-            .env("LOCKSTEP_TIMEOUT", wait::timeout())
+            .env("LOCKSTEP_TIMEOUT", "60s")
             .env("LOCKSTEP_TOKEN_FILE", token)
             .output()
             .expect("there is a bash");

@@ -77,7 +77,7 @@ impl Scene {
                 .command()
                 .args(["change", "approve", change, "--all", "--now", "--reason", "test"])
                 .output();
-            self.shop.run(&format!("change wait {change}"), 0, "");
+            self.shop.run(&format!("change wait {change} --timeout 40s"), 0, "");
         }
         let twin = self.content("twin").await;
         for node in NODES {

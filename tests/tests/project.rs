@@ -69,7 +69,7 @@ impl Shop {
         command
             .current_dir(&self.root)
             .env("HOME", &self.root)
-            .env("LOCKSTEP_TIMEOUT", wait::timeout())
+            .env("LOCKSTEP_TIMEOUT", "120s")
             .envs(self.variables.iter().cloned())
             .stdin(Stdio::null());
         for (key, address) in ["CLIENT", "PEER", "MANAGEMENT"].iter().zip(self.addresses) {

@@ -75,7 +75,7 @@ impl Shell {
             .env("LOCKSTEP_LISTEN_PEER", peer)
             .env("LOCKSTEP_LISTEN_MANAGEMENT", management)
             // What waits for ever fails instead.
-            .env("LOCKSTEP_TIMEOUT", wait::timeout())
+            .env("LOCKSTEP_TIMEOUT", "60s")
             .envs(variables)
             .process_group(0)
             .stdin(Stdio::piped())

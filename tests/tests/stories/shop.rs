@@ -5,7 +5,6 @@ use lockstep_core::Engine;
 use lockstep_core::release::ReleaseName;
 use lockstep_database::plain::Value;
 use lockstep_tests::cluster::{Cluster, node};
-use lockstep_tests::wait;
 
 pub(super) const BLOCKED: i32 = 4;
 pub(super) const NEEDS_DECISION: i32 = 8;
@@ -38,8 +37,7 @@ impl Shop {
 
     /// Runs the program, checks its exit code, and returns what it has printed.
     pub(super) async fn run(&self, line: &str, expected: i32) -> String {
-        let line = line.replace("FOLDER", &self.folder.path().display().to_string());
-        let line = format!("{line} --timeout {}", wait::timeout());
+        let line = format!("{line} --timeout 60s").replace("FOLDER", &self.folder.path().display().to_string());
         let (code, said) = self.cluster.program(&line.split(' ').collect::<Vec<_>>()).await;
         assert_eq!(code, Some(expected), "{line}: {said}");
         said
