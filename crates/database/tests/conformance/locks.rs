@@ -13,28 +13,9 @@ const ADD_EMAIL: &str = "ALTER TABLE users ADD COLUMN email text";
 
 pub(crate) fn step(preconditions: Vec<Assertion>) -> Step {
     Step {
-        name: "add email".to_owned(),
-        phase: Phase::Expand,
-        forward: statements(&[ADD_EMAIL]),
-        revert: None,
         preconditions,
         targets: vec!["users".to_owned()],
-        requires: Default::default(),
-        needs_approval: false,
-        is_scaffolding: false,
-        restores_at_once: false,
-        is_point_of_no_return: false,
-        substeps: Vec::new(),
-        stays_after_rollback: false,
-        is_as_written: false,
-        ahead: None,
-        part: None,
-        job: None,
-        can_follow_release: false,
-        is_housekeeping: false,
-        is_heavy: false,
-        prediction: None,
-        approval_reason: String::new(),
+        ..Step::new("add email", Phase::Expand, statements(&[ADD_EMAIL]), None)
     }
 }
 
