@@ -39,6 +39,8 @@ pub struct ScriptStatement {
     pub(crate) deletes_late: bool,
     /// True: it is a DELETE or DROP TABLE of SQLite that carries out the actions of foreign keys.
     pub(crate) cascades: bool,
+    /// True: it is an UPDATE that the planner has written for a conversion, so the application's triggers must not fire.
+    pub(crate) only_converts: bool,
     /// Set once its names are [resolved](crate::tenant_schemas).
     pub(crate) part: Option<Part>,
 }
@@ -86,6 +88,7 @@ impl ScriptStatement {
             has_public_path: false,
             deletes_late: false,
             cascades: false,
+            only_converts: false,
             part: None,
         };
         statement.surplus_conversion().map_or(Ok(statement), |problem| Err(error(problem)))
