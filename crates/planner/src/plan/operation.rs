@@ -62,8 +62,9 @@ impl<'a> Operation<'a> {
 
     /// True when it only takes something away once older releases have left, or does nothing.
     pub(super) fn only_removes(&self) -> bool {
-        let removes =
-            |Placed { draft, .. }: &Placed| arrange::is_switch(draft) || draft.step.phase == Phase::Contract;
+        let removes = |Placed { draft, .. }: &Placed| {
+            arrange::is_switch(draft) || draft.step.phase == Phase::Contract || draft.role == Some(Role::Hiding)
+        };
         self.early.is_empty() && self.late.iter().all(removes)
     }
 
