@@ -3,8 +3,43 @@
 //!
 //! Not recognised, because only its author knows what it means: what the application's own triggers and functions raise.
 
+use crate::error::beginning;
+use lockstep_core::Engine;
+use lockstep_sql::{Kind, Piece};
+
 /// What is in the place of a value.
 const CUT: &str = "…";
+
+/// The pieces of another session's statement, without comments, and with `?` for each value.
+///
+/// A string with a backslash is the last piece: where it ends depends on that session's settings.
+fn masked_pieces(engine: Engine, sql: &str) -> Vec<Piece<'_>> {
+    let mut masked = Vec::<Piece<'_>>::new();
+    for piece in lockstep_sql::pieces(engine, sql) {
+        let is_parameter = masked.last().is_some_and(|last| last.text == "$");
+        masked.push(match piece.kind {
+            Kind::Comment => Piece { kind: Kind::Blank, text: " ", ..piece },
+            Kind::Number if is_parameter => piece,
+            Kind::Text | Kind::Number => Piece { text: "?", ..piece },
+            Kind::Word if is_bare_value(&piece) => Piece { text: "?", ..piece },
+            _ => piece,
+        });
+        if piece.kind == Kind::Text && piece.text.contains('\\') {
+            break;
+        }
+    }
+    masked
+}
+
+/// A boolean, or a number such as `1_000` or `0b11`.
+fn is_bare_value(word: &Piece<'_>) -> bool {
+    word.is_word("true") || word.is_word("false") || word.text.starts_with(|first: char| first.is_ascii_digit())
+}
+
+/// The beginning of another session's statement, without its values.
+pub(crate) fn statement_without_values(engine: Engine, sql: &str) -> String {
+    beginning(&String::from_iter(masked_pieces(engine, sql).iter().map(|piece| piece.text)))
+}
 
 /// What PostgreSQL says, by the class of its code: its details name values, and the messages of data exceptions quote them.
 pub(crate) fn without_postgres_values(
@@ -133,6 +168,28 @@ mod tests {
         }
         let detail = Some("view v depends on table t");
         check("2BP01", "cannot drop table t", detail, ("cannot drop table t", detail));
+    }
+
+    #[test]
+    fn the_statement_of_another_session_keeps_names_and_loses_values() {
+        for (engine, sql, expected) in [
+            (
+                Engine::Postgres,
+                "UPDATE \"t\" SET a = 'SECRET', b = $1 WHERE c = 42",
+                "UPDATE \"t\" SET a = ?, b = $1 WHERE c = ?",
+            ),
+            (Engine::Postgres, "SELECT $x$SECRET$x$, 1_000, true /* SECRET */ -- SECRET", "SELECT ?, ?, ?"),
+            (Engine::Postgres, "SELECT 'the server has cut SECR", "SELECT ?"),
+            (Engine::Postgres, r"SELECT 'it\'s SECRET'", "SELECT ?"),
+            (Engine::Mysql, r"SELECT 'a\', 'SECRET'", "SELECT ?"),
+            (
+                Engine::Mysql,
+                "SELECT \"SECRET\", 0xABC, x'AB' /*! 'SECRET' */ FROM `t` # SECRET",
+                "SELECT ?, ?, x? FROM `t`",
+            ),
+        ] {
+            assert_eq!(statement_without_values(engine, sql), expected);
+        }
     }
 
     #[test]

@@ -11,6 +11,7 @@ use super::transaction::Run;
 use crate::error::Error;
 use crate::holders::{Holder, Lookout};
 use crate::job::Job;
+use crate::row_values::statement_without_values;
 use lockstep_core::Engine;
 use lockstep_core::progress::LockHolder;
 use mysql_async::Conn;
@@ -100,7 +101,10 @@ fn holder((process, user, host, age_ms, query): Found, holds: &str, is_certain: 
         ..LockHolder::default()
     };
     Holder {
-        blocker: LockHolder { query: crate::error::beginning(query.as_deref().unwrap_or_default()), ..blocker },
+        blocker: LockHolder {
+            query: statement_without_values(Engine::Mysql, &query.unwrap_or_default()),
+            ..blocker
+        },
         transaction: process.to_string(),
     }
 }

@@ -16,6 +16,7 @@ use super::transaction::Run;
 use crate::error::{Error, beginning, start_time};
 use crate::preflight::{Limits, Violation, failed_look, statements_of};
 use crate::retry::milliseconds;
+use crate::row_values::statement_without_values;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::{Action, Assertion};
 use lockstep_core::{Engine, Step};
@@ -140,7 +141,7 @@ async fn old_transactions(
              its current statement: {}",
             targets.join(", "),
             start_time(age_ms),
-            query.as_deref().map_or("none".to_owned(), beginning)
+            query.map_or("none".to_owned(), |sql| statement_without_values(engine, &sql))
         ),
         remedy: format!("wait for that transaction, or end it: KILL {id}"),
     };

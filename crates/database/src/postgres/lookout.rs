@@ -4,6 +4,8 @@ use super::connect::meaning;
 use super::lock_mode::LockMode;
 use crate::error::Error;
 use crate::holders::{Holder, Lookout};
+use crate::row_values::statement_without_values;
+use lockstep_core::Engine;
 use lockstep_core::progress::LockHolder;
 use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
@@ -170,7 +172,7 @@ fn holder(row: &Row) -> Holder {
         ..LockHolder::default()
     };
     Holder {
-        blocker: LockHolder { query: crate::error::beginning(row.get(4)), ..blocker },
+        blocker: LockHolder { query: statement_without_values(Engine::Postgres, row.get(4)), ..blocker },
         transaction: row.get(1),
     }
 }

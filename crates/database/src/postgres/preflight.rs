@@ -8,9 +8,10 @@ pub(super) mod glance;
 use self::glance::{Glance, Glances, StepTables};
 use super::connect::{Server, meaning};
 use super::{commits, pipeline, rights};
-use crate::error::{Error, beginning, start_time};
+use crate::error::{Error, start_time};
 use crate::preflight::{Limits, Violation, failed_look, statements_of};
 use crate::retry::milliseconds;
+use crate::row_values::statement_without_values;
 use futures_util::future::join;
 use lockstep_core::Step;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
@@ -103,7 +104,7 @@ fn held(row: &tokio_postgres::Row) -> Obstacle {
             "a transaction of process {pid} (user {user}, application `{application}`) holds {tables}, and has been open \
              since {}; its last statement: {}",
             start_time(age_ms),
-            beginning(query)
+            statement_without_values(lockstep_core::Engine::Postgres, query)
         ),
         remedy: format!("wait for that transaction, or end it: SELECT pg_terminate_backend({pid})"),
     }
