@@ -15,7 +15,11 @@ pub(super) fn depth_after(engine: Engine, depth: usize, words: &[String], word: 
         ("end", _) => depth.saturating_sub(1),
         ("begin", true) if makes_routine(words) => 1,
         // A trigger of SQLite.
-        ("begin", false) if is_create && words.iter().any(|word| word == "trigger") => 1,
+        ("begin", false)
+            if engine == Engine::Sqlite && is_create && words.iter().any(|word| word == "trigger") =>
+        {
+            1
+        }
         // A function of PostgreSQL whose body is SQL: BEGIN ATOMIC.
         ("atomic", false) if is_create && follows("begin") => 1,
         _ => depth,

@@ -91,7 +91,9 @@ impl<'a> Cutter<'a> {
         let mut words: Vec<String> = Vec::new();
         let (mut depth, mut open_brackets) = (0_usize, 0_usize);
         while let Some(piece) = lockstep_sql::first(self.engine, self.rest()) {
-            if (depth == 0 && self.rest().starts_with(self.delimiter)) || self.begins_end_of_statement() {
+            // As for psql. The actions of a rule stand in brackets.
+            let is_inside = depth > 0 || (open_brackets > 0 && self.engine == Engine::Postgres);
+            if (!is_inside && self.rest().starts_with(self.delimiter)) || self.begins_end_of_statement() {
                 break;
             }
             match piece.kind {
@@ -99,8 +101,10 @@ impl<'a> Cutter<'a> {
                     // `END$$` is a word and the end of the statement.
                     let length = piece.text.find(self.delimiter).filter(|at| depth == 0 && *at > 0);
                     let word = piece.text[..length.unwrap_or(piece.text.len())].to_ascii_lowercase();
+                    // A column may be called `begin` or `end`.
+                    let may_be_keyword = open_brackets == 0 && !self.text[start..self.at].ends_with('.');
                     self.advance(word.len());
-                    if self.delimiter == ";" {
+                    if self.delimiter == ";" && may_be_keyword {
                         depth = depth_after(self.engine, depth, &words, &word);
                     }
                     words.push(word);
@@ -125,6 +129,12 @@ impl<'a> Cutter<'a> {
             }
         }
         let sql = self.text[start..self.at].trim_end_matches(BLANK);
+        if open_brackets > 0 && self.engine == Engine::Postgres {
+            return Err(Error {
+                line,
+                problem: "a bracket of the statement that begins here is not closed".to_owned(),
+            });
+        }
         let is_copy = words.first().is_some_and(|first| first == "copy");
         if is_copy && words.windows(2).any(|pair| pair == ["from", "stdin"]) {
             let problem = "COPY ... FROM stdin reads rows from the file itself: write them as INSERT";
@@ -241,7 +251,7 @@ fn ends_with_job(comments: &[(usize, String)]) -> bool {
 
 /// The line of the first directive.
 pub(super) fn directive_line(comments: &[(usize, String)]) -> Option<usize> {
-    comments.iter().find(|(_, text)| text.starts_with(super::directive::PREFIX)).map(|(line, _)| *line)
+    comments.iter().find(|(_, text)| super::directive::text(text).is_some()).map(|(line, _)| *line)
 }
 
 /// Fails if there is a directive among comments that no statement follows.
@@ -324,6 +334,7 @@ mod tests {
         check(Postgres, "a /* ; /* ; */ ; */; b -- ;\nc", &["1: a /* ; /* ; */ ; */", "1: b -- ;~c"]);
         check(Postgres, "select a$1; b", &["1: select a$1", "1: b"]);
         check(Sqlite, "a [;] `;`; b", &["1: a [;] `;`", "1: b"]);
+        check(Postgres, "a DO INSTEAD (b; c (d)); e", &["1: a DO INSTEAD (b; c (d))", "1: e"]);
     }
 
     #[test]
@@ -354,7 +365,13 @@ mod tests {
     fn bodies_are_kept_whole() {
         let trigger = "CREATE TRIGGER t AFTER INSERT ON a BEGIN SELECT CASE WHEN 1 THEN 2 END; SELECT 1; END";
         let function = "CREATE FUNCTION f() RETURNS int BEGIN ATOMIC SELECT 1; SELECT 2; END";
-        for (engine, whole) in [(Sqlite, trigger), (Postgres, function)] {
+        for (engine, whole) in [
+            (Sqlite, trigger),
+            (Postgres, function),
+            (Sqlite, "CREATE TRIGGER t AFTER INSERT ON a BEGIN SELECT NEW.end; SELECT 1; END"),
+            (Sqlite, "CREATE TABLE a (trigger text, begin int)"),
+            (Postgres, "CREATE TRIGGER t BEFORE UPDATE OF begin ON a EXECUTE FUNCTION f()"),
+        ] {
             check(engine, &format!("{whole}; b"), &[&format!("1: {whole}"), "1: b"]);
         }
         check(Postgres, "BEGIN; a; END; b", &["1: BEGIN", "1: a", "1: END", "1: b"]);
@@ -394,6 +411,7 @@ mod tests {
     #[test]
     fn what_is_not_closed_is_named() {
         refused(Postgres, "a;\n'b", "line 2: the string that begins here is not closed");
+        refused(Postgres, "a;\nb (c;\nd;", "line 2: a bracket of the statement that begins here is not closed");
         refused(Postgres, "a /* b", "line 1: the comment that begins here is not closed");
         refused(Postgres, "a $x$ b $y$", "line 1: the string that begins here is not closed");
         refused(Postgres, "a;\n-- lockstep: backfill a = 1\n", "line 2: no statement follows the directive");

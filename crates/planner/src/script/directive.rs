@@ -7,9 +7,6 @@ use crate::wording::is_code_of_decision;
 use lockstep_core::Engine;
 use lockstep_sql::{Kind, Piece};
 
-/// How a comment begins that is a directive.
-pub(super) const PREFIX: &str = "lockstep:";
-
 /// The directive that stands at the top of a file.
 pub(super) const AS_WRITTEN: &str = "as-written";
 
@@ -28,20 +25,55 @@ const FORMS: &str = "
     job NAME touches TABLE, TABLE          the same, for a job that uses only these tables
     skip REASON                            the code of a captured migration is left out here, on purpose";
 
+/// What a comment says if it is a directive. Any other spelling of `lockstep:` counts before the name of a directive, and is prose otherwise.
+pub(super) fn text(comment: &str) -> Option<&str> {
+    let (head, text) = comment.split_once(':')?;
+    let text = text.trim();
+    (head == "lockstep" || (head.trim_end().eq_ignore_ascii_case("lockstep") && begins_with_name(text)))
+        .then_some(text)
+}
+
+fn begins_with_name(text: &str) -> bool {
+    let mut names = FORMS.lines().filter_map(|form| form.split_whitespace().next());
+    text.split_whitespace().next().is_some_and(|word| names.any(|name| name.eq_ignore_ascii_case(word)))
+}
+
+/// Fails for a directive that would be ignored: one in a block comment, or in the middle of a statement.
+pub(super) fn refuse_misplaced(
+    engine: Engine,
+    file: &str,
+    statements: &[super::cut::Piece<'_>],
+) -> Result<(), Error> {
+    let first = |sql: &str, is_meant: fn(&str) -> bool| {
+        let mut lines = 0;
+        lockstep_sql::pieces(engine, sql).find_map(|piece| {
+            let inside = piece.text.trim_start_matches(['-', '#', '/', '*']).trim_suffix("*/").trim();
+            let is_directive = piece.kind == Kind::Comment && text(inside).is_some_and(begins_with_name);
+            let found = (is_directive && is_meant(piece.text) && skip_reason(inside).is_none()).then_some(lines);
+            lines += piece.text.matches('\n').count();
+            found
+        })
+    };
+    let in_block = first(file, |comment| comment.starts_with("/*")).map(|lines| lines + 1);
+    let in_statement = || statements.iter().find_map(|piece| Some(piece.line + first(&piece.sql, |_| true)?));
+    let problem = "the directive would be ignored here: write it as a `--` comment directly above its statement";
+    in_block.or_else(in_statement).map_or(Ok(()), |line| Err(Error { line, problem: problem.to_owned() }))
+}
+
 /// The reason in a comment `lockstep: skip REASON`. Unlike the other directives, it belongs to no statement.
 pub(crate) fn skip_reason(comment: &str) -> Option<&str> {
-    let (verb, reason) = comment.strip_prefix(PREFIX)?.trim().split_once(char::is_whitespace)?;
+    let (verb, reason) = text(comment)?.split_once(char::is_whitespace)?;
     (verb == "skip").then(|| reason.trim())
 }
 
 /// True for a comment `lockstep: job ...`, which stands in the place of a statement.
 pub(super) fn is_job(comment: &str) -> bool {
-    comment.strip_prefix(PREFIX).and_then(|text| text.split_whitespace().next()) == Some("job")
+    text(comment).and_then(|text| text.split_whitespace().next()) == Some("job")
 }
 
 /// The codes in a comment `lockstep: allow CODE, CODE`. It is no [`Directive`], so that it cannot change a plan.
 pub(super) fn allowed(line: usize, comment: &str) -> Option<Result<Vec<String>, Error>> {
-    let (verb, list) = comment.strip_prefix(PREFIX)?.trim().split_once(char::is_whitespace)?;
+    let (verb, list) = text(comment)?.split_once(char::is_whitespace)?;
     let known = |code: &str| match is_code_of_decision(code) {
         true => Ok(code.to_owned()),
         false => {
@@ -97,7 +129,7 @@ pub enum Directive {
 impl Directive {
     /// Reads the comment; `None` when it is no directive.
     pub(super) fn read(engine: Engine, line: usize, comment: &str) -> Option<Result<Self, Error>> {
-        let text = comment.strip_prefix(PREFIX)?.trim();
+        let text = text(comment)?;
         let problem = || match text {
             AS_WRITTEN => format!("`{text}` belongs at the top of the file, above its first statement"),
             _ => format!("`{text}` is not a directive. The directives are:{FORMS}"),
@@ -314,6 +346,10 @@ mod tests {
             ("just a remark", "None"),
             ("lockstep: irreversible", "Irreversible"),
             ("lockstep: opaque", "Opaque"),
+            ("Lockstep: opaque", "Opaque"),
+            ("LOCKSTEP :opaque", "Opaque"),
+            ("Lockstep: this is prose", "None"),
+            ("Lockstep: Opaque", "is not a directive"),
             (
                 "lockstep: backfill email = lower(name) || '@example.org'",
                 "Backfill { column: \"email\", expression: \"lower(name) || '@example.org'\" }",

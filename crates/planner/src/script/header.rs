@@ -1,6 +1,6 @@
 //! The directive `as-written`, which stands at the top of a file, and speaks of the whole file.
 
-use super::directive::{AS_WRITTEN, PREFIX};
+use super::directive::{AS_WRITTEN, text as directive};
 use super::{Directive, Error};
 use lockstep_core::Engine;
 use std::ops::Range;
@@ -44,10 +44,6 @@ pub(crate) fn has_directive(text: &str) -> bool {
     line_comments(text).any(|(_, comment)| directive(comment) == Some(AS_WRITTEN))
 }
 
-fn directive(comment: &str) -> Option<&str> {
-    comment.strip_prefix(PREFIX).map(str::trim)
-}
-
 /// The place and the text of each line comment before the first statement.
 fn line_comments(text: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
     let mut rest = text;
@@ -74,6 +70,7 @@ mod tests {
     fn the_directive_stands_anywhere_before_the_first_statement() {
         for top in [
             "-- lockstep: as-written\n-- lockstep: touches a, b\n",
+            "-- Lockstep: as-written\n-- lockstep : touches a, b\n",
             "\u{feff}/* why */\r\n-- +goose Up\r\n--lockstep:as-written \r\n\r\n-- lockstep: touches a, b\r\n\r\n",
         ] {
             let script = parse(Postgres, &format!("{top}SET ROLE c; COMMIT")).unwrap();

@@ -91,6 +91,7 @@ fn read(engine: Engine, text: &str, as_written: Option<AsWritten>) -> Result<Scr
     let header = Header::read(engine, text)?;
     let as_written = header.as_ref().map(|header| AsWritten { touches: header.touches.clone() }).or(as_written);
     let mut pieces = cut::cut(engine, header.as_ref().map_or(text, |header| &header.rest))?;
+    directive::refuse_misplaced(engine, text, &pieces)?;
     for piece in &mut pieces {
         piece.sql = executable::unwrapped(engine, &piece.sql).into();
     }
@@ -143,7 +144,7 @@ pub fn split(engine: Engine, text: &str) -> Result<Vec<Text>, Error> {
     let texts = pieces.into_iter().map(|piece| {
         let comments = piece.comments.into_iter().map(|(_, comment)| comment);
         Text {
-            directives: comments.filter(|comment| comment.starts_with(directive::PREFIX)).collect(),
+            directives: comments.filter(|comment| directive::text(comment).is_some()).collect(),
             sql: executable::unwrapped(engine, &piece.sql),
         }
     });
@@ -211,6 +212,22 @@ mod tests {
         assert!(read("coalesce(b, ', )')").is_ok());
         for value in ["1, b = NULL", "1), b = (NULL", "1 --", "'", "1; DELETE FROM t"] {
             assert!(read(value).unwrap_err().problem.contains("is not one expression"), "{value}");
+        }
+    }
+
+    #[test]
+    fn no_directive_is_ignored() {
+        let add = "ALTER TABLE t ADD a int";
+        for spelling in ["Lockstep:", "lockstep :"] {
+            let script = parse(Engine::Postgres, &format!("-- {spelling} backfill a = 1\n{add}")).unwrap();
+            assert_eq!(script.statements[0].directives.len(), 1, "{spelling}");
+        }
+        for text in [
+            &format!("\n/* lockstep: backfill a = 1 */\n{add}"),
+            "ALTER TABLE t\n-- lockstep: backfill a = 1\nADD a int",
+            "ALTER TABLE t\nADD a int -- lockstep: backfill a = 1\n;",
+        ] {
+            check(Engine::Postgres, text, "line 2: the directive would be ignored here");
         }
     }
 
