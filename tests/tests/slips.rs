@@ -177,3 +177,22 @@ async fn a_loop_over_rows_runs_for_each_tenant() {
     let mails = shop.shards.connect("eu").await.query(mails, &[]).await.unwrap().concat();
     assert_eq!(Vec::from_iter(mails.iter().filter_map(|mail| mail.as_text())), ["ann@acme", "ann@zeta"]);
 }
+
+#[tokio::test]
+async fn a_table_with_a_long_check_is_created_renamed_and_dropped() {
+    let shop = Shop::new(Engine::Sqlite, &["eu"]).await;
+    shop.init(&[], 0, "");
+    let zones = Vec::from_iter((0..130).map(|number| format!("'America/City_{number}'"))).join(", ");
+    for (version, sql) in (1..).zip([
+        &format!("CREATE TABLE places (id integer PRIMARY KEY, zone text CHECK (zone IN ({zones})))"),
+        "ALTER TABLE places RENAME COLUMN zone TO time_zone",
+        "ALTER TABLE places RENAME TO sites",
+        "DROP TABLE sites",
+    ]) {
+        shop.write(&format!("migrations/{version}_places.sql"), sql);
+        shop.accepting(&format!("release prepare {version}"), 0);
+        shop.run(&format!("release deployed {version}"), 0, "");
+        shop.run(&format!("release finish {version} --old-release-stopped --now --reason test"), 0, "");
+    }
+    shop.sql(&["eu"], "CREATE TABLE sites (id integer)").await;
+}

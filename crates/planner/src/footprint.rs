@@ -13,7 +13,8 @@ use crate::script::{Directive, ScriptStatement};
 use lockstep_core::footprint::{CLAIMS_MAX, Footprint, Object};
 use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_core::step::{Action, Backfill, RowWrite};
-use lockstep_core::{Engine, Schema};
+use lockstep_core::text::cut;
+use lockstep_core::{Engine, Schema, Source};
 use lockstep_sql::Write;
 use lockstep_sql::token::plain_words;
 use std::cell::OnceCell;
@@ -61,7 +62,9 @@ pub(crate) fn of(
     claims.add_dependents();
     claims.add_sequences();
     claims.read_types();
-    let mut footprint = Footprint::of(claims.writes, claims.reads);
+    let [writes, reads] =
+        [claims.writes, claims.reads].map(|objects| objects.into_iter().map(shortened).collect());
+    let mut footprint = Footprint::of(writes, reads);
     for claim in &mut footprint.claims {
         claim.removes = definitions.contains_key(&claim.object) && !left.contains_key(&claim.object);
     }
@@ -69,6 +72,17 @@ pub(crate) fn of(
         footprint.note_seen(observed, &before.schema);
     }
     (footprint.claims.len() <= CLAIMS_MAX).then_some(footprint)
+}
+
+/// A constraint of SQLite has its definition for a name, which can be longer than the cluster allows. A hash keeps it apart from others.
+fn shortened(object: Object) -> Object {
+    const BYTES_MAX: usize = 1_000;
+    const SHOWN_CHARS: usize = 100;
+    if object.table.is_none() || object.name.len() <= BYTES_MAX {
+        return object;
+    }
+    let hash = Source::of("", object.name.as_bytes()).sha256;
+    Object { name: format!("{} {hash}", cut(&object.name, SHOWN_CHARS)), ..object }
 }
 
 /// A schema without the tables that are the same in `other`.
