@@ -109,8 +109,9 @@ pub fn plan_upgrade(
 /// False when the file's text shows that it would be refused as written, too.
 #[must_use]
 pub fn can_run_as_written(target: Target, change: &SourceChange, catalog: &Catalog) -> bool {
-    let has_no_refusal =
-        |script: Script| as_written::first_refusal(target.engine, &script.statements, catalog).is_none();
+    let has_no_refusal = |script: Script| {
+        as_written::first_refusal(target.engine, &change.file, &script.statements, catalog).is_none()
+    };
     change.language == Language::Sql
         && annotations::unsupported(target.engine, &change.file).is_none()
         && script::parse_as_written(target.engine, &change.file.text).is_ok_and(has_no_refusal)

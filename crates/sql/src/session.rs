@@ -1,30 +1,13 @@
 //! What a statement does to its session or its transaction, for files that run as written.
 
+mod transaction;
+
+pub use transaction::{Separation, Transactions, may_need_autocommit, needs_autocommit};
+
 use crate::token::{Token, opened};
-use crate::{is_mysql, literal, tokens};
+use crate::{is_mysql, literal, sqlite, tokens};
 use lockstep_core::Engine;
 use std::collections::BTreeSet;
-
-/// Beginnings of the statements that PostgreSQL runs only outside a transaction.
-const POSTGRES_AUTOCOMMIT: [&str; 13] = [
-    "vacuum",
-    "reindex",
-    "cluster",
-    "alter system",
-    "alter database",
-    "create database",
-    "drop database",
-    "create tablespace",
-    "drop tablespace",
-    "create subscription",
-    "alter subscription",
-    "drop subscription",
-    "discard",
-];
-
-/// Within a transaction, SQLite refuses or ignores these.
-const SQLITE_AUTOCOMMIT: [&str; 5] =
-    ["vacuum", "pragma foreign_keys", "pragma journal_mode", "pragma synchronous", "pragma wal_checkpoint"];
 
 /// Beginnings of what looks like a setting, but lasts longer or shorter than the session.
 const NOT_OF_SESSION: [&str; 12] = [
@@ -124,12 +107,36 @@ impl Control {
     }
 }
 
-/// True for a statement of PostgreSQL or SQLite whose text shows that it cannot be part of a transaction.
-pub fn needs_autocommit(engine: Engine, sql: &str) -> bool {
-    match engine {
-        Engine::Postgres => is_concurrent(sql) || Head::of(engine, sql).is_any(&POSTGRES_AUTOCOMMIT),
-        Engine::Sqlite => Head::of(engine, sql).is_any(&SQLITE_AUTOCOMMIT),
-        Engine::Mariadb | Engine::Mysql => false,
+/// Whether a statement of SQLite turns foreign keys on or off. `None` for any other statement.
+pub fn foreign_keys_setting(sql: &str) -> Option<bool> {
+    match begins_with_any(Engine::Sqlite, sql, &["pragma"]).then(|| sqlite::parse(sql))?? {
+        sqlite::Statement::Pragma(pragma) if pragma.name == "foreign_keys" && !pragma.value.is_empty() => {
+            Some(pragma.is_on())
+        }
+        _ => None,
+    }
+}
+
+/// The statements of SQLite for a plain connection. As in the agent's session, no `DROP TABLE` deletes the rows of child tables.
+pub fn without_cascading_drops<'a>(statements: impl IntoIterator<Item = &'a String>) -> Vec<String> {
+    let (mut are_keys_on, mut sent) = (false, Vec::new());
+    for sql in statements {
+        are_keys_on = foreign_keys_setting(sql).unwrap_or(are_keys_on);
+        match are_keys_on && begins_with_any(Engine::Sqlite, sql, &["drop table"]) {
+            true => sent.extend(["PRAGMA foreign_keys = OFF", sql, "PRAGMA foreign_keys = ON"].map(str::to_owned)),
+            false => sent.push(sql.clone()),
+        }
+    }
+    sent
+}
+
+/// True for a pragma that would wait for all other connections to close, or lock them out.
+pub fn excludes_other_connections(name: &str, value: &str) -> bool {
+    let is = |wanted: &str| value.eq_ignore_ascii_case(wanted);
+    match name.to_ascii_lowercase().as_str() {
+        "journal_mode" => !is("") && !is("wal"),
+        "locking_mode" => is("exclusive"),
+        _ => false,
     }
 }
 

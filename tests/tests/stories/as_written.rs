@@ -341,3 +341,69 @@ async fn what_generated_rows_cannot_try_needs_a_pause() {
     assert_eq!(on_each_node(&shop, owned).await, [1; 3]);
     shop.cluster.finish().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_file_of_postgresql_keeps_its_transaction_and_its_rules() {
+    let shop = Shop::start(Engine::Postgres).await;
+    shop.run("release retire shop 1 --reason stopped", 0).await;
+    let file = "SET LOCAL timezone = 'America/New_York';
+        CREATE TABLE events (at timestamptz); INSERT INTO events VALUES ('2020-01-01 00:00');
+        CREATE RULE twice AS ON DELETE TO events DO INSTEAD (NOTIFY one; NOTIFY two);";
+    let prepare = format!("{PREPARE} --with-pause");
+    shop.write("0001_events", &format!("{DIRECTIVE}{file} VACUUM events;"));
+    assert!(shop.run(&prepare, USAGE).await.contains("runs one statement at a time"));
+    shop.write("0001_events", &format!("{DIRECTIVE}{file} REINDEX TABLE events;"));
+    shop.run(&prepare, 0).await;
+    assert_eq!(on_each_node(&shop, "SELECT count(*) FROM events WHERE at = '2020-01-01 05:00+00'").await, [1; 3]);
+    shop.cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_file_of_sqlite_loses_no_child_rows_and_leaves_no_orphans() {
+    let shop = Shop::start(Engine::Sqlite).await;
+    let prepare = async |version: u32, code: i32| {
+        shop.run(&format!("release retire shop {} --reason stopped", version - 1), 0).await;
+        shop.run(&format!("release prepare shop {version} FOLDER --yes --with-pause"), code).await
+    };
+    let children = async || on_each_node(&shop, "SELECT count(*) FROM members").await;
+    let tables = "CREATE TABLE teams (id integer PRIMARY KEY);
+        CREATE TABLE members (id integer PRIMARY KEY, team integer REFERENCES teams (id) ON DELETE CASCADE);
+        INSERT INTO teams VALUES (1), (2), (3); INSERT INTO members VALUES (1, 1), (2, 2), (3, 3);";
+    shop.write("0001_teams", &format!("{DIRECTIVE}{tables}"));
+    prepare(2, 0).await;
+
+    shop.write("0002_file", &format!("{DIRECTIVE}PRAGMA journal_mode = DELETE;"));
+    assert!(prepare(3, USAGE).await.contains("needs the database for itself"));
+    let rebuild = "PRAGMA foreign_keys = ON; CREATE TABLE next (id integer PRIMARY KEY, title text);
+        INSERT INTO next (id) SELECT id FROM teams; DROP TABLE teams; ALTER TABLE next RENAME TO teams;";
+    shop.write("0002_file", &format!("{DIRECTIVE}{rebuild}"));
+    prepare(3, 0).await;
+    assert_eq!(children().await, [3; 3]);
+
+    // goose ignores the pragma.
+    let refill = "PRAGMA foreign_keys = ON; DELETE FROM teams; INSERT INTO teams (id) VALUES (1), (2), (3);";
+    shop.write("0003_refill", &format!("-- +goose Up\n{DIRECTIVE}{refill}"));
+    prepare(4, 0).await;
+    assert_eq!(children().await, [3; 3]);
+
+    // Nothing shows that the tool of this file has foreign keys on. An older orphan is none of its business.
+    shop.cluster.sql(&node(1), "PRAGMA foreign_keys = OFF; INSERT INTO members VALUES (4, 4)").await;
+    let delete = "DELETE FROM teams WHERE id = 1; CREATE TABLE _sqlx_migrations (version integer);";
+    shop.write("0004_delete", &format!("{DIRECTIVE}{delete}"));
+    shop.run("release retire shop 4 --reason stopped", 0).await;
+    let (client, upgrade) = (shop.cluster.client().await, Upgrade { skips_rehearsal: true, ..shop.upgrade() });
+    let plan = client.plan_upgrade(&upgrade).await.unwrap();
+    client.submit_plan(&upgrade, &plan.id, &[]).await.unwrap();
+    wait_blocker(&shop.cluster, "would leave orphans in members: 1 of its rows").await;
+    for name in (1..=3).map(node) {
+        shop.cluster.sql(&name, "DELETE FROM members WHERE team = 1").await;
+    }
+    shop.cluster.wait_for("0004_delete", Status::Settled).await;
+
+    // sqlx has them on.
+    shop.write("0005_cascade", &format!("{DIRECTIVE}DELETE FROM teams WHERE id = 2;"));
+    shop.run("release retire shop 2 --reason stopped", 0).await;
+    prepare(5, 0).await;
+    assert_eq!(children().await, [2, 1, 1]);
+    shop.cluster.finish().await;
+}

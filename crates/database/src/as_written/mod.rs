@@ -17,7 +17,7 @@ use crate::job::Job;
 use lockstep_core::Engine;
 use lockstep_core::Version;
 use lockstep_core::step::Action;
-use lockstep_sql::session::{Control, needs_autocommit};
+use lockstep_sql::session::{Control, Separation, Transactions};
 use std::any::Any;
 use std::ops::Range;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -91,8 +91,7 @@ pub(crate) struct File<'a> {
     place: &'a str,
     job: &'a Job,
     statements: &'a [String],
-    /// True: a transaction lasts until the file commits. False: only from the file's own BEGIN on.
-    is_joined: bool,
+    transactions: Transactions<'a>,
     cursor: Cursor,
     code: Vec<Code>,
     /// True when the session has all that the finished statements have left in it.
@@ -103,15 +102,13 @@ impl<'a> File<'a> {
     /// `has_state`: the session is that of the attempt before.
     pub(crate) fn new(engine: Engine, place: &'a str, job: &'a Job, has_state: bool) -> Self {
         let statements = job.statements();
-        let wants_autocommit =
-            engine == Engine::Postgres && statements.iter().any(|sql| needs_autocommit(engine, sql));
-        let is_joined = matches!(job.action, Action::Statements { transactional: true, .. }) && !wants_autocommit;
+        let is_transactional = matches!(job.action, Action::Statements { transactional: true, .. });
         Self {
             engine,
             place,
             job,
             statements,
-            is_joined,
+            transactions: Transactions::of(engine, statements, is_transactional),
             cursor: Cursor::new(statements.len()),
             code: Vec::new(),
             has_state,
@@ -135,6 +132,7 @@ impl<'a> File<'a> {
             self.code = session.code().await?;
         }
         self.resume(session).await?;
+        self.refuse_separation(session)?;
         while !self.cursor.is_at_end() {
             session.go_on().await?;
             self.advance(session).await.map_err(|error| self.with_progress(error))?;
@@ -148,6 +146,24 @@ impl<'a> File<'a> {
             let reason = format!("`{}` cannot be part of a file that runs as written", beginning(sql));
             Err(Error::InvalidAction { step: self.job.step_name.clone(), reason })
         })
+    }
+
+    /// The planner has refused what the text shows. Only a server shows that a file runs one by one, or that a table cannot roll back.
+    fn refuse_separation(&self, session: &dyn FileSession) -> Result<(), Error> {
+        let found = self.transactions.first_separation(self.cursor.done, &|sql| session.can_join(sql));
+        let Some((position, separation)) = found else { return Ok(()) };
+        let problem = match separation {
+            Separation::EndsEarly => {
+                "lasts only as long as its transaction, and the file must run one statement at a time; \
+                 move it, and the statements that need it, to a file of their own"
+                    .to_owned()
+            }
+            Separation::ReadsEarlier(function) => format!(
+                "calls {function}() in another transaction than the statement that it asks about; get that value by a query"
+            ),
+        };
+        let reason = format!("`{}` {problem}", beginning(&self.statements[position]));
+        Err(Error::InvalidAction { step: self.job.step_name.clone(), reason })
     }
 
     /// Carries out an operator's decision, or asks for one. Then restores the settings of the finished statements.
@@ -190,7 +206,10 @@ impl<'a> File<'a> {
         let to = self.cursor.at(unit.end);
         match session.run_together(sent.cloned().collect(), self.cursor, to).await {
             Ok(()) => self.cursor = to,
-            Err(Uncommitted::NeedsAutocommit(_)) if self.is_joined => self.is_joined = false,
+            Err(Uncommitted::NeedsAutocommit(_)) if self.transactions.is_joined => {
+                self.transactions.is_joined = false;
+                self.refuse_separation(session)?;
+            }
             Err(Uncommitted::NeedsAutocommit(_)) if unit.len() == 1 => self.run_alone(session).await?,
             Err(Uncommitted::NeedsAutocommit(error) | Uncommitted::Failed(error)) => return Err(error),
         }
@@ -199,19 +218,7 @@ impl<'a> File<'a> {
 
     /// Empty if the next statement runs alone.
     fn next_transaction(&self, session: &dyn FileSession) -> Range<usize> {
-        let (start, mut has_begun) = (self.cursor.done, false);
-        for (position, sql) in self.statements.iter().enumerate().skip(start) {
-            // SQLite ignores a PRAGMA within the file's own transaction, and so must we.
-            let can_join = || session.can_join(sql) || (has_begun && self.engine == Engine::Sqlite);
-            match Control::of(self.engine, sql) {
-                Some(Control::Commit) => return start..position + 1,
-                Some(control) => has_begun |= control == Control::Begin,
-                None if !can_join() => return start..position,
-                None if !self.is_joined && !has_begun => return start..position + 1,
-                None => {}
-            }
-        }
-        start..self.statements.len()
+        self.transactions.at(self.cursor.done, &|sql| session.can_join(sql))
     }
 
     async fn run_alone(&mut self, session: &mut dyn FileSession) -> Result<(), Error> {

@@ -24,7 +24,7 @@ use crate::statement;
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
 use lockstep_sql::generator::is_generator;
-use lockstep_sql::session::{is_concurrent, needs_autocommit};
+use lockstep_sql::session::{is_concurrent, may_need_autocommit};
 use lockstep_sql::token::tokens;
 use tokio_postgres::error::SqlState;
 
@@ -132,9 +132,9 @@ fn is_atomic_block(sql: &str) -> bool {
     commits::is_planned_loop(&tokens) && !tokens.iter().any(commits::literal_commits)
 }
 
-/// True for what the server runs outside of transactions only.
+/// True for what the server may run outside of transactions only.
 fn refuses_transactions(sql: &str) -> bool {
-    needs_autocommit(Engine::Postgres, sql) || commits::is_planned_loop(&tokens(Engine::Postgres, sql))
+    may_need_autocommit(sql) || commits::is_planned_loop(&tokens(Engine::Postgres, sql))
 }
 
 /// Runs a statement outside a transaction, and notes that it is `done`.

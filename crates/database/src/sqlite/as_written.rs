@@ -2,12 +2,15 @@
 
 use super::execute::{self, Run};
 use super::ledger;
+use super::orphans::{Orphans, can_leave_orphans};
+use super::session::Here;
 use crate::as_written::{Code, Cursor, FileSession, Repeat, Uncommitted};
 use crate::decision::{Begin, decide};
 use crate::error::Error;
 use crate::ledger_update::Confirm;
 use lockstep_core::Engine;
-use lockstep_sql::session::needs_autocommit;
+use lockstep_sql::session::{begins_with_any, needs_autocommit};
+use rusqlite::config::DbConfig::SQLITE_DBCONFIG_ENABLE_FKEY;
 
 #[async_trait::async_trait]
 impl FileSession for Run<'_> {
@@ -50,8 +53,18 @@ impl FileSession for Run<'_> {
         self.attempts.next_transaction();
         let written = self.write(move |here, job| {
             from.require(here.place, job, decide(here.place, job, ledger::found(here, job)?)?)?;
-            for sql in &statements {
-                execute::run_one(here, sql)?;
+            let run_all = || statements.iter().try_for_each(|sql| run_one(here, sql));
+            let (all, writes) =
+                (job.statements(), |part: &[String]| part.iter().any(|sql| can_leave_orphans(sql)));
+            // Between two transactions, a rebuild may have orphans for a moment.
+            if writes(&statements) && !writes(&all[to.done..]) {
+                // If earlier transactions have written, the old orphans cannot be told from theirs.
+                let before =
+                    if writes(&all[..from.done]) { Orphans::default() } else { Orphans::count(here, all)? };
+                run_all()?;
+                Orphans::count(here, all)?.refuse_new(here, &before)?;
+            } else {
+                run_all()?;
             }
             let Confirm { state, reached } = to.row();
             ledger::write(here, job, state, &reached)
@@ -63,4 +76,19 @@ impl FileSession for Run<'_> {
         self.attempts.next_transaction();
         execute::run_alone(self, sql.to_owned()).await
     }
+}
+
+/// With foreign keys on, `DROP TABLE` first deletes all rows, and that cascades: a rebuild would empty the table's children. Unlike the
+/// pragma, the connection's option can change within a transaction.
+fn run_one(here: &Here<'_>, sql: &str) -> Result<(), Error> {
+    let enforce = |is_on| here.own(here.connection.set_db_config(SQLITE_DBCONFIG_ENABLE_FKEY, is_on));
+    let would_cascade = begins_with_any(Engine::Sqlite, sql, &["drop table"])
+        && here.own(here.connection.db_config(SQLITE_DBCONFIG_ENABLE_FKEY))?;
+    if !would_cascade {
+        return execute::run_one(here, sql).map(drop);
+    }
+    enforce(false)?;
+    let outcome = execute::run_one(here, sql);
+    enforce(true)?;
+    outcome.map(drop)
 }

@@ -3,6 +3,7 @@
 use crate::error::{Error, beginning};
 use crate::row_values::only_said;
 use lockstep_core::Engine;
+use lockstep_sql::session::excludes_other_connections;
 use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
 use rusqlite::{Connection, ErrorCode, OpenFlags, ffi};
 use std::path::{Path, PathBuf};
@@ -59,8 +60,9 @@ fn authorize(action: &AuthAction<'_>) -> Authorization {
         AuthAction::Detach { .. } | AuthAction::Unknown { code: ffi::SQLITE_ATTACH | ffi::SQLITE_DETACH, .. } => {
             false
         }
-        AuthAction::Pragma { pragma_name, .. } => {
+        AuthAction::Pragma { pragma_name, pragma_value } => {
             !REFUSED_PRAGMAS.iter().any(|name| name.eq_ignore_ascii_case(pragma_name))
+                && !excludes_other_connections(pragma_name, pragma_value.unwrap_or_default())
         }
         _ => true,
     };
@@ -113,7 +115,7 @@ pub(crate) fn meaning(place: &str, statement: &str, error: &rusqlite::Error) -> 
         }
         Some(ErrorCode::AuthorizationForStatementDenied) => {
             let message = format!(
-                "{reason}: a step uses no file but the database itself, and sets nothing of the agent's process: ATTACH, DETACH and VACUUM INTO are refused, \
+                "{reason}: a step uses no file but the database itself, sets nothing of the agent's process, and locks no other connection out: ATTACH, DETACH and VACUUM INTO are refused, \
                  and such PRAGMAs"
             );
             Error::Statement { database, statement: beginning(statement), message }

@@ -15,6 +15,7 @@ mod health;
 mod introspect;
 mod ledger;
 mod normalise;
+mod orphans;
 mod preflight;
 mod probe;
 mod qualified_columns;

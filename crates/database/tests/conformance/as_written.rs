@@ -141,3 +141,31 @@ pub(crate) async fn a_file_cannot_lift_the_limits_on_locks(stand: Stand) {
     holder.batch("ROLLBACK").await.unwrap();
     execute(&database, &job).await.unwrap();
 }
+
+pub(crate) async fn no_statement_is_parted_from_the_transaction_that_it_needs(stand: Stand) {
+    let (plain, database) = (stand.users(2).await, stand.claimed().await);
+    let (parted, whole): (&[&str], &[&str]) = match stand.engine {
+        // Only the server knows that the first of these files runs one by one.
+        Engine::Postgres => (
+            &["SET LOCAL timezone = 'Asia/Tokyo'", COUNT, "DO 'BEGIN COMMIT; END'"],
+            &[
+                "SET LOCAL timezone = 'Asia/Tokyo'",
+                "UPDATE users SET touched = 2 WHERE current_setting('timezone') = 'Asia/Tokyo'",
+                "REINDEX TABLE users",
+                "CLUSTER users USING users_pkey",
+            ],
+        ),
+        Engine::Sqlite => (
+            &[COUNT, "COMMIT", "UPDATE users SET touched = changes()"],
+            &[COUNT, "UPDATE users SET touched = changes()"],
+        ),
+        _ => (
+            &[&format!("CREATE PROCEDURE touch() {COUNT}"), "CALL touch()", "SET @n = ROW_COUNT()"],
+            &[COUNT, "SET @n = ROW_COUNT()", "UPDATE users SET touched = @n"],
+        ),
+    };
+    assert_matches!(execute(&database, &file(parted)).await, Err(Error::InvalidAction { .. }));
+    assert_eq!(one_integer(&plain, COUNTED).await, 0);
+    execute(&database, &file(whole)).await.unwrap();
+    assert_eq!(one_integer(&plain, COUNTED).await, 2);
+}

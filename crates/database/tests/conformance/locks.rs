@@ -56,6 +56,33 @@ pub(crate) async fn a_held_lock_is_named_and_outlasted(stand: Stand) {
     assert_eq!(database.ledger().await.unwrap().head, Version(1));
 }
 
+pub(crate) async fn the_statement_of_a_blocker_is_shown_without_its_values(stand: Stand) {
+    let (holder, database) = (stand.users(1).await, stand.claimed().await);
+    // MariaDB and MySQL show only a statement that still runs.
+    let (sleep, show) = if stand.ddl_commits() { ("sleep(4) = 0", "sleep(?) = ?") } else { ("1 = 1", "? = ?") };
+    let hold = async {
+        holder.batch("BEGIN; UPDATE users SET touched = 1").await.unwrap();
+        holder.batch(&format!("UPDATE users SET name = 'Canary' WHERE {sleep} /* Canary */")).await.unwrap();
+    };
+    let expected = format!("UPDATE users SET name = ? WHERE {show}");
+    let look = async {
+        let limits = Limits { transaction_age_max: Duration::from_millis(200) };
+        let obstacle = loop {
+            let mut obstacles = database.preflight(&step(vec![]), &limits).await;
+            if let Some(obstacle) = obstacles.pop_if(|obstacle| obstacle.message.contains("SET name")) {
+                break obstacle;
+            }
+        };
+        assert!(obstacle.message.ends_with(&expected), "{obstacle:?}");
+
+        let patience = Patience { deadline: Duration::from_millis(500), ..Patience::default() };
+        let job = Job { patience, ..forward(1, statements(&[ADD_EMAIL])) };
+        let error = execute(&database, &job).await.unwrap_err().to_string();
+        assert!(error.contains(&expected) && !error.contains("Canary"), "{error}");
+    };
+    tokio::join!(hold, look);
+}
+
 pub(crate) async fn a_lock_that_stays_held_ends_in_busy(stand: Stand) {
     let _plain = stand.users(1).await;
     let database = stand.claimed().await;

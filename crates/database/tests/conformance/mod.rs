@@ -231,6 +231,7 @@ macro_rules! conformance {
             liveness::a_long_preflight_counts_as_work
             as_written::a_setting_of_an_older_routine_is_missed_in_a_new_session
             as_written::code_that_may_have_committed_is_never_repeated
+            locks::the_statement_of_a_blocker_is_shown_without_its_values
             as_written::a_file_cannot_lift_the_limits_on_locks
             liveness::a_connection_that_has_gone_silent_is_replaced_and_counted
             health::sessions_at_work_are_told_and_the_agents_own_are_not
@@ -257,6 +258,7 @@ macro_rules! conformance {
             execute::the_ledger_is_read_in_pages
             as_written::a_file_goes_on_at_the_statement_that_failed_and_keeps_its_session
             as_written::a_statement_that_needs_a_lost_session_waits_for_a_decision
+            as_written::no_statement_is_parted_from_the_transaction_that_it_needs
             as_written::settings_reach_the_rest_of_the_file_and_nothing_else
             backfill::resumes_at_its_cursor_and_touches_each_row_once
             backfill::rows_beyond_the_end_that_arrive_meanwhile_are_not_gone_through

@@ -1,11 +1,11 @@
 //! The steps of one file that runs as written. It has several only around a job, or where it has both shared and tenants' statements.
 
-use super::refusal;
 use super::verdict::Verdict;
+use super::{foreign_keys, refusal};
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::footprint;
-use crate::name::{Words, joined};
+use crate::name::Words;
 use crate::plan::{Error, Explained, Gap, Note, Plan, Target};
 use crate::script::{self, ScriptStatement};
 use crate::source::{SourceChange, annotations};
@@ -17,7 +17,7 @@ use lockstep_core::tenant_schema::Part;
 use lockstep_core::text::DETAILS;
 use lockstep_core::{Engine, Step};
 use lockstep_sql::postgres::set_search_path;
-use lockstep_sql::session::{Control, act_as_table_owner, begins_with_any, is_setting};
+use lockstep_sql::session::{Control, act_as_table_owner, begins_with_any, is_setting, without_cascading_drops};
 use lockstep_sql::token::plain_words;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -40,7 +40,7 @@ impl WrittenFile<'_> {
         catalog: &Catalog,
     ) -> Result<Vec<Plan>, Error> {
         let refuse = |refusal| Error::refused(target, &self.change.file.shown, refusal);
-        refusal::first_refusal(target.engine, statements, catalog)
+        refusal::first_refusal(target.engine, &self.change.file, statements, catalog)
             .map_or(Ok(()), |refusal| Err(refuse(refusal)))?;
 
         let (trial, mut plans) = (self.change.trial.as_ref(), Vec::new());
@@ -69,8 +69,13 @@ impl WrittenFile<'_> {
     ) -> Plan {
         let (file, line) = (&self.change.file.shown, &statements[0].line);
         let mut tables = named_tables(statements, catalog);
+        let mut sent = Vec::from_iter(statements.iter().map(|statement| statement.sql.clone()));
+        if engine == Engine::Sqlite {
+            sent = foreign_keys::as_for_its_tool(&self.change.file, catalog, sent);
+        }
+        let batch = twin_batch(engine, &sent);
         let forward = Action::Statements {
-            statements: statements.iter().map(|statement| statement.sql.clone()).collect(),
+            statements: sent,
             transactional: !annotations::forbids_transaction(&self.change.file),
         };
         let pause = verdict.as_ref().and_then(|verdict| verdict.pause.as_ref());
@@ -106,7 +111,7 @@ impl WrittenFile<'_> {
         tables.extend(changed);
         Plan {
             notes: vec![note],
-            statements: self.explained(engine, statements, tables, hazard),
+            statements: self.explained(engine, (statements, batch), tables, hazard),
             gaps: Vec::from_iter(
                 pause.map(|why| Gap::new(line.clone(), &message!(GapCause FileNeedsPause { why }))),
             ),
@@ -114,15 +119,14 @@ impl WrittenFile<'_> {
         }
     }
 
-    /// The first one has the hazard and the tables.
+    /// The first one has the hazard and the tables. `batch` is their [`twin_batch`].
     fn explained(
         &self,
         engine: Engine,
-        statements: &[ScriptStatement],
+        (statements, batch): (&[ScriptStatement], Option<Arc<str>>),
         tables: BTreeSet<String>,
         hazard: Option<Hazard>,
     ) -> Vec<Explained> {
-        let batch = twin_batch(engine, statements);
         let allowed = hazard.iter().filter(|_| self.reason.is_none()).map(Hazard::code);
         let allowed = Vec::from_iter(allowed.chain(statements[0].allowed.clone()));
         let mut drafts = Some(Drafts::default().with_hazards(hazard).touching(tables));
@@ -159,7 +163,11 @@ fn sections(engine: Engine, statements: &[ScriptStatement], catalog: &Catalog) -
             true => sections.push(vec![statement.clone()]),
             false => open.push(statement.clone()),
         }
-        settings.extend(is_setting(engine, &statement.sql).then(|| statement.clone()));
+        let is_local = |statement: &ScriptStatement| begins_with_any(engine, &statement.sql, &["set local"]);
+        if engine == Engine::Postgres && Control::of(engine, &statement.sql) == Some(Control::Commit) {
+            settings.retain(|setting| !is_local(setting));
+        }
+        settings.extend((is_setting(engine, &statement.sql) || is_local(statement)).then(|| statement.clone()));
     }
     sections.push(open);
     sections.retain(|section| section.iter().any(|statement| !is_of_session(engine, statement)));
@@ -198,14 +206,14 @@ fn named_tables(statements: &[ScriptStatement], catalog: &Catalog) -> BTreeSet<S
 
 /// The statements as one text, where a rehearsal's twin cannot run them one by one: it has no transaction around them, and turns
 /// SQLite's foreign keys on.
-fn twin_batch(engine: Engine, statements: &[ScriptStatement]) -> Option<Arc<str>> {
-    let needs_transaction = |statement: &ScriptStatement| {
-        begins_with_any(engine, &statement.sql, &["lock", "savepoint", "declare", "set local", "set constraints"])
-            || plain_words(engine, &statement.sql).windows(2).any(|pair| pair == ["on", "commit"])
+fn twin_batch(engine: Engine, statements: &[String]) -> Option<Arc<str>> {
+    let needs_transaction = |sql: &String| {
+        begins_with_any(engine, sql, &["lock", "savepoint", "declare", "set local", "set constraints"])
+            || plain_words(engine, sql).windows(2).any(|pair| pair == ["on", "commit"])
     };
-    let is_sent = |one: &&ScriptStatement| engine == Engine::Postgres || Control::of(engine, &one.sql).is_none();
-    let sent = Vec::from_iter(statements.iter().filter(is_sent));
-    let (begin, end) = match (engine, sent.iter().copied().any(needs_transaction)) {
+    let sent = statements.iter().filter(|sql| engine == Engine::Postgres || Control::of(engine, sql).is_none());
+    let sent = if engine == Engine::Sqlite { without_cascading_drops(sent) } else { sent.cloned().collect() };
+    let (begin, end) = match (engine, sent.iter().any(needs_transaction)) {
         (Engine::Sqlite, false) => ("PRAGMA foreign_keys = OFF", ""),
         (Engine::Sqlite, true) => ("PRAGMA foreign_keys = OFF; BEGIN", "COMMIT"),
         (Engine::Postgres, true) => ("BEGIN", "COMMIT"),
@@ -213,7 +221,7 @@ fn twin_batch(engine: Engine, statements: &[ScriptStatement]) -> Option<Arc<str>
         (_, false) => return None,
     };
     // A statement may end with a line comment.
-    Some(format!("{begin};\n{}\n;\n{end}", joined(&sent, "\n;\n", |statement| statement.sql.clone())).into())
+    Some(format!("{begin};\n{}\n;\n{end}", sent.join("\n;\n")).into())
 }
 
 /// The twin runs later files in the same session.

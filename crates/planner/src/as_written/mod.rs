@@ -3,6 +3,7 @@
 //! Deliberately absent: any rule for a statement. What such a file does, only its [`Trial`] shows.
 
 mod file;
+mod foreign_keys;
 mod refusal;
 #[cfg(test)]
 mod tests;

@@ -3,17 +3,23 @@
 use crate::catalog::Catalog;
 use crate::name::words_in;
 use crate::script::{self, Directive, Line, ScriptStatement};
+use crate::source::{File, annotations};
 use crate::tenant_schemas::has_in_string;
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
 use lockstep_core::as_written::{Locked, Trial};
 use lockstep_core::tenant_schema::Part;
-use lockstep_sql::session::{Control, begins_with_any, needs_autocommit};
+use lockstep_sql::session::{
+    Control, Separation, Transactions, begins_with_any, excludes_other_connections, may_need_autocommit,
+    needs_autocommit,
+};
+use lockstep_sql::sqlite;
 use std::collections::BTreeSet;
 
 /// The first statement of a file whose text shows that it cannot.
 pub(crate) fn first_refusal(
     engine: Engine,
+    file: &File,
     statements: &[ScriptStatement],
     catalog: &Catalog,
 ) -> Option<(Line, Refused)> {
@@ -27,7 +33,19 @@ pub(crate) fn first_refusal(
         }
         rest = later;
     }
-    None
+    separation(engine, file, statements)
+}
+
+/// The first statement that would mean something else, because the file does not run in one transaction.
+fn separation(engine: Engine, file: &File, statements: &[ScriptStatement]) -> Option<(Line, Refused)> {
+    let texts = Vec::from_iter(statements.iter().map(|statement| statement.sql.clone()));
+    let transactions = Transactions::of(engine, &texts, !annotations::forbids_transaction(file));
+    let (position, separation) = transactions.first_separation(0, &|sql| !needs_autocommit(engine, sql))?;
+    let refused = match separation {
+        Separation::EndsEarly => Refused::NeedsTransactionOfFile,
+        Separation::ReadsEarlier(function) => refusal!(ReadsEarlierStatement { function }),
+    };
+    Some((statements[position].line.clone(), refused))
 }
 
 fn on_any_cluster(engine: Engine, statement: &ScriptStatement) -> Option<Refused> {
@@ -35,6 +53,11 @@ fn on_any_cluster(engine: Engine, statement: &ScriptStatement) -> Option<Refused
         |directive: &Directive| matches!(directive, Directive::As { .. } | Directive::Backfill { .. });
     if statement.directives.iter().any(changes_meaning) {
         return Some(Refused::DirectiveInFileAsWritten);
+    }
+    if let Some(sqlite::Statement::Pragma(pragma)) = statement.sqlite()
+        && excludes_other_connections(&pragma.name, &pragma.value)
+    {
+        return Some(refusal!(PragmaExcludesOthers { name: pragma.name }));
     }
     (Control::of(engine, &statement.sql) == Some(Control::Unsupported)).then_some(Refused::SessionOfFileAsWritten)
 }
@@ -51,23 +74,22 @@ fn with_subscribers(statement: &ScriptStatement, later: &[ScriptStatement]) -> O
     let (engine, sql) = (Engine::Postgres, statement.sql.to_lowercase());
     let says = |verbs: [&str; 3]| words_in(&sql).iter().any(|word| verbs.contains(word));
     let goes_on = || later.iter().any(|later| Control::of(engine, &later.sql).is_none());
-    let what =
-        if needs_autocommit(engine, &sql) || (Control::of(engine, &sql) == Some(Control::Commit) && goes_on()) {
-            "runs in more than one transaction"
-        } else if begins_with_any(
-            engine,
-            &sql,
-            &["set role", "set local role", "set session role", "set session authorization"],
-        ) {
-            "changes its role"
-        } else if begins_with_any(engine, &sql, &["do"])
-            && says(["create", "alter", "drop"])
-            && says(["insert", "update", "delete"])
-        {
-            "changes both the schema and rows in one block"
-        } else {
-            return None;
-        };
+    let what = if may_need_autocommit(&sql) || (Control::of(engine, &sql) == Some(Control::Commit) && goes_on()) {
+        "may run in more than one transaction"
+    } else if begins_with_any(
+        engine,
+        &sql,
+        &["set role", "set local role", "set session role", "set session authorization"],
+    ) {
+        "changes its role"
+    } else if begins_with_any(engine, &sql, &["do"])
+        && says(["create", "alter", "drop"])
+        && says(["insert", "update", "delete"])
+    {
+        "changes both the schema and rows in one block"
+    } else {
+        return None;
+    };
     Some(refusal!(FileAsWrittenWithSubscribers { what }))
 }
 

@@ -105,6 +105,15 @@ fn a_job_stops_in_its_place_and_the_history_is_written_last() {
 }
 
 #[test]
+fn a_local_setting_outlasts_a_job_but_no_commit() {
+    let file = format!(
+        "{WRITTEN}SET LOCAL role a; CALL a(); COMMIT; SET LOCAL timezone = 'UTC'; CALL b();\n-- lockstep: job fill\nCALL c()"
+    );
+    let steps = plan(&[&file], Some(harmless())).unwrap().change.steps;
+    assert_eq!(crate::draft::statements_of(&steps[2].forward).join("; "), "SET LOCAL timezone = 'UTC'; CALL c()");
+}
+
+#[test]
 fn what_cannot_run_as_written_is_refused() {
     for (sql, code) in [
         ("-- lockstep: backfill a = 1\nALTER TABLE users ADD a int", "directive_in_file_as_written"),
@@ -113,6 +122,8 @@ fn what_cannot_run_as_written_is_refused() {
             "directive_in_file_as_written",
         ),
         ("BEGIN; DELETE FROM users; ROLLBACK", "session_of_file_as_written"),
+        ("SET LOCAL timezone = 'UTC'; CREATE INDEX CONCURRENTLY a ON users (mail)", "needs_transaction_of_file"),
+        ("-- +goose NO TRANSACTION\nLOCK users; DELETE FROM users", "needs_transaction_of_file"),
         ("-- lockstep: undecided: it ran Python", "undecided_migration"),
         ("-- +goose ENVSUB ON\nSELECT '$NAME'", "placeholder"),
     ] {

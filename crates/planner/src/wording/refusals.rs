@@ -285,6 +285,15 @@ messages! {
         "write their SQL into the file, or put the statement into a file that is planned";
     FileAsWrittenWithSubscribers { what }: "the file runs as written and {what}, which a logical subscriber cannot follow",
         "move that part to a file of its own, which can be planned";
+    NeedsTransactionOfFile:
+        "the statement lasts only as long as its transaction, and this file runs one statement at a time",
+        "move it, and the statements that need it, to a file that runs in one transaction";
+    PragmaExcludesOthers { name }:
+        "this PRAGMA {name} needs the database for itself, and the agent and your application stay connected",
+        "remove the statement";
+    ReadsEarlierStatement { function }:
+        "{function}() asks about a statement of an earlier transaction, and the agent's own statements run between the two",
+        "get that value by a query, or call {function}() right after a statement that does not commit";
     SearchPathOfTenants: "the search path selects each tenant's schema, and the file would change it",
         "qualify each shared name with its schema instead";
     SessionOfFileAsWritten:
