@@ -33,7 +33,7 @@ const FORGETS: &str = "rows after going back";
 
 /// On a server of its own, without rows. Other tests keep the machine busy, so it has longer than an agent gives it.
 pub const REHEARSAL: Options<'static> =
-    Options { node: "golden", shadow: None, sample_rows: 0, duration_max: Duration::from_secs(600) };
+    Options { node: "golden", shadow: None, sample_rows: 0, prelude: &[], duration_max: Duration::from_secs(600) };
 
 pub(crate) const ADMINISTRATOR: &str = "-- administrator: ";
 

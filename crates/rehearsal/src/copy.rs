@@ -71,14 +71,33 @@ impl Copy {
         sample: Option<Sample<'_>>,
     ) -> Result<(Self, BTreeMap<String, u64>), Error> {
         let made = stage.copy(sample).await?;
-        let copy = Self::connect(stage.engine(), made.dsn).await?;
+        let mut copy = Self::connect(stage.engine(), made.dsn).await?;
         let owner = Owner { cluster_id: CLUSTER_ID.to_owned(), node_id: None, node_name: "rehearsal".to_owned() };
         copy.database.claim(&owner).await?;
+        copy.run_prelude(&stage.prelude).await?;
         Ok((copy, made.rows))
+    }
+
+    /// See [`Options::prelude`](crate::Options::prelude). If one of these steps fails, there is no copy.
+    pub(crate) async fn run_prelude(&mut self, steps: &[Step]) -> Result<(), Error> {
+        for step in steps {
+            let reason = match self.execute(step, &step.forward).await {
+                Ok(Ok(_)) => continue,
+                Ok(Err(reason)) => reason,
+                Err(Impossible::Interrupted(error)) => return Err(error),
+                Err(impossible) => impossible.to_string(),
+            };
+            let reason = format!("step `{}` of an earlier change fails: {reason}", step.name);
+            return Err(Error::Engine { database: "a copy".to_owned(), reason });
+        }
+        Ok(())
     }
 
     /// As [`Copy::of`], but quicker. It can execute no step.
     pub(crate) async fn without_ledger(stage: &Stage) -> Result<Self, Error> {
+        if !stage.prelude.is_empty() {
+            return Self::of(stage).await;
+        }
         Self::connect(stage.engine(), stage.copy(None).await?.dsn).await
     }
 

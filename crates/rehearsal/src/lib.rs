@@ -17,7 +17,7 @@ mod stage;
 mod trial;
 
 pub use code::record;
-pub use remaining::{Broken, try_statements};
+pub use remaining::{Broken, schemas_around, try_statements};
 pub use stage::Refusal;
 pub use trial::try_file;
 
@@ -100,6 +100,8 @@ pub struct Options<'a> {
     pub shadow: Option<&'a str>,
     /// Rows to copy of each table that steps touch, to predict what they take; 0: nothing is predicted.
     pub sample_rows: u64,
+    /// The remaining steps of earlier changes. Each copy runs them first.
+    pub prelude: &'a [Step],
     /// How long it may take.
     pub duration_max: Duration,
 }
@@ -190,7 +192,7 @@ async fn stage_of(
             words.extend(step.sql_mut().into_iter().flat_map(|sql| words_of(sql)));
         }
     }
-    Stage::start(original, words, Arc::new(place), options.shadow).await
+    Stage::start(original, words, Arc::new(place), options).await
 }
 
 async fn run(

@@ -1,8 +1,10 @@
-//! Prepares the new release's statements on an empty copy, after each of the steps that a change has left. None is executed.
+//! Runs the steps that a change has left on an empty copy: to see the schema after them, or to prepare the new release's statements after each.
 
 use crate::copy::Copy;
 use crate::releases::rejection;
 use crate::{Impossible, Options, stage_of};
+use lockstep_core::Schema;
+use lockstep_core::facts::Facts;
 use lockstep_core::step::Step;
 use lockstep_database::Database;
 
@@ -15,7 +17,27 @@ pub struct Broken {
     pub reason: String,
 }
 
-/// For each statement, the first step that breaks it. A step that fails on the copy ends the trial.
+/// The schemas of a copy before and after [`Options::prelude`], and the facts of the second.
+///
+/// # Errors
+///
+/// See [`Impossible`].
+pub async fn schemas_around(
+    original: &dyn Database,
+    options: Options<'_>,
+) -> Result<([Schema; 2], Facts), Impossible> {
+    let run = async {
+        let stage = stage_of(original, &[], &Options { prelude: &[], ..options }).await?;
+        let mut copy = Copy::of(&stage).await?;
+        let before = copy.database().schema().await?;
+        copy.run_prelude(options.prelude).await?;
+        let (after, facts) = copy.database().schema_with_facts().await?;
+        Ok(([before, after], facts))
+    };
+    tokio::time::timeout(options.duration_max, run).await.unwrap_or(Err(Impossible::Slow(options.duration_max)))
+}
+
+/// For each statement, the first step that breaks it. None is executed. A step that fails on the copy ends the trial.
 ///
 /// # Errors
 ///

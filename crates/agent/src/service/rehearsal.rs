@@ -90,7 +90,7 @@ pub(super) async fn check_sample(context: &Context, caller: &Caller, sample_rows
 }
 
 fn options<'a>(node: &'a str, shadow: Option<&'a str>) -> Options<'a> {
-    Options { node, shadow, sample_rows: 0, duration_max: limits::REHEARSAL_TIMEOUT }
+    Options { node, shadow, sample_rows: 0, prelude: &[], duration_max: limits::REHEARSAL_TIMEOUT }
 }
 
 async fn shadow(context: &Context) -> Result<Option<String>, Status> {

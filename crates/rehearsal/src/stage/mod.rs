@@ -11,10 +11,10 @@ mod shadow;
 
 pub(crate) use recorder::Recorder;
 
-use crate::Impossible;
 use crate::local_postgres::{LocalPostgres, find_programs_of};
 use crate::local_server::{self, LocalServer, Settings};
-use lockstep_core::Engine;
+use crate::{Impossible, Options};
+use lockstep_core::{Engine, Step};
 use lockstep_database::Database;
 use lockstep_database::Error;
 use lockstep_database::blueprint::{Blueprint, Object};
@@ -46,6 +46,8 @@ pub(crate) struct Stage {
     password: String,
     /// The words of the SQL that will run on the copies, in lower case.
     words_of_changes: BTreeSet<String>,
+    /// See [`Options::prelude`].
+    pub(crate) prelude: Vec<Step>,
     /// Copies made so far.
     made: AtomicU32,
     /// Names of what the copies lack, because it cannot be made here.
@@ -106,7 +108,7 @@ impl Stage {
         original: &dyn Database,
         words_of_changes: BTreeSet<String>,
         directory: Directory,
-        shadow: Option<&str>,
+        &Options { shadow, prelude, .. }: &Options<'_>,
     ) -> Result<Self, Impossible> {
         let engine = original.engine();
         let server = async {
@@ -129,6 +131,7 @@ impl Stage {
             directory,
             password: random(),
             words_of_changes,
+            prelude: prelude.to_vec(),
             made: AtomicU32::new(0),
             left_out: OnceLock::new(),
             new_tables: OnceLock::new(),

@@ -122,6 +122,7 @@ impl Watcher {
                 node: &self.around.agent_name,
                 shadow: shadow.as_deref(),
                 sample_rows: 0,
+                prelude: &[],
                 duration_max: TRIAL_TIME_MAX,
             };
             lockstep_rehearsal::try_statements(&*self.database, &steps, &texts, options)
