@@ -58,7 +58,7 @@ impl Catalog {
     pub(super) fn differences(&self, old: &Self, new: &Self) -> Vec<Difference> {
         let mut differences = Vec::new();
         for (release, own) in [(Release::Old, old), (Release::New, new)] {
-            let lacking = self.lacks(own).into_iter();
+            let lacking = self.lacks(own, new).into_iter();
             differences.extend(
                 lacking.map(|(object, part)| difference(release, object, part, "an existing object", None)),
             );
@@ -84,8 +84,9 @@ impl Catalog {
         differences
     }
 
-    /// The objects, labels and rights of another catalog that this one does not have, each with its owner.
-    fn lacks<'a>(&self, other: &'a Self) -> Vec<(&'a String, String)> {
+    /// The objects, labels and rights of another catalog that this one does not have, each with its owner. The plan decides when a
+    /// right ends that `new` has lost.
+    fn lacks<'a>(&self, other: &'a Self, new: &Self) -> Vec<(&'a String, String)> {
         let mut lacking = Vec::new();
         for kind in NAMED_KINDS {
             for (name, definition) in other.schema.objects.get(kind).into_iter().flatten() {
@@ -108,7 +109,11 @@ impl Catalog {
         for (relation, rights) in &other.rights {
             let is_there = self.schema.tables.contains_key(relation) || self.object("view", relation).is_some();
             let has = |right: &String| self.rights.get(relation).is_some_and(|found| found.contains_key(right));
-            let missing = rights.iter().filter(|(right, is_owner)| is_there && !**is_owner && !has(right));
+            let is_revoked =
+                |right: &String| new.rights.get(relation).is_some_and(|kept| !kept.contains_key(right));
+            let missing = rights
+                .iter()
+                .filter(|(right, is_owner)| is_there && !**is_owner && !has(right) && !is_revoked(right));
             lacking.extend(missing.map(|(right, _)| (relation, format!("{right} on {relation}"))));
         }
         lacking
