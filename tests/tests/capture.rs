@@ -1,5 +1,8 @@
 //! `change capture` with real frameworks, whose projects are in `tests/capture/`. Each framework then judges the node by itself.
 
+mod other_databases;
+mod secrets;
+
 use lockstep_core::Engine;
 use lockstep_database::plain::Value;
 use lockstep_tests::cluster::{Cluster, node};
@@ -209,7 +212,10 @@ fn a_capture_that_fails_names_the_cause_and_writes_nothing() {
         let script = "import sqlite3, sys; sqlite3.connect(sys.argv[1]).executescript(sys.argv[2])";
         let mut command = std::process::Command::new(lockstep_tests::agent::program().unwrap());
         command.args(["change", "capture", "--engine", "sqlite", "--schema"]).arg(&schema).arg(&sql).args(check);
-        let ended = command.args(["--", "python3", "-c", script, "{database}", statements]).output().unwrap();
+        let ended = command
+            .args(["--migrate-is-safe", "--", "python3", "-c", script, "{database}", statements])
+            .output()
+            .unwrap();
         let said = String::from_utf8_lossy(&[ended.stdout, ended.stderr].concat()).into_owned();
         assert!(ended.status.code() == Some(code) && said.contains(expected), "{statements}: {said}");
     };
@@ -244,6 +250,24 @@ fn a_capture_that_fails_names_the_cause_and_writes_nothing() {
     assert!(std::fs::read_to_string(&file).unwrap().contains("a (b b b,)"));
 }
 
+#[test]
+fn bytes_that_are_no_text_fail_a_capture_on_mariadb_or_mysql() {
+    let script = r#"
+import pymysql, sys
+host, port, user, password, database = sys.argv[1:]
+connection = pymysql.connect(host=host, port=int(port), user=user, password=password, database=database, autocommit=True)
+for sql in (b"CREATE TABLE schema_migrations (version text)", b"CREATE TABLE salts (salt blob)",
+            b"INSERT INTO salts VALUES (_binary'\xff\xfe')", b"INSERT INTO schema_migrations (version) VALUES ('1')"):
+    connection.query(sql)
+"#;
+    let (folder, engine) = (tempfile::tempdir().unwrap(), lockstep_rehearsal::local_mysql::chosen());
+    let mut command = std::process::Command::new(lockstep_tests::agent::program().unwrap());
+    command.args(["change", "capture", "--migrate-is-safe", "--engine", engine.name()]).arg(folder.path());
+    command.args(["--", &tool("python-frameworks/bin/python"), "-c", script]);
+    command.args(["{host}", "{port}", "{user}", "{password}", "{database}"]);
+    crate::project::check(&mut command, FAILED, "bytes that are not UTF-8");
+}
+
 const UNDECIDED: &str = "-- lockstep: undecided";
 
 pub(crate) fn project(path: &str) -> String {
@@ -276,7 +300,9 @@ impl Shop {
     }
 
     async fn capture(&self, command: &str, expected: i32) -> String {
-        self.run(&format!("change capture FOLDER -- {command}"), expected).await
+        let is_script = ["sh ", "/usr/bin/ruby "].iter().any(|program| command.starts_with(program));
+        let flag = if is_script { " --migrate-is-safe" } else { "" };
+        self.run(&format!("change capture FOLDER{flag} -- {command}"), expected).await
     }
 
     /// Accepts all hazards.

@@ -111,7 +111,8 @@ pub(crate) fn capture(shop: &Shop, framework: Framework, migrations: &str) -> &'
         migrate(shop, "MIGRATIONS=1 python manage.py migrate");
     }
 
-    shop.init(&Vec::from_iter(["--release", "1", "--"].into_iter().chain(command.split(' '))), 0, "");
+    let flags = ["--release", "1"].into_iter().chain((framework == Rails).then_some("--migrate-is-safe"));
+    shop.init(&Vec::from_iter(flags.chain(["--"]).chain(command.split(' '))), 0, "");
     shop.run("change capture", 0, "runs the migration's code as a job");
     job
 }

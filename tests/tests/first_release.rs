@@ -282,7 +282,7 @@ end
 /// The migration adds a column, fills it in a loop, and indexes it. For some rows it creates a table, which no capture sees.
 async fn a_loop_between_ddl_becomes_a_job(shop: &Shop, command: &[&str]) {
     shop.sql(&["us"], "UPDATE users SET name = 'tenant' WHERE id = 2").await;
-    shop.init(&[&["--release", "1", "--"], command].concat(), 0, "lockstep change capture");
+    shop.init(&[&["--release", "1", "--migrate-is-safe", "--"], command].concat(), 0, "lockstep change capture");
     shop.run("change capture", 0, "runs the migration's code as a job");
     assert!(!shop.run("init", 0, "").contains("change baseline"), "the captured file is pending");
     prepare_with_all_accepted(shop, 1, "the migration sends DDL that its file lacks");

@@ -8,8 +8,9 @@ use std::process::Stdio;
 /// Lines of a failed command's output that are shown.
 const OUTPUT_LINES_MAX: usize = 20;
 
-/// They would lead libpq to another server, or give the command access to the cluster.
-const REMOVED_VARIABLES: [&str; 6] = [
+/// They would colour the output, lead libpq to another server, or give the command access to the cluster.
+const REMOVED_VARIABLES: [&str; 7] = [
+    "FORCE_COLOR",
     "PGHOSTADDR",
     "PGSERVICE",
     "LOCKSTEP_TOKEN",
@@ -18,8 +19,15 @@ const REMOVED_VARIABLES: [&str; 6] = [
     "LOCKSTEP_OPERATOR_TOKEN_FILE",
 ];
 
-/// So that two runs send the same statements. Python's order of sets depends on the seed.
-const FIXED_VARIABLES: [(&str, &str); 2] = [("PYTHONHASHSEED", "0"), ("TZ", "UTC")];
+const FIXED_VARIABLES: [(&str, &str); 4] = [
+    // So that two runs send the same statements. Python's order of sets depends on the seed.
+    ("PYTHONHASHSEED", "0"),
+    ("TZ", "UTC"),
+    // In a pipeline, Knex colours its output even without a terminal.
+    ("NO_COLOR", "1"),
+    // Rails's preloader would run the command in a process with older settings, and without Lockstep's files.
+    ("DISABLE_SPRING", "1"),
+];
 
 /// A framework's migrate command.
 #[derive(Clone, Copy, Debug)]
@@ -65,7 +73,10 @@ impl Command<'_> {
 }
 
 fn last_lines(text: &str) -> String {
-    // Ruby prints the error first, and then its callers.
-    let lines = Vec::from_iter(text.trim().lines().filter(|line| !line.starts_with("\tfrom ")));
+    // Ruby and Rake print the error first, and then its callers.
+    let is_caller = |line: &str| {
+        line.starts_with("\tfrom ") || (line.contains(":in ") && line.ends_with('\'') && !line.contains("': "))
+    };
+    let lines = Vec::from_iter(text.trim().lines().filter(|line| !is_caller(line)));
     lines[lines.len().saturating_sub(OUTPUT_LINES_MAX)..].join("\n")
 }

@@ -16,6 +16,13 @@ pub enum Error {
     /// The temporary folder cannot be used.
     #[error("cannot use the temporary folder: {0}")]
     TemporaryFolder(#[from] std::io::Error),
+    /// A file or folder of the framework's migrations cannot be read.
+    #[error("cannot read {}: {source}", path.display())]
+    SourceUnreadable {
+        /// From the working directory.
+        path: std::path::PathBuf,
+        source: std::io::Error,
+    },
     /// The schema cannot be read as statements, or the server refuses one.
     #[error("the schema cannot be loaded: {0}")]
     Schema(String),
@@ -71,12 +78,50 @@ pub enum Error {
     /// A node's data source name cannot be given to a framework.
     #[error("the address of the database is no URL with the name of a database")]
     NoUrl,
+    /// The user, password or database of a node's URL cannot be given to a framework.
+    #[error("the URL of the database has a percent-encoded part that is not UTF-8")]
+    UrlNotUtf8,
+    /// The migrate command is no known framework's, and the project has neither named a probe nor waived it.
+    #[error("Lockstep cannot tell which database `{0}` would migrate, so it has not started that command")]
+    NoProbe(String),
+    /// The project's probe is a migrate command.
+    #[error("the probe is a migrate command, but it must only read")]
+    ProbeMigrates,
+    /// The probe has failed.
+    #[error(
+        "the migrate command was not started, because `{probe}` did not pass on the throwaway database: {source}"
+    )]
+    ProbeFailed {
+        /// Its words.
+        probe: String,
+        source: Box<Error>,
+    },
+    /// The probe used another database, or none.
+    #[error("the migrate command was not started, because `{probe}` did not connect to the throwaway database")]
+    ProbeNotConnected {
+        /// Its words.
+        probe: String,
+        engine: lockstep_core::Engine,
+    },
+    /// This probe ran its framework without the file that refuses other databases.
+    #[error("the migrate command was not started, because Lockstep cannot see which other databases `{0}` uses")]
+    NotFenced(String),
+    /// The framework was about to connect to this database.
+    #[error(
+        "the command tried to use the database {0}, which is not the throwaway database; Lockstep refused that connection"
+    )]
+    OtherDatabase(String),
     /// The command used another database, or none.
     #[error("the command did not connect to the throwaway database, so it may have migrated another one")]
     NotConnected(lockstep_core::Engine),
     /// The command sent something that a migration file cannot hold.
     #[error("a statement of the command cannot be written to a file: {0}")]
     Unreadable(String),
+    /// The command sent bytes that a migration file cannot hold.
+    #[error(
+        "a statement of the command has bytes that are not UTF-8; write binary values as hexadecimal literals"
+    )]
+    NotUtf8,
     /// The command changed the schema, and wrote no known tool's table.
     #[error("the command changed the schema, but recorded no migration in any of {0}")]
     UnknownTool(String),

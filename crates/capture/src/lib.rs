@@ -1,6 +1,7 @@
 //! Turns the migrations of a framework into SQL files: runs its own command on a throwaway database, and reads the server's log.
 //!
-//! The command runs twice, the second time with other generated ids. A statement that differs between the runs, or that follows a read of
+//! A [`Probe`] shows first that the command will use that database. The command runs twice,
+//! the second time with other generated ids. A statement that differs between the runs, or that follows a read of
 //! the application's rows, may be wrong for a real database: a job runs that code there. Where that cannot work, the file stays undecided
 //! until a person has edited it.
 //! A third database replays the files, and must end with the command's schema.
@@ -15,10 +16,12 @@ mod draft;
 mod effect;
 mod error;
 mod folder;
+mod framework;
 mod job;
 mod migration;
 mod pending;
 mod permissions;
+mod probe;
 mod recording;
 mod sandbox;
 mod syntax;
@@ -30,6 +33,7 @@ pub use error::Error;
 pub use folder::{File, State};
 pub use job::{Job, NewColumn};
 pub use pending::Question;
+pub use probe::Probe;
 
 use draft::{Draft, terminated};
 use folder::Folder;
@@ -75,7 +79,7 @@ pub struct Capture {
     pub warnings: Vec<String>,
 }
 
-/// Captures the migrations that `command` runs on `base`. `existing` are the changes of the folder.
+/// Captures the migrations that `command` runs on `base`, once `probe` has passed. `existing` are the changes of the folder.
 ///
 /// # Errors
 ///
@@ -83,10 +87,12 @@ pub struct Capture {
 pub async fn capture(
     base: &Base,
     command: Command<'_>,
+    probe: &Probe,
     code: Code,
     existing: &[SourceChange],
 ) -> Result<Capture, Error> {
     let mut server = Server::start(base).await?;
+    probe.run(&mut server, command.directory).await?;
     let sandbox = server.sandbox(Ids::Usual).await?;
     let mut warnings = Vec::from_iter(sandbox.refused.iter().map(|refused| format!("the copy lacks {refused}")));
     let schema = sandbox.schema().await?;

@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 pub(crate) const FILE: &str = "lockstep.toml";
 
 /// An application, as its project file describes it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Project {
     /// The directory of the file, relative to the working directory: empty if they are the same. The migrate command runs there.
     pub(crate) root: PathBuf,
@@ -22,6 +22,10 @@ pub(crate) struct Project {
     pub(crate) folder: PathBuf,
     /// The framework's own migrate command with its arguments. Empty if the migrations are written in SQL.
     pub(crate) migrate: Vec<String>,
+    /// A command that connects as `migrate` does, and only reads. May be empty.
+    pub(crate) probe: Vec<String>,
+    /// True: `migrate` uses no database but the one that it is given, and needs no probe.
+    pub(crate) migrate_is_safe: bool,
     /// Client addresses of agents. May be empty.
     pub(crate) endpoints: Vec<String>,
     /// Codes of the decisions that `release prepare` accepts for every release.
@@ -48,6 +52,10 @@ struct Keys {
     folder: PathBuf,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     migrate: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    probe: Vec<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    migrate_is_safe: bool,
     #[serde(default)]
     endpoints: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -89,29 +97,31 @@ impl Project {
             return Ok(None);
         }
 
-        let Document { project: Keys { app, folder, migrate, endpoints, allow, users }, driver } =
-            toml::from_str(&text).map_err(|error| {
-                let line = error.span().map_or(0, |span| text[..span.start].matches('\n').count()) + 1;
-                Failure::usage(format!("{}: line {line}: {}", path.display(), error.message()))
-            })?;
+        let Document { project: keys, driver } = toml::from_str(&text).map_err(|error| {
+            let line = error.span().map_or(0, |span| text[..span.start].matches('\n').count()) + 1;
+            Failure::usage(format!("{}: line {line}: {}", path.display(), error.message()))
+        })?;
         Ok(Some(Self {
             root: root.to_owned(),
-            app,
-            folder: root.join(folder),
-            migrate,
-            endpoints,
-            allow,
-            users,
+            app: keys.app,
+            folder: root.join(keys.folder),
+            migrate: keys.migrate,
+            probe: keys.probe,
+            migrate_is_safe: keys.migrate_is_safe,
+            endpoints: keys.endpoints,
+            allow: keys.allow,
+            users: keys.users,
             driver,
         }))
     }
 
     /// The text of the file, for a project in the working directory.
     pub(crate) fn to_toml(&self) -> Result<String, Failure> {
-        let Self { app, folder, migrate, endpoints, allow, users, driver, .. } = self.clone();
-        let text =
-            toml::to_string(&Document { project: Keys { app, folder, migrate, endpoints, allow, users }, driver })
-                .map_err(|error| Failure::usage(format!("cannot write {FILE}: {error}")))?;
+        let Self { app, folder, migrate, probe, migrate_is_safe, endpoints, allow, users, driver, .. } =
+            self.clone();
+        let project = Keys { app, folder, migrate, probe, migrate_is_safe, endpoints, allow, users };
+        let text = toml::to_string(&Document { project, driver })
+            .map_err(|error| Failure::usage(format!("cannot write {FILE}: {error}")))?;
         Ok(format!("# Defaults for the `lockstep` command. Commit this file: it holds no secrets.\n{text}"))
     }
 }

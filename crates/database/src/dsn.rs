@@ -12,16 +12,17 @@ use std::collections::BTreeMap;
 pub(crate) type Taken = BTreeMap<String, String>;
 
 /// Takes the settings with these names out of the query of a URL.
-pub(crate) fn take_from_url(url: &str, names: &[&str]) -> (String, Taken) {
-    let Some((address, query)) = url.split_once('?') else { return (url.to_owned(), Taken::new()) };
+pub(crate) fn take_from_url(url: &str, names: &[&str]) -> Result<(String, Taken), String> {
+    let Some((address, query)) = url.split_once('?') else { return Ok((url.to_owned(), Taken::new())) };
     let (ours, others): (Vec<_>, Vec<_>) = query
         .split('&')
         .map(|setting| setting.split_once('=').unwrap_or((setting, "")))
         .partition(|(name, _)| names.contains(name));
-    let taken = ours.into_iter().map(|(name, value)| (name.to_owned(), decoded(value))).collect();
+    let taken = ours.into_iter().map(|(name, value)| Ok((name.to_owned(), decoded(value)?)));
+    let taken = taken.collect::<Result<_, String>>()?;
     let others: Vec<String> = others.into_iter().map(|(name, value)| format!("{name}={value}")).collect();
     let rest = if others.is_empty() { address.to_owned() } else { format!("{address}?{}", others.join("&")) };
-    (rest, taken)
+    Ok((rest, taken))
 }
 
 /// Takes them out of a list `name=value name='a value'`, in which a backslash takes the next character as it is.
@@ -93,8 +94,8 @@ pub(crate) fn pair_value(text: &str) -> (usize, String) {
     (text.len(), value)
 }
 
-/// `%2F` is a slash. What is no such code stays as it is.
-pub(crate) fn decoded(value: &str) -> String {
+/// `%2F` is a slash. What is no such code stays as it is. The error does not repeat the value, which may be a password.
+pub(crate) fn decoded(value: &str) -> Result<String, String> {
     let mut bytes = Vec::with_capacity(value.len());
     let mut rest = value.as_bytes();
     while let Some((first, after)) = rest.split_first() {
@@ -103,7 +104,7 @@ pub(crate) fn decoded(value: &str) -> String {
         bytes.push(byte.unwrap_or(*first));
         rest = if byte.is_some() { &after[2..] } else { after };
     }
-    String::from_utf8_lossy(&bytes).into_owned()
+    String::from_utf8(bytes).map_err(|_| "it has a percent-encoded part that is not UTF-8".to_owned())
 }
 
 /// The database on a server that a data source name names.
@@ -128,13 +129,14 @@ mod tests {
     #[test]
     fn ours_are_taken_and_others_stay_as_written() {
         let names = ["mode", "ca"];
-        check(take_from_url("x://u:p@h/d", &names), "x://u:p@h/d", &[]);
+        check(take_from_url("x://u:p@h/d", &names).unwrap(), "x://u:p@h/d", &[]);
         check(
-            take_from_url("x://h/d?mode=a&other=%20&ca=%2Fetc%2Fca", &names),
+            take_from_url("x://h/d?mode=a&other=%20&ca=%2Fetc%2Fca", &names).unwrap(),
             "x://h/d?other=%20",
             &[("ca", "/etc/ca"), ("mode", "a")],
         );
-        check(take_from_url("x://h/d?mode=a%", &names), "x://h/d", &[("mode", "a%")]);
+        check(take_from_url("x://h/d?mode=a%", &names).unwrap(), "x://h/d", &[("mode", "a%")]);
+        assert!(take_from_url("x://h/d?ca=%E4", &names).unwrap_err().contains("not UTF-8"));
         check(
             take_from_pairs(r"host = h mode=a password='it\'s a=b mode=c' ca='/a b/c'", &names),
             r"host=h password='it\'s a=b mode=c'",

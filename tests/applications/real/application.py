@@ -16,6 +16,8 @@ class Application(ABC):
     kept_bookkeeping: tuple[str, ...] = ()
     #: Whether the old release refuses to start on the new schema.
     checks_schema_version = False
+    #: Further flags of `init`.
+    init_options: tuple[str, ...] = ()
 
     def __init__(self, folder, postgres):
         self.folder, self.postgres = folder, postgres

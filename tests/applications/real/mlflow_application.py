@@ -28,6 +28,7 @@ class Mlflow(Application):
     )
     bookkeeping = ("SELECT version_num FROM alembic_version",)
     checks_schema_version = True
+    init_options = ("--migrate-is-safe",)
 
     def install(self, version):
         install_from_pypi(f"mlflow-{version}")

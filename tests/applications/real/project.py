@@ -35,7 +35,7 @@ class Project:
     def init(self, application, urls, ports):
         options = ["--app", application.name, "--release", application.old, "--migrations", self.migrations.name]
         listeners = [f"--listen-{name}=127.0.0.1:{next(ports)}" for name in ("client", "peer", "management")]
-        self.lockstep("init", *options, *listeners, *urls, "--", *application.migrate_command(application.new, "{url}"))
+        self.lockstep("init", *options, *application.init_options, *listeners, *urls, "--", *application.migrate_command(application.new, "{url}"))
 
         self.stop_agent()
         with (self.folder / ".lockstep" / "agent.toml").open("a") as settings:

@@ -1,6 +1,6 @@
 """A Django project whose only setting of note is the database from DATABASE_URL. MIGRATIONS says how many it has.
 
-With TENANTS, each customer has a schema. APP names another application than `shop`.
+With TENANTS, each customer has a schema. APP names another application than `shop`. OTHER_URL adds a second database.
 """
 
 import os
@@ -20,6 +20,8 @@ settings.configure(
     DATABASES={"default": dj_database_url.config()},
     INSTALLED_APPS=["django.contrib.contenttypes", "django.contrib.auth", APP],
 )
+if "OTHER_URL" in os.environ:
+    settings.DATABASES["other"] = dj_database_url.config("OTHER_URL")
 if "TENANTS" in os.environ:
     settings.DATABASES["default"]["ENGINE"] = "django_tenants.postgresql_backend"
     settings.DATABASE_ROUTERS = ["django_tenants.routers.TenantSyncRouter"]

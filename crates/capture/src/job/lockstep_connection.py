@@ -105,6 +105,7 @@ class Connection:
         if self.is_sqlite:
             # An import at the top would come before the driver can be patched.
             sqlite3 = import_module("sqlite3")
+            (FOLDER / "snapshot").touch(mode=0o600)
             copy = sqlite3.connect(FOLDER / "snapshot", check_same_thread=False)
             with closing(sqlite3.connect(self.send("PRAGMA database_list")[0][2])) as source:
                 source.backup(copy)

@@ -21,14 +21,17 @@ pub(crate) mod trial;
 
 pub use columns::NewColumn;
 
-use crate::address::{Address, ruby_requiring};
+use crate::address::{Address, PYTHON_IMPORTS};
 use crate::effect::keywords_of_data;
 use crate::tenant_schemas::END_OF_SHARED_PART;
 use crate::{Command, Error, folder};
 use lockstep_core::{Engine, Source};
 use lockstep_planner::source::SourceChange;
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
 
-const RUNNERS: [(&str, &str); 10] = [
+const RUNNERS: [(&str, &str); 11] = [
+    PYTHON_IMPORTS,
     ("catalog.sql", include_str!("catalog.sql")),
     ("sitecustomize.py", include_str!("runner.py")),
     ("lockstep_connection.py", include_str!("lockstep_connection.py")),
@@ -46,6 +49,9 @@ pub(crate) const WRITERS_STOPPED: &str = "LOCKSTEP_JOB_WRITERS_STOPPED";
 
 /// The command gets this name, and the runner puts the real one in its place. Without the runner, it would apply all migrations.
 const NO_DATABASE: &str = "lockstep_job_without_its_runner";
+
+/// The command gets this password, because every user of the machine can read a command line. The runner reads the real one from a variable.
+const NO_PASSWORD: &str = "lockstep_job_password_stand_in";
 
 /// Begins the comment above a job that a capture has written.
 const COMMENT: &str = "-- This job runs the migration's own code, which";
@@ -175,7 +181,9 @@ impl<'a> Job<'a> {
             Guard::CatchUp(columns) => ("catch_up", columns),
         };
         let columns = String::from_iter(columns.iter().map(|column| format!("{column}\n")));
-        let folder = tempfile::Builder::new().prefix("lockstep-job-").tempdir()?;
+        // On SQLite, the runner copies the database into this folder.
+        let private = Permissions::from_mode(0o700);
+        let folder = tempfile::Builder::new().prefix("lockstep-job-").permissions(private).tempdir()?;
         let inputs = [("migration.sql", self.text), ("columns", &columns), (LOCKED_TABLES, "")];
         for (name, text) in RUNNERS.into_iter().chain(inputs) {
             std::fs::write(folder.path().join(name), text)?;
@@ -186,15 +194,18 @@ impl<'a> Job<'a> {
         };
         let mut hidden = Address { database: no_database.clone(), ..address.clone() };
         hidden.python_folders.insert(0, folder.path().to_owned());
+        hidden.ruby_files.push(folder.path().join("runner.rb"));
+        hidden.hide_password(NO_PASSWORD);
         hidden.variables.extend([
-            ruby_requiring(&folder.path().join("runner.rb")),
-            // Rails's preloader would run the command in a process without the runner.
-            ("DISABLE_SPRING", "1".into()),
             ("LOCKSTEP_JOB_MIGRATION", self.migration.into()),
             ("LOCKSTEP_JOB_GUARD", mode.into()),
             ("LOCKSTEP_JOB_KEYWORDS", Vec::from_iter(keywords_of_data()).join(" ").into()),
             ("LOCKSTEP_JOB_DATABASE", address.database.clone().into()),
             ("LOCKSTEP_JOB_NO_DATABASE", no_database.into()),
+            ("LOCKSTEP_JOB_HOST", address.host.clone().into()),
+            ("LOCKSTEP_JOB_PORT", address.port.to_string().into()),
+            ("LOCKSTEP_JOB_PASSWORD", address.password.clone().into()),
+            ("LOCKSTEP_JOB_NO_PASSWORD", NO_PASSWORD.into()),
         ]);
         hidden
             .variables

@@ -3,23 +3,22 @@
 import os
 import re
 import sys
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from contextlib import nullcontext
 from functools import partial
 from importlib import import_module
-from importlib.machinery import ModuleSpec, PathFinder
-from importlib.util import module_from_spec
-from pathlib import Path
-from types import ModuleType
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, unquote
 
 from lockstep_connection import FOLDER, Connection
 from lockstep_drivers import DRIVERS
 from lockstep_guard import CountedCursor, Guard, Write, start_guard
+from lockstep_imports import load_next_sitecustomize, patch_on_import
 from lockstep_statement import Statement, bare, words
 
 MIGRATION = os.environ["LOCKSTEP_JOB_MIGRATION"]
+DATABASE, NO_DATABASE = os.environ["LOCKSTEP_JOB_DATABASE"], os.environ["LOCKSTEP_JOB_NO_DATABASE"]
+PASSWORD, NO_PASSWORD = os.environ["LOCKSTEP_JOB_PASSWORD"], os.environ["LOCKSTEP_JOB_NO_PASSWORD"]
 KEYWORDS = os.environ["LOCKSTEP_JOB_KEYWORDS"].split()
 FILE_WORDS = set(words((FOLDER / "migration.sql").read_text(encoding="utf-8")))
 
@@ -36,6 +35,19 @@ def is_skipped(sql: str) -> bool:
     if not FILE_WORDS.issuperset(own):
         sys.exit(f"the migration sends DDL that its file lacks: {sql}")
     return True
+
+
+def refuse_other_database(name: object, host: object, port: object) -> None:
+    """Settings that ignore the job's address would run the job on one database for every node. A missing part comes from a variable."""
+
+    def plain(text: object) -> str:
+        return unquote(str(text or "")).strip("[]").lower()
+
+    own_host, own_port = os.environ["LOCKSTEP_JOB_HOST"], os.environ["LOCKSTEP_JOB_PORT"]
+    is_own_name = not name or os.path.realpath(str(name).removeprefix("file:").split("?")[0]) == os.path.realpath(DATABASE)
+    is_own_server = not own_host or (plain(host) in ("", plain(own_host)) and plain(port) in ("", own_port))
+    if not (is_own_name and is_own_server):
+        sys.exit(f'the settings name the database "{name}"{f" on {host}" if host else ""}, which is not this node: make them read DATABASE_URL')
 
 
 def django_state(executor: Any, key: tuple[str, ...]) -> Any:
@@ -120,6 +132,7 @@ def run_django(executor: Any, *_arguments: Any, **_options: Any) -> None:
     def skip_ddl(execute: Callable[..., Any], sql: Any, *rest: Any) -> Any:
         return None if is_skipped(str(sql)) else execute(sql, *rest)
 
+    refuse_other_database(*map(executor.connection.settings_dict.get, ("NAME", "HOST", "PORT")))
     enter_tenant(executor.connection)
     key = tuple(MIGRATION.split(".", 1))
     migration, state = executor.loader.graph.nodes[key], django_state(executor, key)
@@ -198,6 +211,8 @@ def run_alembic(context: Any, **options: Any) -> None:
     def skip_ddl(_connection: Any, _cursor: Any, sql: str, parameters: Any, *_rest: Any) -> tuple[str, Any]:
         return ("SELECT 1", type(parameters)()) if is_skipped(sql) else (sql, parameters)
 
+    url = context.connection.engine.url
+    refuse_other_database(url.database, url.host, url.port)
     batch = import_module("alembic.operations.batch").BatchOperationsImpl
     batch.flush = lambda _self: None
     with context.begin_transaction(_per_migration=True):
@@ -209,47 +224,50 @@ def run_alembic(context: Any, **options: Any) -> None:
     exit_after_environment(context)
 
 
-# For each module, the function that patches it. In a framework, it replaces the method through which all migrations are applied.
-PATCHES: dict[str, Callable[[Any], None]] = {
-    "django.db.migrations.executor": lambda module: setattr(module.MigrationExecutor, "migrate", run_django),
-    "alembic.runtime.migration": lambda module: setattr(module.MigrationContext, "run_migrations", run_alembic),
-    **DRIVERS,
-}
-
-
-class Patcher:
-    """Patches those modules as they are imported."""
-
-    def find_spec(self, name: str, path: "Sequence[str] | None", _target: object = None) -> "ModuleSpec | None":
-        spec = PathFinder.find_spec(name, path) if name in PATCHES else None
-        if spec is None or spec.loader is None:
-            return None
-        load = spec.loader.exec_module
-
-        def load_and_patch(module: ModuleType) -> None:
-            load(module)
-            PATCHES[name](module)
-
-        vars(spec.loader)["exec_module"] = load_and_patch
-        return spec
-
-
-def load_hidden_module() -> None:
-    """This file hides any other `sitecustomize`."""
-    spec = PathFinder.find_spec("sitecustomize", [path for path in sys.path if Path(path).resolve() != FOLDER])
-    if spec is not None and spec.loader is not None:
-        spec.loader.exec_module(module_from_spec(spec))
+def filled_in(text: str, stand_in: str, value: str) -> str:
+    is_url = "://" in text and "sqlite" not in text
+    return text.replace(stand_in, quote(value, safe="") if is_url else value)
 
 
 def with_database(text: str) -> str:
     """The command was given a database that does not exist, so that it can do no harm without this file."""
-    name = os.environ["LOCKSTEP_JOB_DATABASE"]
-    is_url = "://" in text and "sqlite" not in text
-    return text.replace(NO_DATABASE, quote(name, safe="") if is_url else name)
+    return filled_in(text, NO_DATABASE, DATABASE)
 
 
-NO_DATABASE = os.environ["LOCKSTEP_JOB_NO_DATABASE"]
-sys.meta_path.insert(0, Patcher())
-load_hidden_module()
+def with_password(value: Any) -> Any:
+    return filled_in(value, NO_PASSWORD, PASSWORD) if isinstance(value, str) else value
+
+
+def give_django_password(module: Any) -> None:
+    connect = module.BaseDatabaseWrapper.connect
+
+    def connect_with_password(self: Any) -> Any:
+        for settings in (self.settings_dict, self.settings_dict["OPTIONS"]):
+            settings.update({key: with_password(value) for key, value in settings.items()})
+        return connect(self)
+
+    module.BaseDatabaseWrapper.connect = connect_with_password
+
+
+def give_sqlalchemy_password(module: Any) -> None:
+    def fill_in(_dialect: Any, _record: Any, arguments: list[Any], parameters: dict[str, Any]) -> None:
+        arguments[:] = map(with_password, arguments)
+        parameters.update({key: with_password(value) for key, value in parameters.items()})
+
+    module.event.listen(module.engine.Engine, "do_connect", fill_in)
+
+
+# In a framework, the runner replaces the method through which all migrations are applied.
+patch_on_import(
+    {
+        "django.db.migrations.executor": lambda module: setattr(module.MigrationExecutor, "migrate", run_django),
+        "alembic.runtime.migration": lambda module: setattr(module.MigrationContext, "run_migrations", run_alembic),
+        "django.db.backends.base.base": give_django_password,
+        "sqlalchemy": give_sqlalchemy_password,
+        **DRIVERS,
+    }
+)
+load_next_sitecustomize(FOLDER)
+# The arguments never get the password: a launcher such as `poetry run` would pass them on in a command line.
 sys.argv[:] = map(with_database, sys.argv)
-os.environ.update({name: with_database(text) for name, text in os.environ.items() if "LOCKSTEP_JOB" not in name})
+os.environ.update({name: with_password(with_database(text)) for name, text in os.environ.items() if "LOCKSTEP_JOB" not in name})

@@ -33,6 +33,36 @@ module LockstepJob
     name.nil? || name == DATABASE || File.identical?(name, DATABASE)
   end
 
+  # Settings that ignore the job's address would run the job on one server for every node. A missing part comes from a variable.
+  def self.refuse_other_server(config)
+    given = (config&.configuration_hash || {}).values_at(:host, :port).map { |part| part.to_s.delete("[]").downcase }
+    own = ENV.values_at("LOCKSTEP_JOB_HOST", "LOCKSTEP_JOB_PORT").map { |part| part.delete("[]").downcase.gsub("%2f", "/") }
+    return if own.first.empty? || given.zip(own).all? { |part, wanted| part.empty? || part == wanted }
+
+    abort "the settings name a database on #{given.join(':')}, which is not this node: make them read DATABASE_URL"
+  end
+
+  def self.filled_in(text, stand_in, value)
+    value = value.gsub(/[^\w.-]/) { |sign| sign.bytes.map { |byte| format("%%%02X", byte) }.join } if text.include?("://")
+    text.gsub(stand_in) { value }
+  end
+
+  # The command was given a database that does not exist, so that it can do no harm without this file.
+  def self.with_database(text)
+    filled_in(text, ENV.fetch("LOCKSTEP_JOB_NO_DATABASE"), DATABASE)
+  end
+
+  def self.with_password(value)
+    value.is_a?(String) ? filled_in(value, ENV.fetch("LOCKSTEP_JOB_NO_PASSWORD"), ENV.fetch("LOCKSTEP_JOB_PASSWORD")) : value
+  end
+
+  module Configuration
+    def configuration_hash
+      hash = super
+      hash&.key?(:password) ? hash.merge(password: LockstepJob.with_password(hash[:password])).freeze : hash
+    end
+  end
+
   # With several databases, `db:migrate` and `db:prepare` run only what this method calls pending. The job's migration may be recorded
   # already, or follow others that are not.
   module DatabaseTasks
@@ -55,6 +85,7 @@ module LockstepJob
       own = respond_to?(:connection, true) ? connection : ActiveRecord::Base.connection
       return [] unless LockstepJob.own_database?(own.pool.try(:db_config))
 
+      LockstepJob.refuse_other_server(own.pool.try(:db_config))
       migrated
       migration = migrations.find { |one| one.version.to_s == MIGRATION } || abort("no migration #{MIGRATION}")
       LockstepJob.skip_ddl(own)
@@ -72,6 +103,7 @@ module LockstepJob
   end
 
   patches = {
+    "ActiveRecord::DatabaseConfigurations::HashConfig" => ->(config) { config.prepend(Configuration) },
     "ActiveRecord::Migrator" => ->(migrator) { migrator.prepend(Migrator) },
     "ActiveRecord::Tasks::DatabaseTasks" => ->(tasks) { tasks.singleton_class.prepend(DatabaseTasks) }
   }
@@ -81,12 +113,7 @@ module LockstepJob
     trace.disable if patches.empty?
   end
 
-  # The command was given a database that does not exist, so that it can do no harm without this file.
-  with_database = lambda do |text|
-    name = DATABASE
-    name = name.gsub(/[^\w.-]/) { |sign| sign.bytes.map { |byte| format("%%%02X", byte) }.join } if text.include?("://")
-    text.gsub(ENV.fetch("LOCKSTEP_JOB_NO_DATABASE")) { name }
-  end
-  ARGV.map!(&with_database)
-  ENV.each { |name, text| ENV[name] = with_database.call(text) if text.valid_encoding? && !name.include?("LOCKSTEP_JOB") }
+  # The arguments never get the password: a launcher such as `bundle exec` would pass them on in a command line.
+  ARGV.map! { |text| with_database(text) }
+  ENV.each { |name, text| ENV[name] = with_password(with_database(text)) if text.valid_encoding? && !name.include?("LOCKSTEP_JOB") }
 end

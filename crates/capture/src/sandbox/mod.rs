@@ -2,15 +2,17 @@
 //!
 //! Their owner is no superuser, since the schema may come from another machine. The administrator only creates extensions and roles.
 
+mod fence;
 mod mysql;
 mod postgres;
 mod sqlite;
 
-use crate::address::{Address, ruby_requiring};
+use crate::address::Address;
 use crate::draft::terminated;
 use crate::effect::Names;
 use crate::syntax::Tokens;
 use crate::{Base, Error};
+use fence::Fence;
 use lockstep_core::schema::Table;
 use lockstep_core::{Engine, Schema};
 use lockstep_database::plain::{self, Connection, Value};
@@ -73,6 +75,7 @@ pub(crate) struct Sandbox {
     administrator: Connection,
     /// Unused on MariaDB and MySQL, which log to a table.
     log: PathBuf,
+    fence: Fence,
 }
 
 impl Base {
@@ -142,7 +145,7 @@ impl Server {
             variables: vec![("PGSSLMODE", "disable".into())],
             ..Address::of(self.engine, &name)
         };
-        let mut log = folder.join("server/log");
+        let own_folder = folder.join(&name);
         match &self.local {
             Some(LocalServer::Postgres(server)) => {
                 address.port = server.port();
@@ -152,14 +155,10 @@ impl Server {
                 address.port = server.port();
                 mysql::create(server, &address, ids).await?;
             }
-            None => log = sqlite::create(&folder.join(&name), &mut address)?,
+            None => address.database = own_folder.join("copy.sqlite").display().to_string(),
         }
-
-        let hook = folder.join("without_schema_file.rb");
-        std::fs::write(&hook, include_str!("without_schema_file.rb"))?;
-        address
-            .variables
-            .extend([ruby_requiring(&hook), ("LOCKSTEP_CAPTURE_DATABASE", address.database.clone().into())]);
+        let fence = Fence::create(&own_folder, &mut address)?;
+        let log = if self.local.is_some() { folder.join("server/log") } else { sqlite::create_log(&own_folder)? };
 
         let administrator = self.local.as_ref().map_or_else(|| address.dsn(), |server| server.dsn(&name));
         let mut sandbox = Sandbox {
@@ -168,6 +167,7 @@ impl Server {
             refused: Vec::new(),
             address,
             log,
+            fence,
         };
         sandbox.refused = sandbox.load(&self.statements).await?;
         if let Some(refused) = sandbox.refused.first().filter(|_| !self.may_be_incomplete) {
@@ -224,6 +224,17 @@ impl Sandbox {
         Ok(())
     }
 
+    /// The outcome of a command's `work`, unless it has tried to use another database.
+    pub(crate) async fn fenced<T>(&self, work: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+        let outcome = work.await;
+        self.fence.check().and(outcome)
+    }
+
+    /// True when a framework has run behind the fence since the last call.
+    pub(crate) fn was_fenced(&self) -> bool {
+        self.fence.take_installed()
+    }
+
     /// The statements of the connections that are opened during `work`.
     pub(crate) async fn log_of<T>(
         &self,
@@ -232,9 +243,9 @@ impl Sandbox {
         // MariaDB and MySQL begin a new log.
         let known = if is_mysql(self.address.engine) { 0 } else { self.read_log().await?.len() };
         self.start_log().await?;
-        let outcome = work.await;
-        let mut log = self.read_log().await?;
-        outcome.map(|_| log.split_off(known))
+        let outcome = self.fenced(work).await;
+        let log = self.read_log().await;
+        outcome.and(log).map(|mut log| log.split_off(known))
     }
 
     async fn start_log(&self) -> Result<(), Error> {
@@ -327,6 +338,11 @@ fn text(value: Value) -> String {
         Value::Real(number) => number.to_string(),
         Value::Text(text) => text,
     }
+}
+
+/// Replacing a byte would change the values that a captured file writes.
+fn utf8(log: Vec<u8>) -> Result<String, Error> {
+    String::from_utf8(log).map_err(|_| Error::NotUtf8)
 }
 
 fn random() -> String {

@@ -1,6 +1,6 @@
 //! Sandboxes on MariaDB and MySQL. The general log has each statement with its parameters filled in, whether it fails or not.
 
-use super::{Address, Entry, Event, Ids, NameQueries, Sandbox, USER, text};
+use super::{Address, Entry, Event, Ids, NameQueries, Sandbox, USER, text, utf8};
 use crate::Error;
 use lockstep_core::Engine;
 use lockstep_database::plain;
@@ -43,8 +43,25 @@ pub(super) async fn start_log(sandbox: &Sandbox) -> Result<(), Error> {
 
 pub(super) async fn read_log(sandbox: &Sandbox) -> Result<Vec<Entry>, Error> {
     sandbox.administrator.batch("SET GLOBAL general_log = OFF").await?;
-    let query = "SELECT thread_id, argument FROM mysql.general_log
+    let query = "SELECT thread_id, HEX(argument) FROM mysql.general_log
         WHERE command_type IN ('Query', 'Execute') AND thread_id <> CONNECTION_ID()";
     let rows = sandbox.administrator.query(query, &[]).await?.into_iter().flat_map(<[plain::Value; 2]>::try_from);
-    Ok(rows.map(|[session, sql]| Entry { session: text(session), event: Event::Executed(text(sql)) }).collect())
+    let entry = |[session, sql]: [plain::Value; 2]| {
+        let sql = utf8(from_hex(&text(sql)))?;
+        if sandbox.address.engine == Engine::Mariadb && has_escaped_byte(&sql) {
+            return Err(Error::NotUtf8);
+        }
+        Ok(Entry { session: text(session), event: Event::Executed(sql) })
+    };
+    rows.map(entry).collect()
+}
+
+/// MariaDB logs a byte that is no UTF-8 as `\xFF`, which in SQL means `xFF`.
+fn has_escaped_byte(sql: &str) -> bool {
+    let mut escapes = sql.split("\\\\").flat_map(|part| part.split("\\x").skip(1));
+    escapes.any(|rest| matches!(rest.as_bytes(), [b'8' | b'9' | b'A'..=b'F', b'0'..=b'9' | b'A'..=b'F', ..]))
+}
+
+fn from_hex(digits: &str) -> Vec<u8> {
+    (0..digits.len()).step_by(2).filter_map(|at| u8::from_str_radix(digits.get(at..at + 2)?, 16).ok()).collect()
 }

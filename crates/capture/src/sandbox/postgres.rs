@@ -1,6 +1,6 @@
 //! Sandboxes on PostgreSQL. The server logs each statement when it has succeeded, with its parameters in the next entry.
 
-use super::{Address, Entry, Event, Ids, NameQueries, Sandbox, USER};
+use super::{Address, Entry, Event, Ids, NameQueries, Sandbox, USER, utf8};
 use crate::Error;
 use crate::syntax::Tokens;
 use lockstep_core::Engine::Postgres;
@@ -102,7 +102,7 @@ pub(super) async fn start_log(sandbox: &Sandbox) -> Result<(), Error> {
 }
 
 pub(super) fn read_log(sandbox: &Sandbox) -> Result<Vec<Entry>, Error> {
-    let mut log = entries(&String::from_utf8_lossy(&std::fs::read(&sandbox.log)?), &sandbox.address.database);
+    let mut log = entries(&utf8(std::fs::read(&sandbox.log)?)?, &sandbox.address.database);
     // Errors before the first logged statement are those of loading the schema.
     let first = log.iter().position(|entry| entry.event != Event::Failed);
     Ok(log.split_off(first.unwrap_or(log.len())))

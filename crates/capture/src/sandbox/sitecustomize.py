@@ -1,28 +1,52 @@
-"""Logs the statements that Python's sqlite3 module sends to the database beside this file."""
+"""Refuses the connections of Django and SQLAlchemy to any database but the throwaway one. See `fence.rs`."""
 
 import os
-import sqlite3
-import uuid
+from collections.abc import Mapping
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
+from lockstep_imports import load_next_sitecustomize, patch_on_import
+
 FOLDER = Path(__file__).resolve().parent
-connect = sqlite3.connect
+DATABASE = os.environ.get("LOCKSTEP_CAPTURE_DATABASE", "")
 
 
-def connect_and_log(*arguments: Any, **options: Any) -> sqlite3.Connection:
-    connection: sqlite3.Connection = connect(*arguments, **options)
-    file = connection.execute("PRAGMA database_list").fetchone()[2]
-    if file and Path(os.fsdecode(file)).resolve().parent == FOLDER:
-        session = uuid.uuid4().hex
-
-        def log(sql: str) -> None:
-            with (FOLDER / "log").open("ab") as output:
-                output.write(f"{session} {sql}\0".encode())
-
-        connection.set_trace_callback(log)
-    return connection
+def is_throwaway(name: str) -> bool:
+    path = name.removeprefix("file:").split("?")[0]
+    return path == ":memory:" or os.path.realpath(path) == os.path.realpath(DATABASE)
 
 
-for module in (sqlite3, sqlite3.dbapi2):
-    vars(module)["connect"] = connect_and_log
+def check(parameters: Mapping[str, Any], *, is_postgres: bool, alias: str = "") -> None:
+    names = [str(parameters[key]) for key in ("service", "dbname", "database", "db") if parameters.get(key)]
+    # Without a name, PostgreSQL's drivers read this variable.
+    for name in names or [os.environ.get("PGDATABASE", "") if is_postgres else ""]:
+        if not is_throwaway(name):
+            (FOLDER / "refused").write_text(f'"{name}"' + (f" (alias {alias})" if alias else ""), encoding="utf-8")
+            raise ConnectionRefusedError(f"{name} is not Lockstep's throwaway database")
+
+
+def fence_django(module: Any) -> None:
+    connect = module.BaseDatabaseWrapper.connect
+
+    def check_and_connect(self: Any) -> Any:
+        parameters = {"database": self.settings_dict["NAME"], **self.settings_dict["OPTIONS"]}
+        check(parameters, is_postgres=self.vendor == "postgresql", alias=self.alias)
+        return connect(self)
+
+    module.BaseDatabaseWrapper.connect = check_and_connect
+    (FOLDER / "installed").touch()
+
+
+def fence_sqlalchemy(module: Any) -> None:
+    def check_parameters(dialect: Any, _record: Any, arguments: list[Any], parameters: dict[str, Any]) -> None:
+        check({"database": arguments[0]} if dialect.name == "sqlite" else parameters, is_postgres=dialect.name == "postgresql")
+
+    module.event.listen(module.engine.Engine, "do_connect", check_parameters)
+    (FOLDER / "installed").touch()
+
+
+patch_on_import({"django.db.backends.base.base": fence_django, "sqlalchemy": fence_sqlalchemy})
+if (FOLDER / "log").exists():
+    import_module("lockstep_sqlite_log")
+load_next_sitecustomize(FOLDER)

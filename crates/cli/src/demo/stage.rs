@@ -245,11 +245,10 @@ fn write_project(directory: &Path, engine: Engine, agents: &[Agent]) -> Result<P
         root: root.clone(),
         app: "shop".to_owned(),
         folder: FOLDER.into(),
-        migrate: Vec::new(),
         endpoints: agents.iter().map(|agent| agent.client_address.to_string()).collect(),
         allow,
-        users: Vec::new(),
         driver: Driver { names_columns: Some(true), prepares_statements: Some(false) },
+        ..Project::default()
     };
     let text = project.to_toml().map_err(|failure| anyhow::anyhow!(failure.message))?;
     std::fs::write(root.join(project::FILE), text)?;

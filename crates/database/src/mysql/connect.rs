@@ -2,7 +2,7 @@
 
 use super::clients::KnownUsers;
 use super::tls;
-use crate::dsn::{DataSource, Failure, Logins, Parsed, take_from_url};
+use crate::dsn::{DataSource, Failure, Logins, Parsed, decoded, take_from_url};
 use crate::error::{Error, beginning};
 use crate::options::Options;
 use crate::row_values::without_mysql_values;
@@ -83,7 +83,9 @@ impl Parsed for Dsn {
     fn parse(text: &str) -> Result<Self, String> {
         let form = "it must be a URL: mysql://user:password@host:port/database";
         let rest = text.strip_prefix("mysql://").or_else(|| text.strip_prefix("mariadb://")).ok_or(form)?;
-        let (url, taken) = take_from_url(&format!("mysql://{rest}"), &tls::NAMES.all());
+        // The driver would replace such bytes in the password.
+        decoded(rest)?;
+        let (url, taken) = take_from_url(&format!("mysql://{rest}"), &tls::NAMES.all())?;
         // The parser's own error may repeat a part of the text. With an `@` behind it, a key may be a part of the password.
         let has_safe_keys = url.split_once('?').is_some_and(|(_, query)| !query.contains('@'));
         let driver = Opts::from_url(&url).map_err(|error| match error {

@@ -1,12 +1,13 @@
 //! `lockstep change capture`: the SQL of a framework's pending migrations, as files.
 
+use super::probe::ProbeFlags;
 use super::renumbering::Renumbering;
 use super::{capture_base, cluster, files};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::{engine_version, render};
-use lockstep_capture::{Base, Capture, Code, Command, Error, File, Question, State};
+use lockstep_capture::{Base, Capture, Code, Command, Error, File, Probe, Question, State};
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
 use lockstep_planner::source::SourceChange;
@@ -16,6 +17,12 @@ use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
+
+const PASS_ADDRESS: &str =
+    "make its settings read DATABASE_URL, or pass {url} in an argument: `-- env MY_URL={url} COMMAND`";
+
+const STATE_SAFETY: &str = "if the command uses no database but the one that Lockstep gives it, state that: \
+                            --migrate-is-safe, or `migrate_is_safe = true` under [project] in lockstep.toml";
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
@@ -34,6 +41,8 @@ pub(crate) struct Arguments {
     /// SQL file with the present schema and the rows of the framework's own tables [default: an empty database]
     #[arg(long, value_name = "FILE", requires = "engine")]
     schema: Option<PathBuf>,
+    #[command(flatten)]
+    probe: ProbeFlags,
     /// The framework's migrate command. It finds the database in DATABASE_URL or libpq's variables; in its arguments, {url}, {host},
     /// {port}, {user}, {password} and {database} are filled in [default: the project's]
     #[arg(value_name = "COMMAND", last = true)]
@@ -42,12 +51,13 @@ pub(crate) struct Arguments {
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
     let (folder, command) = folder_and_command(arguments, context)?;
+    let probe = probe(command, arguments, context)?;
     let (existing, renumbering) = existing_files(folder, arguments, context).await?;
     let base = base(arguments, context).await?;
     context.output.say(&format!("running `{}` on a throwaway copy of the schema", command.words.join(" ")));
     let is_of_project = arguments.command.is_empty() && context.project()?.is_some_and(|own| own.folder == folder);
     let code = if is_of_project { Code::Job } else { Code::Undecided };
-    let capture = async |base: &Base| lockstep_capture::capture(base, command, code, &existing).await;
+    let capture = async |base: &Base| lockstep_capture::capture(base, command, &probe, code, &existing).await;
     let own_base = match context.project()?.filter(|_| is_of_project && arguments.engine.is_none()) {
         Some(project) if context.has_token()? => capture_base::of_project(project)?,
         _ => None,
@@ -153,6 +163,18 @@ fn folder_and_command<'a>(
     Ok((folder, command))
 }
 
+/// The project's probe and statement hold only for the project's own command.
+fn probe(command: Command<'_>, arguments: &Arguments, context: &Context) -> Result<Probe, Failure> {
+    let (named, is_safe) = (arguments.probe.words(), arguments.probe.migrate_is_safe);
+    let chosen = match context.project()?.filter(|project| project.migrate == command.words) {
+        Some(project) if named.is_empty() && !is_safe => {
+            Probe::choose(command.words, &project.probe, project.migrate_is_safe)
+        }
+        _ => Probe::choose(command.words, &named, is_safe),
+    };
+    chosen.map_err(|error| failure(&error, arguments))
+}
+
 async fn base(arguments: &Arguments, context: &Context) -> Result<Base, Failure> {
     if let Some(engine) = arguments.engine {
         let version =
@@ -194,17 +216,24 @@ fn write(folder: &Path, file: &File) -> Result<(), Failure> {
 fn failure(error: &Error, arguments: &Arguments) -> Failure {
     let failure = Failure::new(Exit::Failed, error.to_string());
     match error {
-        Error::Schema(_) | Error::NotStarted { .. } => Failure::usage(failure.message),
+        Error::Schema(_) | Error::NotStarted { .. } | Error::ProbeMigrates => Failure::usage(failure.message),
+        Error::NoProbe(_) => Failure::usage(failure.message)
+            .hint("name a command that connects in the same way and only reads: --probe 'COMMAND', or `probe = [\"PROGRAM\", \"ARGUMENT\"]` under [project] in lockstep.toml")
+            .hint(STATE_SAFETY),
+        Error::NotFenced(_) => Failure::usage(failure.message)
+            .hint("let the framework inherit PYTHONPATH, RUBYOPT and NODE_OPTIONS, through which Lockstep watches its connections")
+            .hint(STATE_SAFETY),
+        Error::OtherDatabase(_) => failure
+            .hint(PASS_ADDRESS)
+            .hint("with several databases, migrate only the one that Lockstep manages, as `bin/rails db:migrate:primary` does"),
         Error::CommandFailed { .. } if arguments.schema.is_some() => failure.hint(
             "if it repeats applied migrations, add the rows of the framework's own table to the schema file",
         ),
         Error::CommandFailed { .. } => failure.hint(
             "the throwaway database has none of your rows; if a migration needs some, add them to a dump, and pass --engine and --schema",
         ),
-        Error::NotConnected(engine) => {
-            let failure = failure.hint(
-                "make its settings read DATABASE_URL, or pass {url} in an argument: `-- env MY_URL={url} COMMAND`",
-            );
+        Error::NotConnected(engine) | Error::ProbeNotConnected { engine, .. } => {
+            let failure = failure.hint(PASS_ADDRESS);
             if *engine == Engine::Sqlite {
                 failure.hint("on SQLite, only Python programs can be captured")
             } else {

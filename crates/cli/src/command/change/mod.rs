@@ -19,6 +19,7 @@ mod list;
 pub(super) mod missing;
 mod pause;
 mod plan;
+pub(super) mod probe;
 mod renumbering;
 mod resume;
 mod retry;

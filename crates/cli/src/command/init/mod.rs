@@ -13,6 +13,7 @@ mod schemas;
 mod settings;
 mod url;
 
+use super::change::probe::ProbeFlags;
 use super::change::{baseline, capture_base, cluster, files, known};
 use crate::context::{Context, collect};
 use crate::exit::Exit;
@@ -61,6 +62,8 @@ pub(crate) struct Arguments {
     /// Run the grants without asking, and ask nothing about the application
     #[arg(short, long)]
     yes: bool,
+    #[command(flatten)]
+    probe: ProbeFlags,
     /// The framework's migrate command, if its migrations are code [default: that of Django, Alembic, Rails or Knex]
     #[arg(value_name = "COMMAND", last = true)]
     migrate: Vec<String>,
@@ -167,24 +170,27 @@ fn new_project(arguments: &Arguments, context: &Context) -> Result<Project, Fail
         .clone()
         .unwrap_or_else(|| plain_name(&directory.file_name().unwrap_or_default().to_string_lossy()));
     Ok(Project {
-        root: PathBuf::new(),
         app,
         folder: found.folder,
         migrate: found.migrate,
-        endpoints: Vec::new(),
-        allow: Vec::new(),
+        probe: arguments.probe.words(),
+        migrate_is_safe: arguments.probe.migrate_is_safe,
         users: arguments.user.clone(),
         driver: framework::driver(Path::new(".")),
+        ..Project::default()
     })
 }
 
 /// The file wins, so a flag that contradicts it would be lost.
 fn same_project(project: Project, arguments: &Arguments) -> Result<Project, Failure> {
+    let probe = arguments.probe.words();
     let differences = [
         ("app", arguments.app.as_ref().is_some_and(|app| *app != project.app)),
         ("folder", arguments.migrations.as_ref().is_some_and(|folder| *folder != project.folder)),
         ("users", !arguments.user.is_empty() && arguments.user != project.users),
         ("migrate", !arguments.migrate.is_empty() && arguments.migrate != project.migrate),
+        ("probe", !probe.is_empty() && probe != project.probe),
+        ("migrate_is_safe", arguments.probe.migrate_is_safe && !project.migrate_is_safe),
     ];
     match differences.iter().find(|(_, differs)| *differs) {
         Some((key, _)) => Err(settings::contradiction(Path::new(project::FILE), key)),

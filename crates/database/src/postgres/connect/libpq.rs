@@ -105,7 +105,7 @@ impl Values {
         // With an `@` behind it, the question mark may have been a part of the password.
         let mut follows_password = query.contains('@');
         for (key, value) in settings {
-            values.set(&decoded(key), decoded(value), follows_password)?;
+            values.set(&decoded(key)?, decoded(value)?, follows_password)?;
             follows_password |= key == "password";
         }
         Ok(values)
