@@ -2,6 +2,7 @@
 
 mod other_databases;
 mod secrets;
+mod sources;
 
 use lockstep_core::Engine;
 use lockstep_database::plain::Value;

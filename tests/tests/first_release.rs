@@ -185,7 +185,6 @@ async fn django_code_becomes_jobs(engine: Engine) {
     shop.variables.push(("MIGRATIONS", "5".to_owned()));
 
     shop.init(&["--release", "1"], 0, "lockstep change capture");
-    assert!(shop.read("lockstep.toml").contains("\nnames_columns = true"), "init knows Django's driver");
     let said = shop.run("change capture", 0, "");
     assert_eq!(said.matches("runs the migration's code as a job").count(), 2, "{said}");
     shop.run("change capture --check", 0, "0005_permissions.sql");
@@ -339,6 +338,10 @@ async fn alembic_inside_another_command_ships_a_job_and_a_rename() {
          def upgrade():\n    op.alter_column('users', 'slug', new_column_name='path')\n",
     );
     shop.run("change capture", 0, "");
+    shop.write(
+        "lockstep.toml",
+        &(shop.read("lockstep.toml") + "[driver]\nnames_columns = true\nconfirmed = true\n"),
+    );
     shop.run("release prepare 3 --allow version_replaced", 0, "shop 3 may start");
 }
 

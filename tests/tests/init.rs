@@ -247,6 +247,45 @@ async fn bad_input_is_named_and_changes_nothing() {
 }
 
 #[tokio::test]
+async fn only_a_person_rules_out_writes_by_position() {
+    let shop = Shop::new(Engine::Postgres, &["eu"]).await;
+    shop.sql(&["eu"], "ALTER TABLE users ADD age int, ADD visits int").await;
+    shop.write("prisma/schema.prisma", "");
+    shop.init(&["--release", "1"], 0, "");
+    let project = shop.read("lockstep.toml");
+    assert!(!project.contains("names_columns"), "{project}");
+
+    shop.write("migrations/0001_age.sql", "ALTER TABLE users ALTER age TYPE bigint;");
+    let asks = |driver: &str, expected: &str| {
+        shop.write("lockstep.toml", &format!("{project}{driver}\n"));
+        let said = shop.run("release prepare 2 --no-rehearsal", 8, expected);
+        said.lines().any(|line| line.contains("to accept it") && line.contains("two_forms"))
+    };
+    assert!(asks("", ""));
+    assert!(asks("names_columns = true", "`init` may have guessed it"));
+    assert!(!asks("names_columns = true\nconfirmed = true", ""));
+}
+
+#[tokio::test]
+async fn the_agents_secrets_are_left_out_of_images() {
+    let mut shop = Shop::new(Engine::Sqlite, &["eu"]).await;
+    shop.write(".dockerignore", "**/.lockstep\n!service");
+    shop.write("service/.containerignore", "");
+    shop.write("deploy/web.Dockerfile.dockerignore", "*.log\n");
+    shop.root = shop.root.join("service");
+    let files = [".dockerignore", ".containerignore", "../.dockerignore", "../deploy/web.Dockerfile.dockerignore"];
+
+    shop.init(&[], 0, "added .lockstep to .dockerignore");
+    let texts = files.map(|file| shop.read(file));
+    assert!(texts.iter().all(|text| text.ends_with("\n**/.lockstep\n")), "{texts:?}");
+    assert!(texts[2].starts_with("**/.lockstep\n!service\n#"), "{texts:?}");
+
+    fs::remove_file(shop.root.join(files[0])).unwrap();
+    shop.run("init", 0, "added .lockstep to .dockerignore");
+    assert_eq!(files.map(|file| shop.read(file)), texts);
+}
+
+#[tokio::test]
 async fn the_project_file_gives_defaults_and_flags_win() {
     let shop = Shop::new(Engine::Sqlite, &["eu"]).await;
     shop.write("manage.py", "");

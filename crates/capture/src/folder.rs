@@ -83,9 +83,19 @@ pub(crate) fn migration_of(change: &SourceChange) -> Option<&str> {
     Header::of(change).map(|(header, _)| header.migration)
 }
 
-/// The same for any line endings.
+/// The same, with the hash of the text that the capture wrote.
+pub(crate) fn migration_and_hash(change: &SourceChange) -> Option<(&str, &str)> {
+    Header::of(change).map(|(header, _)| (header.migration, header.hash))
+}
+
 fn hash(body: &str) -> String {
-    Source::of("", body.replace("\r\n", "\n").as_bytes()).sha256[..HASH_DIGITS].to_owned()
+    hash_of_bytes(body.as_bytes())
+}
+
+/// The same for any line endings.
+pub(crate) fn hash_of_bytes(bytes: &[u8]) -> String {
+    let kept = (0..bytes.len()).filter(|at| !bytes[*at..].starts_with(b"\r\n")).map(|at| bytes[at]);
+    Source::of("", &Vec::from_iter(kept)).sha256[..HASH_DIGITS].to_owned()
 }
 
 /// The folder, and the files that were captured so far.

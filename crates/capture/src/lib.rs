@@ -6,7 +6,7 @@
 //! until a person has edited it.
 //! A third database replays the files, and must end with the command's schema.
 //!
-//! Deliberately absent: reading or writing the folder, and any knowledge of a cluster.
+//! Deliberately absent: reading or writing the folder of SQL files, and any knowledge of a cluster.
 
 mod address;
 mod clock;
@@ -24,6 +24,7 @@ mod permissions;
 mod probe;
 mod recording;
 mod sandbox;
+mod sources;
 mod syntax;
 mod tenant_schemas;
 
@@ -34,6 +35,7 @@ pub use folder::{File, State};
 pub use job::{Job, NewColumn};
 pub use pending::Question;
 pub use probe::Probe;
+pub use sources::{Difference, Input, Sources};
 
 use draft::{Draft, terminated};
 use folder::Folder;

@@ -16,6 +16,7 @@ mod help;
 mod local_agent;
 mod observe;
 mod output;
+mod prisma;
 mod project;
 #[cfg(test)]
 mod reference;

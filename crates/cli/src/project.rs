@@ -26,6 +26,8 @@ pub(crate) struct Project {
     pub(crate) probe: Vec<String>,
     /// True: `migrate` uses no database but the one that it is given, and needs no probe.
     pub(crate) migrate_is_safe: bool,
+    /// The files and folders of the framework's migrations, relative to `root`. Empty: Lockstep searches the project for them.
+    pub(crate) sources: Vec<PathBuf>,
     /// Client addresses of agents. May be empty.
     pub(crate) endpoints: Vec<String>,
     /// Codes of the decisions that `release prepare` accepts for every release.
@@ -34,6 +36,8 @@ pub(crate) struct Project {
     pub(crate) users: Vec<String>,
     /// The answers about its driver.
     pub(crate) driver: Driver,
+    /// True: the file has a `names_columns = true` that may be no person's answer, and `driver` lacks it.
+    pub(crate) has_unconfirmed_answer: bool,
 }
 
 /// The file as it is written. An agent's settings may have the same file name, and have no table `project`.
@@ -41,8 +45,18 @@ pub(crate) struct Project {
 #[serde(deny_unknown_fields)]
 struct Document {
     project: Keys,
-    #[serde(default, skip_serializing_if = "is_unanswered")]
-    driver: Driver,
+    #[serde(default, skip_serializing_if = "DriverKeys::is_empty")]
+    driver: DriverKeys,
+}
+
+#[derive(Default, Deserialize, PartialEq, Serialize)]
+#[serde(deny_unknown_fields)]
+struct DriverKeys {
+    names_columns: Option<bool>,
+    /// True: a person has given `names_columns`, for every program that uses the databases.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    confirmed: bool,
+    prepares_statements: Option<bool>,
 }
 
 #[derive(Deserialize, Serialize)]
@@ -56,6 +70,8 @@ struct Keys {
     probe: Vec<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     migrate_is_safe: bool,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    sources: Vec<PathBuf>,
     #[serde(default)]
     endpoints: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -64,18 +80,24 @@ struct Keys {
     users: Vec<String>,
 }
 
-fn is_unanswered(driver: &Driver) -> bool {
-    *driver == Driver::default()
+impl DriverKeys {
+    fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+/// The working directory, and those above it up to the top of its git repository.
+pub(crate) fn directories_upwards() -> impl Iterator<Item = PathBuf> {
+    let here = std::env::current_dir().unwrap_or_default();
+    // Outside a repository, the directories above may be somebody else's.
+    let levels = here.ancestors().position(|directory| directory.join(".git").exists()).unwrap_or(0);
+    (0..=levels).map(|level| PathBuf::from_iter(std::iter::repeat_n("..", level)))
 }
 
 impl Project {
-    /// The nearest project, from the working directory up to the top of its git repository.
+    /// The nearest project among [`directories_upwards`].
     pub(crate) fn find() -> Result<Option<Self>, Failure> {
-        let here = std::env::current_dir().unwrap_or_default();
-        // Outside a repository, the directories above may be somebody else's.
-        let levels = here.ancestors().position(|directory| directory.join(".git").exists()).unwrap_or(0);
-        let roots = (0..=levels).map(|level| PathBuf::from_iter(std::iter::repeat_n("..", level)));
-        roots.map(|root| Self::read(&root)).find_map(Result::transpose).transpose()
+        directories_upwards().map(|root| Self::read(&root)).find_map(Result::transpose).transpose()
     }
 
     /// The project in exactly this directory.
@@ -101,25 +123,43 @@ impl Project {
             let line = error.span().map_or(0, |span| text[..span.start].matches('\n').count()) + 1;
             Failure::usage(format!("{}: line {line}: {}", path.display(), error.message()))
         })?;
-        Ok(Some(Self {
+        let mut project = Self {
             root: root.to_owned(),
             app: keys.app,
             folder: root.join(keys.folder),
             migrate: keys.migrate,
             probe: keys.probe,
             migrate_is_safe: keys.migrate_is_safe,
+            sources: keys.sources,
             endpoints: keys.endpoints,
             allow: keys.allow,
             users: keys.users,
-            driver,
-        }))
+            driver: Driver {
+                names_columns: driver.names_columns,
+                prepares_statements: driver.prepares_statements,
+            },
+            has_unconfirmed_answer: false,
+        };
+        if driver.names_columns == Some(true) && !driver.confirmed && project.has_orm() {
+            (project.driver.names_columns, project.has_unconfirmed_answer) = (None, true);
+        }
+        Ok(Some(project))
+    }
+
+    /// An ORM names its columns, but a loader beside it may not. Some versions of `init` wrote `names_columns` for it without asking.
+    fn has_orm(&self) -> bool {
+        let in_root = ["prisma", "drizzle", "drizzle.config.ts"].map(|name| self.root.join(name));
+        let in_folder = ["migration_lock.toml", "meta"].map(|name| self.folder.join(name));
+        !self.migrate.is_empty() || in_root.iter().chain(&in_folder).any(|path| path.exists())
     }
 
     /// The text of the file, for a project in the working directory.
     pub(crate) fn to_toml(&self) -> Result<String, Failure> {
-        let Self { app, folder, migrate, probe, migrate_is_safe, endpoints, allow, users, driver, .. } =
+        let Self { app, folder, migrate, probe, migrate_is_safe, sources, endpoints, allow, users, .. } =
             self.clone();
-        let project = Keys { app, folder, migrate, probe, migrate_is_safe, endpoints, allow, users };
+        let project = Keys { app, folder, migrate, probe, migrate_is_safe, sources, endpoints, allow, users };
+        let Driver { names_columns, prepares_statements } = self.driver;
+        let driver = DriverKeys { names_columns, confirmed: names_columns == Some(true), prepares_statements };
         let text = toml::to_string(&Document { project, driver })
             .map_err(|error| Failure::usage(format!("cannot write {FILE}: {error}")))?;
         Ok(format!("# Defaults for the `lockstep` command. Commit this file: it holds no secrets.\n{text}"))
@@ -140,6 +180,19 @@ mod tests {
     fn the_settings_of_an_agent_are_no_project() {
         assert_eq!(read("name = 'shard-1'\n[database]\nengine = 'sqlite'"), Ok(None));
         assert_eq!(read("name = "), Ok(None));
+    }
+
+    #[test]
+    fn beside_an_orm_names_columns_counts_once_it_is_confirmed() {
+        for (project, driver, expected) in [
+            ("", "", Some(true)),
+            ("migrate = ['alembic']", "", None),
+            ("migrate = ['alembic']", "confirmed = true", Some(true)),
+        ] {
+            let text =
+                format!("[project]\napp = 'a'\nfolder = 'm'\n{project}\n[driver]\nnames_columns = true\n{driver}");
+            assert_eq!(read(&text).unwrap().unwrap().driver.names_columns, expected, "{text}");
+        }
     }
 
     #[test]

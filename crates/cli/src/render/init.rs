@@ -57,7 +57,7 @@ pub(crate) fn next_steps(next: &NextSteps<'_>) -> String {
     }));
     lines.push(match driver.names_columns {
         Some(_) => format!("Check [driver] in {FILE}: Lockstep relies on it where statement statistics are missing."),
-        None => format!("If the application has no `SELECT *`, add `names_columns = true` below [driver] in {FILE}: `release prepare` then asks fewer questions."),
+        None => format!("If no program, also no loader, uses `SELECT *` or writes without a list of columns, add `names_columns = true` and `confirmed = true` below [driver] in {FILE}: `release prepare` then asks fewer questions."),
     });
     lines.join("\n")
 }

@@ -2,12 +2,13 @@
 
 use super::probe::ProbeFlags;
 use super::renumbering::Renumbering;
-use super::{capture_base, cluster, files};
+use super::{capture_base, capture_record, cluster, files};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
+use crate::project::Project;
 use crate::{engine_version, render};
-use lockstep_capture::{Base, Capture, Code, Command, Error, File, Probe, Question, State};
+use lockstep_capture::{Base, Capture, Code, Command, Error, Input, Probe, Question, Sources, State};
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
 use lockstep_planner::source::SourceChange;
@@ -55,10 +56,12 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let (existing, renumbering) = existing_files(folder, arguments, context).await?;
     let base = base(arguments, context).await?;
     context.output.say(&format!("running `{}` on a throwaway copy of the schema", command.words.join(" ")));
-    let is_of_project = arguments.command.is_empty() && context.project()?.is_some_and(|own| own.folder == folder);
-    let code = if is_of_project { Code::Job } else { Code::Undecided };
+    let project = context.project()?.filter(|own| own.migrate == command.words && is_folder_of(own, folder));
+    // A migration that is edited during the capture must not count as captured.
+    let sources = project.map(capture_record::present).transpose()?;
+    let code = if project.is_some() { Code::Job } else { Code::Undecided };
     let capture = async |base: &Base| lockstep_capture::capture(base, command, &probe, code, &existing).await;
-    let own_base = match context.project()?.filter(|_| is_of_project && arguments.engine.is_none()) {
+    let own_base = match project.filter(|_| arguments.engine.is_none()) {
         Some(project) if context.has_token()? => capture_base::of_project(project)?,
         _ => None,
     };
@@ -82,24 +85,51 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
                 renumber(folder, old, &file.path)?;
                 context.output.say(&format!("renumbered {old}: a file of another branch comes before it"));
             }
-            write(folder, file)?;
+            write(&folder.join(&file.path), &file.text)?;
         }
     }
     context.output.print(&captured.files, |look| render::captured(folder, &captured.files, look))?;
 
     if arguments.check && !outdated.is_empty() {
-        let message = format!("{} is out of date", folder.display());
-        return Err(
-            Failure::new(Exit::Failed, message).hint("run this command without --check, and commit the files")
-        );
+        return Err(out_of_date(folder));
     }
     // Two applied files, or two that were written by hand, may still share a number.
-    files::read_if_any(folder)?;
+    let written = files::read_if_any(folder)?;
+    if let Some((project, sources)) = project.zip(sources) {
+        let sources = sources.with_captured(&written);
+        match arguments.check {
+            true => check_record(project, &sources)?,
+            false => write(&capture_record::path(project), &sources.to_string())?,
+        }
+    }
     if captured.files.iter().all(|file| file.undecided.is_none()) {
         return Ok(Exit::Ok);
     }
     context.output.say("needs a decision: replace each `-- lockstep: undecided` line with SQL, `-- lockstep: job NAME` or `-- lockstep: skip REASON`");
     Ok(Exit::NeedsDecision)
+}
+
+fn is_folder_of(project: &Project, folder: &Path) -> bool {
+    let resolved = |folder: &Path| folder.canonicalize().or_else(|_| std::path::absolute(folder)).ok();
+    resolved(&project.folder) == resolved(folder)
+}
+
+fn out_of_date(path: &Path) -> Failure {
+    Failure::new(Exit::Failed, format!("{} is out of date", path.display()))
+        .hint("run this command without --check, and commit the files")
+}
+
+/// Other packages alone fail no check: the capture has just shown that they bring no migration.
+fn check_record(project: &Project, sources: &Sources) -> Result<(), Failure> {
+    let differs = |record: Sources| {
+        [Input::Migration, Input::Captured]
+            .into_iter()
+            .any(|input| !sources.differences(&record, input).is_empty())
+    };
+    match capture_record::read(project).map(|record| record.is_some_and(differs)) {
+        Ok(false) => Ok(()),
+        Ok(true) | Err(_) => Err(out_of_date(&capture_record::path(project))),
+    }
 }
 
 /// The migrations that neither the base nor a file has, as far as the framework says.
@@ -201,14 +231,14 @@ fn renumber(folder: &Path, old: &str, new: &str) -> Result<(), Failure> {
 }
 
 /// A file is either whole or unchanged.
-fn write(folder: &Path, file: &File) -> Result<(), Failure> {
-    let path = folder.join(&file.path);
+fn write(path: &Path, text: &str) -> Result<(), Failure> {
+    let folder = &Path::new(".").join(path.parent().unwrap_or(path));
     let write = || {
         std::fs::create_dir_all(folder)?;
         let permissions = std::fs::Permissions::from_mode(0o666);
         let mut temporary = tempfile::Builder::new().permissions(permissions).tempfile_in(folder)?;
-        temporary.write_all(file.text.as_bytes())?;
-        temporary.persist(&path).map(drop).map_err(|error| error.error)
+        temporary.write_all(text.as_bytes())?;
+        temporary.persist(path).map(drop).map_err(|error| error.error)
     };
     write().map_err(|error| Failure::new(Exit::Failed, format!("cannot write {}: {error}", path.display())))
 }

@@ -9,6 +9,7 @@ pub(super) mod baseline;
 mod cancel;
 mod capture;
 pub(crate) mod capture_base;
+pub(super) mod capture_record;
 pub(super) mod cluster;
 pub(super) mod files;
 pub(super) mod flags;

@@ -7,7 +7,7 @@ use lockstep_proto::view::Driver;
 /// Completes what the project's framework shows. Without a terminal, or without an answer, the rest stays unknown.
 pub(super) fn driver(known: Driver, engine: Engine) -> Driver {
     let names_columns = known.names_columns.or_else(|| {
-        ask("does the application name its columns in every SELECT and INSERT, without asking the database for them")
+        ask("does every program that uses these databases, also a loader or a script, name its columns in every SELECT, INSERT and COPY, without asking the database for them")
     });
     let prepares_statements = known.prepares_statements.or_else(|| {
         (engine == Engine::Postgres)

@@ -2,6 +2,7 @@
 
 use crate::command::change::files::has_no_files;
 use crate::failure::Failure;
+use crate::prisma;
 use lockstep_proto::view::Driver;
 use std::path::{Path, PathBuf};
 
@@ -20,37 +21,32 @@ struct Framework {
     driver: Driver,
 }
 
-/// SQLAlchemy and Drizzle name their columns. Whether statements are prepared depends on the driver below them.
-const NAMES_COLUMNS: Driver = Driver { names_columns: Some(true), prepares_statements: None };
-
-const DJANGO: Driver = Driver { names_columns: Some(true), prepares_statements: Some(false) };
-
-const PRISMA: Driver = Driver { names_columns: Some(true), prepares_statements: Some(true) };
-
 /// It takes its columns from the database, whatever its settings.
 const RAILS: Driver = Driver { names_columns: Some(false), prepares_statements: None };
 
-const KNEX: Driver = Driver { names_columns: None, prepares_statements: Some(false) };
+const PRISMA: Driver = Driver { names_columns: None, prepares_statements: Some(true) };
+
+const UNKNOWN: Driver = Driver { names_columns: None, prepares_statements: None };
 
 const FRAMEWORKS: [Framework; 4] = [
     Framework {
         name: "Django",
         files: &["manage.py"],
         migrate: &["python", "manage.py", "migrate"],
-        driver: DJANGO,
+        driver: UNKNOWN,
     },
     Framework {
         name: "Alembic",
         files: &["alembic.ini"],
         migrate: &["alembic", "upgrade", "head"],
-        driver: NAMES_COLUMNS,
+        driver: UNKNOWN,
     },
     Framework { name: "Rails", files: &["bin/rails"], migrate: &["bin/rails", "db:migrate"], driver: RAILS },
     Framework {
         name: "Knex",
         files: &["knexfile.js", "knexfile.ts", "knexfile.cjs", "knexfile.mjs"],
         migrate: &["npx", "knex", "migrate:latest"],
-        driver: KNEX,
+        driver: UNKNOWN,
     },
 ];
 
@@ -115,13 +111,12 @@ fn frameworks(root: &Path) -> Vec<&'static Framework> {
     FRAMEWORKS.iter().filter(|framework| framework.files.iter().any(|file| root.join(file).is_file())).collect()
 }
 
-/// What the project's framework does with its default settings.
+/// The risks that the project's framework brings. It rules none out: other programs, such as loaders, may use the same databases.
 pub(super) fn driver(root: &Path) -> Driver {
     match frameworks(root)[..] {
         [framework] => framework.driver,
         [] if root.join("prisma/schema.prisma").is_file() => PRISMA,
-        [] if root.join("drizzle/meta").is_dir() || root.join("drizzle.config.ts").is_file() => NAMES_COLUMNS,
-        _ => Driver::default(),
+        _ => UNKNOWN,
     }
 }
 
@@ -133,6 +128,7 @@ fn sql_folder(root: &Path, named: Option<&Path>) -> Result<PathBuf, Failure> {
             false => Err(Failure::usage(format!("there is no folder {}", folder.display()))),
         };
     }
+    prisma::refuse_version_8(root, None)?;
     match Vec::from_iter(SQL_FOLDERS.into_iter().filter(|folder| !has_no_files(&root.join(folder))))[..] {
         [] => Ok(NEW_FOLDER.into()),
         [folder] => Ok(folder.into()),
@@ -166,6 +162,7 @@ mod tests {
             ("bin/rails db/migrate/1_a.rb", None, "Rails migrates with `bin/rails db:migrate`"),
             ("knexfile.ts migrations/1_a.ts", None, "`npx knex migrate:latest`; its SQL goes into sql-migrations"),
             ("prisma/migrations/1_a/migration.sql migrations/.gitkeep", None, "are in prisma/migrations"),
+            ("prisma/migrations/1_a/migration.sql migrations/app/2_b/ops.json", None, "migration of Prisma 8"),
             ("manage.py alembic.ini", None, "has files of both Django and Alembic"),
             ("supabase/migrations/1_a.sql", None, "are in supabase/migrations"),
             ("drizzle/0_a.sql migrations/1_a.sql", None, "both drizzle and migrations may hold"),

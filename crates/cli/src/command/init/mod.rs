@@ -1,6 +1,6 @@
 //! `lockstep init`: from database URLs and a project's folder to a running cluster of one agent.
 //!
-//! Everything is checked before a file is written. Files that exist are never rewritten, so a second run only completes the first:
+//! Everything is checked before a file is written. Settings that exist are never rewritten, so a second run only completes the first:
 //! it starts the agent if that is stopped, and marks what is not marked yet.
 
 mod agent;
@@ -9,6 +9,7 @@ mod copies;
 mod databases;
 mod framework;
 mod grants;
+mod images;
 mod schemas;
 mod settings;
 mod url;
@@ -80,7 +81,12 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let files = files::read_if_any(&project.folder)?;
 
     let config = if local.settings().exists() {
-        settings::reuse(&local, arguments).await?
+        let config = settings::reuse(&local, arguments).await?;
+        // The secrets exist already, and a stopped agent must start.
+        if let Err(failure) = images::exclude_agent(output) {
+            output.say(&format!("warning: {}", failure.message));
+        }
+        config
     } else {
         set_up(&local, arguments, context).await?
     };
@@ -152,6 +158,7 @@ async fn set_up(local: &LocalAgent, arguments: &Arguments, context: &Context) ->
     databases::refuse_members(&nodes, true).await?;
     databases::compare(&nodes, &ignored, context.output).await?;
     let copies_by_log = copies::choose(&nodes, context.output).await?;
+    images::exclude_agent(context.output)?;
     let config = settings::write(local, &nodes, Chosen { listen, ignored, copies_by_log }, arguments)?;
     context.output.say(&format!("wrote {}, which is private and ignored by git", local.settings().display()));
     Ok(config)
