@@ -52,11 +52,7 @@ async fn a_forgotten_capture_stops_the_release_and_a_fresh_clone_can_make_it() {
         assert_eq!(fs::read_dir(folder).unwrap().count(), 3);
 
         shop.variables.clear();
-        shop.run(
-            "release prepare 3 --no-rehearsal",
-            8,
-            "warning: not checked whether all migrations are captured",
-        );
+        shop.run("release prepare 3 --no-rehearsal", 2, "cannot tell whether all migrations are captured");
     }
 }
 

@@ -24,7 +24,7 @@ use lockstep_core::upgrade::steps_before_deployment;
 use lockstep_planner::ENDS_RETENTION;
 use lockstep_planner::source::SourceChange;
 use lockstep_presentation::{sentence, wording};
-use lockstep_proto::view::{Driver, Migrations, PlanOptions, RehearsalMode};
+use lockstep_proto::view::{Migrations, PlanOptions, RehearsalMode};
 use lockstep_rollout::risks::Assessed;
 use lockstep_rollout::{Grouping, Preliminary, obstacles};
 use std::path::PathBuf;
@@ -114,7 +114,13 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     let project = context.project()?.filter(|project| project.app == release.app);
     let is_own_folder = |project: &Project| project.folder.canonicalize().ok() == folder.canonicalize().ok();
-    if let Some(project) = project.filter(|project| !project.migrate.is_empty() && is_own_folder(project)) {
+    if project.is_some_and(|project| project.has_unconfirmed_answer) {
+        context.output.say(
+            "`names_columns = true` in lockstep.toml rules nothing out yet, because `init` may have guessed it. If it also holds for \
+             loaders and scripts, such as a `COPY`, add `confirmed = true` below it. Otherwise remove it",
+        );
+    }
+    if let Some(project) = project.filter(|project| is_own_folder(project)) {
         uncaptured::refuse(context, client, project, files).await?;
     }
     let options = &arguments.options(project)?;
@@ -280,9 +286,9 @@ impl Preparation<'_> {
             .hint("or accept it in the migration: write `-- lockstep: allow CODE` above the statement");
         let depends_on_driver =
             |hazard: &Assessed| hazard.depends_on_driver && undecided.contains(&hazard.code.as_str());
-        Err(match self.options.driver == Driver::default() && upgrade.plan.hazards().any(depends_on_driver) {
+        Err(match self.options.driver.names_columns.is_none() && upgrade.plan.hazards().any(depends_on_driver) {
             true => failure
-                .hint("if your application has no `SELECT *` and does not discover columns at run time, set `names_columns = true` under `[driver]` in lockstep.toml")
+                .hint("if no program, also no loader, uses `SELECT *`, writes without a list of columns or discovers columns at run time, set `names_columns = true` and `confirmed = true` under `[driver]` in lockstep.toml")
                 .hint("if it uses no prepared statements, set `prepares_statements = false` there"),
             false => failure,
         })
