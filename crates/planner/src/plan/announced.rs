@@ -126,11 +126,13 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
     let new = |effects| of(Release::New, effects) && !is_regression(difference);
     let either = |effects: &[Effect]| effects.contains(&difference.effect);
     match hazard {
-        H::CallMayWrite { .. } | H::AbsentMeanwhile { .. } => Anywhere,
+        H::CallMayWrite { .. } => Anywhere,
+        // Whatever the new release needs must be back by the time that it starts.
+        H::AbsentMeanwhile { .. } => reach(!new(&[Fails, Definition]), Anywhere),
         // The file is the specification of these, although a twin may get other values from a join.
         H::AsWritten { .. } => reach(of(Release::New, &[ReadsDiffer, WriteLost]), Own),
-        H::UniqueGap { .. } => reach(either(&[Accepts, Definition]), Own),
-        H::KeyGap { .. } => reach(either(&[Accepts, Definition, WritesDiffer]), Own),
+        H::UniqueGap { .. } => reach(either(&[Accepts]) || of(Release::Both, &[Definition]), Own),
+        H::KeyGap { .. } => reach(either(&[Accepts, WritesDiffer]) || of(Release::Both, &[Definition]), Own),
         H::KeyComesLate { .. } => reach(new(&[WritesDiffer]), Own),
         H::BackfillFiresTrigger { .. } | H::WriteFiresTrigger { .. } => reach(either(&[ReadsDiffer]), Anywhere),
 
