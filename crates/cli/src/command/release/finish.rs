@@ -77,6 +77,8 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     if unconfirmed.is_empty() && !arguments.yes {
         missed.jobs = job::offer_repeats(missed.jobs, context).await?;
     }
+    // A rollback may have begun meanwhile, and needs the older release.
+    refuse_overtaken(&client, release, &changes).await?;
     // Nothing else protects a release whose connections no node has seen.
     let must_keep = unconfirmed.iter().any(|older| older.liveness == Some(Liveness::Kept));
     if release.declaration.keeps > 0 && !must_keep {
@@ -103,6 +105,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         needs_repair |= change.in_flight.is_some_and(|flight| has_violations(&flight.stage));
         waiting.extend(change.gate);
     }
+    refuse_overtaken(&client, release, &changes).await?;
     let connections = if waiting.is_empty() { Vec::new() } else { client.connections().await?.connections };
     let unknown = connections.into_iter().filter(Connections::are_unknown).map(|unknown| unknown.login).collect();
     let finished = Finished { release: name, approved, retired, unconfirmed, unknown, missed, waiting };
@@ -150,6 +153,13 @@ fn has_violations(stage: &Stage) -> bool {
     reports.values().any(|report| {
         matches!(report, Preparation::NotReady { obstacles, .. } if obstacles.iter().any(|obstacle| obstacle.kind == ObstacleKind::Violations))
     })
+}
+
+/// Fails if one of these changes has been stopped or rolled back since the command began.
+async fn refuse_overtaken(client: &Client, release: &Release, changes: &[ChangeSummary]) -> Result<(), Failure> {
+    let is_overtaken =
+        |now: &&ChangeSummary| now.status != Status::Settled && changes.iter().any(|change| change.id == now.id);
+    needed_changes(client, release).await?.iter().filter(is_overtaken).try_for_each(refuse_stopped)
 }
 
 /// No approval moves a change that has failed, or that is being rolled back.
