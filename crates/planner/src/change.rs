@@ -9,6 +9,7 @@ use crate::plan_file;
 use crate::script::{self, AsWritten, Directive, Line, Script};
 use crate::source::{self, File, Language, SourceChange, annotations};
 use crate::tenant_schemas::Resolver;
+use lockstep_core::change::COMMAND_BYTES_MAX;
 use lockstep_core::tenant_schema::Part;
 use std::sync::Arc;
 
@@ -109,8 +110,9 @@ pub fn plan_upgrade(
 /// False when the file's text shows that it would be refused as written, too.
 #[must_use]
 pub fn can_run_as_written(target: Target, change: &SourceChange, catalog: &Catalog) -> bool {
-    let has_no_refusal = |script: Script| {
-        as_written::first_refusal(target.engine, &change.file, &script.statements, catalog).is_none()
+    let has_no_refusal = |Script { statements, .. }| {
+        statements.iter().map(|statement| statement.sql.len()).sum::<usize>() < COMMAND_BYTES_MAX
+            && as_written::first_refusal(target.engine, &change.file, &statements, catalog).is_none()
     };
     change.language == Language::Sql
         && annotations::unsupported(target.engine, &change.file).is_none()

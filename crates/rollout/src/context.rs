@@ -1,10 +1,10 @@
 //! What changes are planned against: nothing, a file with the schema, or the cluster.
 
-use crate::obstacles::can_overlap;
+use crate::obstacles::{can_overlap, refuse_too_many};
 use crate::unfinished::Unfinished;
 use crate::{Basis, ClusterCheck, Conflict, Plan, Problem, Rejection, RevertByHand, additions};
 use lockstep_core::Engine;
-use lockstep_core::change::{NAME_BYTES_MAX, Spec, Status};
+use lockstep_core::change::{NAME_BYTES_MAX, STEPS_MAX, Spec, Status};
 use lockstep_core::command::{AHEAD_FORMAT, DEFERRED_INDEXES_FORMAT, MERGED_STEPS_FORMAT, STAYING_STEPS_FORMAT};
 use lockstep_core::footprint::{Footprint, Object};
 use lockstep_core::rehearsal::Recording;
@@ -310,6 +310,7 @@ impl PlanContext {
     /// Plans files together: one plan, or none if there is no file.
     fn plan_upgrade(&self, changes: &[SourceChange]) -> Planned {
         let (Some(first), Some(last)) = (changes.first(), changes.last()) else { return Ok(Vec::new()) };
+        refuse_too_many(changes.len())?;
         let target = self.target_of(first)?;
         let name = free_name(&stem("upgrade", &last.name), self.changes());
         let plan = |catalog: &mut Catalog| lockstep_planner::plan_upgrade(target, &name, changes, catalog);
@@ -432,7 +433,12 @@ impl PlanContext {
         let blamed = changes.iter().find(|change| Some(&change.file.shown) == rejection.file.as_ref());
         let would_run =
             |change: &SourceChange| !change.runs_as_written() && can_run_as_written(target, change, &self.catalog);
-        if !would_fail && blamed.is_some_and(would_run) { rejection.offering_as_written() } else { rejection }
+        match changes.len() {
+            // Each file as written is a step.
+            STEPS_MAX.. if matches!(error, Error::Invalid { .. }) => rejection.hint(wording::SPLIT_LARGE_PLAN),
+            _ if !would_fail && blamed.is_some_and(would_run) => rejection.offering_as_written(),
+            _ => rejection,
+        }
     }
 }
 

@@ -2,7 +2,8 @@
 
 use crate::plan::json_bytes;
 use crate::{Basis, Plan, Problem, Rehearsal, Rejection};
-use lockstep_core::change::COMMAND_BYTES_MAX;
+use lockstep_core::change::{COMMAND_BYTES_MAX, STEPS_MAX};
+use lockstep_core::upgrade::FILES_MAX;
 use lockstep_planner::ALREADY_MIGRATED;
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::PlanOptions;
@@ -101,11 +102,22 @@ pub fn refuse_too_large(plan: &Plan) -> Result<(), Rejection> {
     let share = largest.as_ref().map(|(file, bytes)| format!("; those of {file} have {} KiB", bytes / 1024));
     let problem = sentence!(PlanTooLarge { files: plan.file, kib, kib_max, share: share.unwrap_or_default() });
     let rejection = Rejection::new(Problem::InvalidFiles, problem).hint(wording::SPLIT_LARGE_PLAN);
-    Err(if plan.basis != Basis::ByHand && (largest.is_some() || plan.files.is_empty()) {
-        rejection.offering_as_written()
-    } else {
-        rejection
-    })
+    // Files that run as written travel in the same entry.
+    let texts = Vec::from_iter(plan.planned.statements.iter().map(|statement| &statement.sql));
+    if json_bytes(&(texts, &plan.files)) > COMMAND_BYTES_MAX {
+        return Err(rejection.hint(wording::LOAD_ROWS_BY_JOB));
+    }
+    let has_planned_file = plan.basis != Basis::ByHand && (largest.is_some() || plan.files.is_empty());
+    Err(if has_planned_file && plan.files.len() < STEPS_MAX { rejection.offering_as_written() } else { rejection })
+}
+
+/// Fails for more files than one upgrade may have.
+pub(crate) fn refuse_too_many(files: usize) -> Result<(), Rejection> {
+    if files <= FILES_MAX {
+        return Ok(());
+    }
+    let problem = sentence!(TooManyFiles { files, files_max: FILES_MAX });
+    Err(Rejection::new(Problem::InvalidFiles, problem).hint(wording::SPLIT_LARGE_PLAN))
 }
 
 /// Fails for plans that do not fit the cluster, or fail in their rehearsal.
@@ -178,7 +190,13 @@ pub fn refuse_nodes_ahead(plan: &Plan) -> Result<(), Rejection> {
 /// Fails for a plan that could not be rehearsed.
 pub fn refuse_unrehearsed(plan: &Plan) -> Result<(), Rejection> {
     let Some(Rehearsal::Impossible { reason }) = &plan.rehearsal else { return Ok(()) };
-    Err(Rejection::new(Problem::NotRehearsed, sentence!(NotRehearsed { reason })))
+    Err(unrehearsed(reason))
+}
+
+/// Why there is no plan that has passed a rehearsal: there is no copy, for this reason.
+#[must_use]
+pub fn unrehearsed(reason: &str) -> Rejection {
+    Rejection::new(Problem::NotRehearsed, sentence!(NotRehearsed { reason }))
 }
 
 /// Fails for a plan that would wait for another change, if only for its housekeeping.

@@ -27,8 +27,11 @@ pub const RUN_AS_WRITTEN: &str = "or run the file unchanged, without a rollback:
      lockstep release prepare --as-written";
 pub const RUN_REPEATABLE_AGAIN: &str = "add a comment to the file, to run it again";
 pub const SKIP_REHEARSAL: &str = "`skips_rehearsal` plans it without a rehearsal";
-pub const SPLIT_LARGE_PLAN: &str = "deploy the files with several releases, and load many rows with a job";
+pub const SPLIT_LARGE_PLAN: &str = "deploy it with several releases: keep only the first files in the folder for now, and \
+     split a large file, or a statement with many actions";
+pub const LOAD_ROWS_BY_JOB: &str = "if the files load many rows, load those with a job";
 pub const SUBMIT_UNREHEARSED: &str = "--no-rehearsal submits it anyway";
+pub const SUBMIT_WITHOUT_REHEARSAL: &str = "--no-rehearsal submits it without a rehearsal";
 pub const UNIQUE_NAMES: &str =
     "names must be unique among all applications: rename the file, or put its old text back";
 
@@ -73,6 +76,7 @@ sentences! {
     PlanOutdated { other, name }: "change {other} was submitted after {name} was planned";
     PlanTooLarge { files, kib, kib_max, share }:
         "{files}: the steps have {kib} KiB, and the limit is {kib_max} KiB{share}";
+    TooManyFiles { files, files_max }: "{files} files are pending, and an upgrade may have {files_max}";
     PlansShareName { name }: "two of the plans are named {name}; rename one";
     PostponeFile { name }:
         "to go on without {name}, take its file out of the folder for now; or pass --skip {name} to `change \

@@ -11,7 +11,7 @@ use lockstep_client::{Client, Options};
 use lockstep_core::Engine;
 use lockstep_planner::source::SourceChange;
 use lockstep_proto::view::{Migrations, PlanOptions, RehearsalMode};
-use lockstep_rollout::{Plan, PlanContext, concerns, driver, needs_schema, obstacles};
+use lockstep_rollout::{Grouping, Plan, PlanContext, concerns, driver, needs_schema, obstacles};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -49,7 +49,8 @@ pub(crate) struct Arguments {
     /// command, plan SQL files as one upgrade if they allow no such moment one by one
     #[arg(long)]
     until_usable: bool,
-    /// Plan all pending files together, as one upgrade. Without a cluster, exit with 4 if the old and the new release cannot both run
+    /// Plan all pending files together, as one upgrade. Without a cluster, all files count as pending, a folder needs --schema, and
+    /// the exit code is 4 if the old and the new release cannot both run
     #[arg(long)]
     as_upgrade: bool,
     /// Exit with 8 instead of 0 if the plan needs a decision: it has hazards, waits for an approval, or cannot be reverted
@@ -96,8 +97,9 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         }
         Ok(plans) => plans,
     };
-    let gap = plans.iter().find_map(|plan| refuse_gap(arguments, plan).err());
-    let refusal = gap.clone().or_else(|| refuse(&plans, arguments.until_usable).err());
+    let too_large = plans.iter().find_map(|plan| obstacles::refuse_too_large(plan).err()).map(Failure::from);
+    let gap = plans.iter().find_map(|plan| refuse_gap(arguments, plan).err()).filter(|_| too_large.is_none());
+    let refusal = too_large.or_else(|| gap.clone()).or_else(|| refuse(&plans, arguments.until_usable).err());
     // Why the releases cannot overlap comes before the plan.
     match &gap {
         Some(failure) => output::talk(&failure.text()),
@@ -162,7 +164,26 @@ fn offline(arguments: &Arguments, context: &Context, changes: &[SourceChange]) -
         .transpose()?;
     let plan_context =
         PlanContext::offline(arguments.engine, version, schema.as_ref().map(|(file, text)| (&**file, &**text)))?;
-    Ok((driver::plan_offline(&plan_context, changes, &arguments.options(context)?)?, Vec::new()))
+    let options = arguments.options(context)?;
+    let plans = driver::plan_offline(&plan_context, changes, &options)?;
+
+    // Within one upgrade, any change of a new table is harmless. A whole history therefore always looks safe.
+    if schema.is_none() && plans.iter().any(|plan| plan.files.len() > 1) {
+        let is_safe = |plans: &[Plan]| concerns(plans, &[]).is_empty();
+        let by_file = || {
+            driver::plan_offline(&plan_context, changes, &PlanOptions { grouping: Grouping::ByFile, ..options })
+        };
+        if arguments.paths(context)?.iter().any(|path| path.is_dir())
+            || (is_safe(&plans) && !by_file().is_ok_and(|plans| is_safe(&plans)))
+        {
+            return Err(Failure::usage(
+                "without a cluster or --schema, it is not known which of these files are new",
+            )
+            .hint("name only the new files, and pass the present schema with --schema FILE")
+            .hint("if all files are new, pass an empty file as the schema"));
+        }
+    }
+    Ok((plans, Vec::new()))
 }
 
 /// Plans what the cluster does not have yet. Steps that were written by hand are shown without a cluster too.
