@@ -6,6 +6,9 @@ use lockstep_core::Engine;
 use lockstep_tests::shard::url;
 use lockstep_tests::wait;
 use std::fs;
+use std::process::Stdio;
+use tokio::io::AsyncWriteExt as _;
+use tokio::process::Command;
 
 const ALLOW: &str = "--allow prepared_select_all,two_forms,insert_of_both_names,approval";
 
@@ -107,6 +110,134 @@ async fn a_finished_release_gives_way_only_by_its_own_decision() {
     shop.sql(&["eu"], "SELECT mail FROM users").await;
     shop.run("release prepare 3 --allow ends_retention", 0, "shop 3 may start");
     shop.sql(&["eu"], "DROP INDEX by_email").await;
+}
+
+/// The files of the next release use what the earlier one has renamed, converted and dropped.
+async fn a_retention_ends_only_for_a_plan_that_has_passed(engine: Engine) {
+    let shop = Shop::new(engine, &["eu"]).await;
+    shop.sql(&["eu"], "ALTER TABLE users ADD fax integer; ALTER TABLE users ADD visits integer").await;
+    shop.init(&["--release", "1"], 0, "");
+    for user in ["postgres", "root"] {
+        shop.run(&format!("connection ignore --user {user} --reason test"), 0, "");
+    }
+    let convert = match engine {
+        Engine::Postgres => "ALTER TABLE users ALTER visits TYPE bigint;",
+        Engine::Sqlite => "",
+        _ => "ALTER TABLE users MODIFY visits bigint;",
+    };
+    let sql =
+        format!("ALTER TABLE users RENAME COLUMN mail TO email; ALTER TABLE users DROP COLUMN fax; {convert}");
+    shop.write("migrations/1_email.sql", &sql);
+    prepare(&shop, 2);
+    shop.run("release deployed 2", 0, "");
+    shop.run("release finish 2 --old-release-stopped", 0, "");
+
+    // Only a server knows that there is no such function.
+    let rename = "ALTER TABLE users RENAME COLUMN email TO address;";
+    let fails = match engine {
+        Engine::Postgres | Engine::Sqlite => "UPDATE users SET name = no_such_function(name)",
+        _ => "CREATE VIEW broken AS SELECT no_such_function(1) AS a",
+    };
+    shop.write("migrations/2_next.sql", &format!("{rename} {fails};"));
+    let said = shop.accepting("release prepare 3 --allow ends_retention", 1).concat();
+    assert!(said.contains("fails on an empty copy") && said.contains("no_such_function"), "{said}");
+    shop.sql(&["eu"], "SELECT mail, fax FROM users").await;
+
+    shop.write("migrations/2_next.sql", rename);
+    shop.accepting("release prepare 3 --allow ends_retention", 0);
+    shop.sql(&["eu"], "SELECT address FROM users; ALTER TABLE users ADD mail text").await;
+}
+
+#[tokio::test]
+async fn a_retention_ends_only_for_a_plan_that_has_passed_on_postgres() {
+    a_retention_ends_only_for_a_plan_that_has_passed(Engine::Postgres).await;
+}
+
+#[tokio::test]
+async fn a_retention_ends_only_for_a_plan_that_has_passed_on_sqlite() {
+    a_retention_ends_only_for_a_plan_that_has_passed(Engine::Sqlite).await;
+}
+
+#[tokio::test]
+async fn a_retention_ends_only_for_a_plan_that_has_passed_on_mariadb_or_mysql() {
+    a_retention_ends_only_for_a_plan_that_has_passed(lockstep_rehearsal::local_mysql::chosen()).await;
+}
+
+#[tokio::test]
+async fn a_finish_that_a_rollback_overtakes_fails_and_retires_nothing() {
+    let shop = Shop::new(Engine::Postgres, &["eu"]).await;
+    shop.init(&["--release", "1", "--user", "shop_app"], 0, "");
+    shop.run("connection ignore --user postgres --reason test", 0, "");
+    shop.write("migrations/1_email.sql", "ALTER TABLE users RENAME mail TO email");
+    prepare(&shop, 2);
+    shop.run("release deployed 2", 0, "");
+
+    // The finish has looked at the release, and waits for an answer.
+    let mut finish = Command::new("script");
+    let lockstep = shop.command();
+    finish.args(["--quiet", "--flush", "--return", "--command", "\"$PROGRAM\" release finish 2", "/dev/null"]);
+    finish.envs(lockstep.get_envs().filter_map(|(name, value)| Some((name, value?))));
+    finish.env("PROGRAM", lockstep.get_program()).env("SHELL", "/bin/sh").current_dir(&shop.root);
+    let screen = fs::File::create(shop.root.join("screen")).unwrap();
+    let mut finish = finish.stdin(Stdio::piped()).stdout(screen).kill_on_drop(true).spawn().unwrap();
+    wait::until("the question", async || shop.read("screen").contains("stopped everywhere").ok_or("none")).await;
+
+    shop.run("release rollback 2 --yes --reason slow", 4, "is not complete");
+    let mut keyboard = finish.stdin.take().unwrap();
+    keyboard.write_all(b"y\n").await.unwrap();
+    assert_eq!(finish.wait().await.unwrap().code(), Some(1), "{}", shop.read("screen"));
+    assert!(shop.read("screen").contains("which does not go on"), "{}", shop.read("screen"));
+    assert!(!shop.run("release list --all", 0, "shop 1").contains("retired"));
+}
+
+#[tokio::test]
+async fn a_whole_history_is_not_called_safe() {
+    let shop = Shop::new(Engine::Sqlite, &[]).await;
+    let create = "CREATE TABLE users (id int PRIMARY KEY, fax text, visits int);";
+    shop.write("sql/1_users.sql", create);
+    shop.write("sql/2_last.sql", "ALTER TABLE users DROP fax; ALTER TABLE users ALTER visits TYPE bigint;");
+    for files in ["sql", "sql/1_users.sql sql/2_last.sql"] {
+        shop.run(
+            &format!("change plan {files} --engine postgres --as-upgrade"),
+            2,
+            "which of these files are new",
+        );
+    }
+    let plan = "change plan --engine postgres --as-upgrade --detailed-exit-code --schema schema.sql";
+    shop.write("schema.sql", create);
+    shop.run(&format!("{plan} sql/2_last.sql"), 8, "needs a decision");
+    shop.write("schema.sql", "");
+    shop.run(&format!("{plan} sql"), 0, "");
+}
+
+#[tokio::test]
+async fn a_plan_and_a_release_have_the_same_limits_and_offer_what_works() {
+    let shop = Shop::new(Engine::Postgres, &["eu"]).await;
+    let list = |count: usize, text: &str, separator: &str| {
+        Vec::from_iter((0..count).map(|number| text.replace('#', &number.to_string()))).join(separator)
+    };
+    shop.sql(&["eu"], &format!("ALTER TABLE users {}", list(50, "ADD c# int", ", "))).await;
+    shop.init(&[], 0, "");
+    let refusal = |expected: &str| {
+        shop.run("change plan --as-upgrade", 2, expected);
+        shop.run("release prepare 2", 2, expected)
+    };
+
+    shop.write("migrations/0000_a.sql", &format!("ALTER TABLE users {}", list(50, "ALTER c# TYPE bigint", ", ")));
+    let said = refusal("the limit is 960 KiB");
+    assert!(said.contains("--as-written") && !said.contains("rows"), "{said}");
+
+    let row = format!("(#, '{}')", "x".repeat(1_000));
+    let load = format!("CREATE TABLE rows (id int, a text); INSERT INTO rows VALUES {}", list(1_000, &row, ", "));
+    shop.write("migrations/0000_a.sql", &load);
+    let said = refusal("the limit is 960 KiB");
+    assert!(said.contains("with a job") && !said.contains("--as-written"), "{said}");
+
+    for number in 0..1_800 {
+        shop.write(&format!("migrations/{number:04}_a.sql"), &format!("CREATE TABLE t{number} (id int)"));
+    }
+    let said = refusal("1800 files are pending, and an upgrade may have 1000");
+    assert!(said.contains("several releases") && !said.contains("--as-written"), "{said}");
 }
 
 #[tokio::test]

@@ -91,7 +91,7 @@ impl ChangeService for Changes {
         check_sample(&self.context, &caller, sample_rows).await?;
         let changes: Vec<rehearsal::Change> =
             convert::list("changes", changes).map_err(|error| status::invalid(&error))?;
-        let outcome = rehearse(&self.context, &changes, sample_rows).await?;
+        let outcome = rehearse(&self.context, &[], &changes, sample_rows).await?;
         Ok(Response::new(outcome.map_err(|reason| status::not_rehearsed(&reason))?.into()))
     }
 
@@ -100,7 +100,7 @@ impl ChangeService for Changes {
         request: Request<v1::RecordCodeRequest>,
     ) -> Result<Response<v1::RecordCodeResponse>, Status> {
         let _permit = self.context.admit_rehearsal()?;
-        let recordings = record(&self.context, &request.into_inner().into()).await?;
+        let recordings = record(&self.context, &[], &request.into_inner().into()).await?;
         let recordings = recordings.map_err(|reason| status::not_rehearsed(&reason))?;
         Ok(Response::new(v1::RecordCodeResponse { recordings: recordings.into_iter().map(Into::into).collect() }))
     }

@@ -4,18 +4,19 @@ use super::caller::Caller;
 use super::{Context, catalog, log_copy, rehearsal, survey, usage};
 use crate::view;
 use futures_util::FutureExt as _;
-use lockstep_core::Command;
 use lockstep_core::as_written::Trial;
 use lockstep_core::command::Role;
 use lockstep_core::rehearsal::{Change, Outcome, Problem, Recording, Script};
 use lockstep_core::usage::{Finding, Question};
+use lockstep_core::{Command, Step};
 use lockstep_planner::name::Words;
 use lockstep_planner::script::STACK_BYTES;
+use lockstep_presentation::wording;
 use lockstep_proto::status;
 use lockstep_proto::view::{Catalog, ChangeSummary};
 use lockstep_rollout::ahead::Alike;
 use lockstep_rollout::driver::{Host, Submission};
-use lockstep_rollout::{Cluster, Plan, Rejection};
+use lockstep_rollout::{Cluster, Plan, Rejection, obstacles};
 use std::sync::Arc;
 use tokio::sync::{SemaphorePermit, oneshot};
 use tonic::{Request, Status};
@@ -55,11 +56,23 @@ pub(super) struct Local {
     pub(super) caller: Caller,
     /// Empty in a call that submits nothing.
     pub(super) request_id: String,
+    /// See [`PlanOptions::as_if_settled`](lockstep_proto::view::PlanOptions::as_if_settled).
+    pub(super) as_if_settled: Vec<String>,
 }
 
 impl Local {
     pub(super) fn of<T>(context: &Arc<Context>, request: &Request<T>) -> Result<Self, Status> {
-        Ok(Self { context: Arc::clone(context), caller: Caller::of(request)?, request_id: String::new() })
+        let (request_id, as_if_settled) = Default::default();
+        Ok(Self { context: Arc::clone(context), caller: Caller::of(request)?, request_id, as_if_settled })
+    }
+
+    /// The remaining steps of the changes that count as settled, in their order.
+    fn prelude(&self) -> Vec<Step> {
+        self.context.consensus.with_state(|state| {
+            let changes = state.unfinished_changes().filter(|change| self.as_if_settled.contains(&change.name));
+            let remaining = changes.flat_map(|change| &change.steps).filter(|record| record.is_unfinished());
+            remaining.map(|record| record.step.clone()).collect()
+        })
     }
 
     /// Only an operator's SQL may run, even on a copy.
@@ -89,15 +102,26 @@ impl Host for Local {
     }
 
     async fn cluster(&self) -> Result<Cluster, Failure> {
-        Ok(self.context.look(view::cluster::for_planning).ok_or_else(super::cluster::no_cluster)?)
+        let mut cluster = self.context.look(view::cluster::for_planning).ok_or_else(super::cluster::no_cluster)?;
+        for change in cluster.changes.iter_mut().filter(|change| self.as_if_settled.contains(&change.name)) {
+            (change.status, change.footprint) = (lockstep_core::change::Status::Settled, None);
+        }
+        Ok(cluster)
     }
 
     async fn catalog(&self) -> Result<Catalog, Failure> {
-        Ok(catalog::read(&self.context).await?)
+        let (catalog, prelude) = (catalog::read(&self.context).await?, self.prelude());
+        if prelude.is_empty() {
+            return Ok(catalog);
+        }
+        self.require_operator()?;
+        let _turn = self.await_rehearsal_turn().await?;
+        let projected = rehearsal::catalog_after(&self.context, &prelude, catalog).boxed().await?;
+        Ok(projected.map_err(|reason| obstacles::unrehearsed(&reason).hint(wording::SUBMIT_WITHOUT_REHEARSAL))?)
     }
 
     async fn kept_catalog(&self, words: &Words) -> Option<Catalog> {
-        catalog::kept(&self.context, words).await
+        if self.as_if_settled.is_empty() { catalog::kept(&self.context, words).await } else { None }
     }
 
     async fn survey(&self, words: Option<&Words>) -> Vec<Alike> {
@@ -132,14 +156,14 @@ impl Host for Local {
             return Ok(Err("that needs the role operator".to_owned()));
         }
         let _turn = self.await_rehearsal_turn().await?;
-        Ok(rehearsal::record(&self.context, script).boxed().await?)
+        Ok(rehearsal::record(&self.context, &self.prelude(), script).boxed().await?)
     }
 
     async fn rehearse(&self, changes: &[Change], sample_rows: u64) -> Result<Result<Outcome, String>, Failure> {
         self.require_operator()?;
         rehearsal::check_sample(&self.context, &self.caller, sample_rows).await?;
         let _turn = self.await_rehearsal_turn().await?;
-        Ok(rehearsal::rehearse(&self.context, changes, sample_rows).boxed().await?)
+        Ok(rehearsal::rehearse(&self.context, &self.prelude(), changes, sample_rows).boxed().await?)
     }
 
     async fn try_file(
@@ -149,7 +173,7 @@ impl Host for Local {
     ) -> Result<Result<Result<Trial, Problem>, String>, Failure> {
         self.require_operator()?;
         let _turn = self.await_rehearsal_turn().await?;
-        Ok(rehearsal::try_file(&self.context, change, steps).boxed().await?)
+        Ok(rehearsal::try_file(&self.context, &self.prelude(), change, steps).boxed().await?)
     }
 
     async fn propose(&self, plan: &Plan, approves_preparation: bool) -> Result<Submission, Failure> {

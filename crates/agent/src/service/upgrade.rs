@@ -5,7 +5,7 @@ use super::{Context, schema_dump};
 use lockstep_core::{ChangeId, Command, LogIndex};
 use lockstep_planner::source::SourceChange;
 use lockstep_proto::v1::upgrade_service_server::UpgradeService;
-use lockstep_proto::view::{Migrations, RehearsalMode, SeenChanges, Upgrade, UpgradePlan};
+use lockstep_proto::view::{Migrations, PlanOptions, RehearsalMode, SeenChanges, Upgrade, UpgradePlan};
 use lockstep_proto::{convert, limits, status, v1};
 use lockstep_rollout::driver::{self, Host as _, Submission};
 use lockstep_rollout::{Plan, answer, declaration, files};
@@ -55,7 +55,7 @@ impl UpgradeService for Upgrades {
             true => self.context.admit_upgrade()?,
             false => self.context.admit(&self.context.previews, "plans for viewers")?,
         };
-        let planned = match plan_files(&host, request.into_inner()).await {
+        let planned = match plan_files(host, request.into_inner()).await {
             Ok(plans) => Ok(plans),
             Err(Failure::Rejected(rejection)) => Err(rejection),
             Err(Failure::Unavailable(status)) => return Err(status),
@@ -101,9 +101,10 @@ impl Upgrades {
     }
 }
 
-async fn plan_files(host: &Local, request: v1::PlanFilesRequest) -> Result<Vec<Plan>, Failure> {
+async fn plan_files(host: Local, request: v1::PlanFilesRequest) -> Result<Vec<Plan>, Failure> {
     let v1::PlanFilesRequest { paths, name, skipped, options } = request;
-    let options = convert::required("options", options).map_err(|error| status::invalid(&error))?;
+    let options: PlanOptions = convert::required("options", options).map_err(|error| status::invalid(&error))?;
+    let host = &Local { as_if_settled: options.as_if_settled.clone(), ..host };
     check_names(&paths).map_err(|error| status::invalid(&error))?;
     let migrations = Migrations { paths: paths.into_iter().map(Into::into).collect(), name, skipped };
     let files = host.compute(move || files::changes(&migrations)).await??;

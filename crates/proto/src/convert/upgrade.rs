@@ -214,6 +214,7 @@ impl From<PlanOptions> for v1::PlanOptions {
             waves: options.waves.iter().map(ToString::to_string).collect(),
             is_urgent: options.is_urgent,
             as_written: options.as_written,
+            as_if_settled: options.as_if_settled,
         }
     }
 }
@@ -236,6 +237,7 @@ impl TryFrom<v1::PlanOptions> for PlanOptions {
             waves: super::change::waves(&message.waves)?,
             is_urgent: message.is_urgent,
             as_written: message.as_written,
+            as_if_settled: message.as_if_settled,
         })
     }
 }

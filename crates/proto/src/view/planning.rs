@@ -55,6 +55,8 @@ pub struct PlanOptions {
     pub is_urgent: bool,
     /// See [`super::Upgrade::as_written`]. The files then become one upgrade.
     pub as_written: bool,
+    /// Names of unfinished changes that count as settled. The plans then only show what would happen. Only an agent can plan so.
+    pub as_if_settled: Vec<String>,
 }
 
 /// How pending files become changes.

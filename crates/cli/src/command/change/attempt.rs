@@ -100,7 +100,17 @@ impl<'a> Attempt<'a> {
 
     /// The plans of exactly the `pending` files.
     pub(crate) async fn plan(&self, pending: &[SourceChange]) -> Result<Vec<Plan>, Failure> {
-        let plans = agent::plan(self.context, self.client, self.migrations, self.options).await;
+        self.plan_as_if_settled(pending, &[]).await
+    }
+
+    /// The plans that they would get once these changes have settled.
+    pub(crate) async fn plan_as_if_settled(
+        &self,
+        pending: &[SourceChange],
+        changes: &[String],
+    ) -> Result<Vec<Plan>, Failure> {
+        let options = PlanOptions { as_if_settled: changes.to_vec(), ..self.options.clone() };
+        let plans = agent::plan(self.context, self.client, self.migrations, &options).await;
         if plans.is_err() && self.options.as_written {
             // An older agent ignores the option.
             cluster::refuse_older_format(self.client, "--as-written", AS_WRITTEN_FORMAT).await?;

@@ -3,7 +3,7 @@
 //! The submission carries all approvals that the deployment waits for, so the upgrade goes on if this command is killed.
 
 use super::add::{DeclarationFlags, logins, share_users};
-use super::retention::{Kept, let_proceed};
+use super::retention::{Kept, giving_way, let_proceed};
 use super::{Name, check, refuse_request_id, releases, uncaptured};
 use crate::command::change::attempt::Attempt;
 use crate::command::change::flags::Flags;
@@ -231,34 +231,66 @@ impl Preparation<'_> {
 
     /// Plans, rehearses and shows the upgrade. Returns its plan once a person or the flags have accepted it.
     async fn decide(&mut self, attempt: &Attempt<'_>, pending: &[SourceChange]) -> Result<Plan, Failure> {
-        let Arguments { yes, flags, .. } = self.arguments;
-        let mut plans = self.plan(attempt, pending).await?;
+        let mut plans = self.plan(attempt, pending, &[]).await?;
+        let (mut kept, mut ending, mut accepted) = (Vec::new(), Vec::new(), None);
         // The drift that a preliminary change ends would block the end of the retention.
         while !plans[0].files.is_empty()
-            && let Some(kept) = Kept::in_the_way_of(attempt, self.client, &plans[0]).await?
+            && let Some(one) = Kept::in_the_way_of(attempt, self.client, &plans[0]).await?
+            && !ending.contains(one.name())
         {
-            kept.end(self.context, self.client, &self.options.allow, self.arguments.asks()).await?;
-            plans = self.plan(attempt, pending).await?;
+            one.accept_end(self.context, &self.options.allow, self.arguments.asks())?;
+            if self.options.rehearsal == RehearsalMode::Never {
+                one.end(self.context, self.client).await?;
+            } else {
+                ending.extend(giving_way(self.client, &plans[0]).await?.into_iter().chain([one.name().clone()]));
+                kept.push(one);
+            }
+            plans = self.plan(attempt, pending, &ending).await?;
         }
-        if housekeeping::make_room(self.context, self.client, &plans, *yes).await? {
-            plans = self.plan(attempt, pending).await?;
+        // The way back of an earlier release goes only for a plan that has passed.
+        if !kept.is_empty() {
+            accepted = Some(self.accept(plans, None)?);
+            for one in &kept {
+                one.end(self.context, self.client).await?;
+            }
+            plans = self.plan(attempt, pending, &[]).await?;
         }
-        obstacles::refuse_unsubmittable(&plans, self.options)?;
+        if housekeeping::make_room(self.context, self.client, &plans, self.arguments.yes).await? {
+            plans = self.plan(attempt, pending, &[]).await?;
+        }
+        self.accept(plans, accepted.as_ref())
+    }
 
+    /// Shows the upgrade, and fails unless it has passed and is confirmed. Nobody is asked again about the steps that were `accepted`.
+    fn accept(&mut self, mut plans: Vec<Plan>, accepted: Option<&Plan>) -> Result<Plan, Failure> {
+        obstacles::refuse_unsubmittable(&plans, self.options)?;
         let plan = plans.remove(0);
         let upgrade = Upgrade::of(plan.clone());
-        self.show(&upgrade);
+        let is_accepted = accepted.is_some_and(|accepted| {
+            accepted.planned.change.steps == plan.planned.change.steps && accepted.hazards().eq(plan.hazards())
+        });
+        let verdict = self.arguments.flags.refuse_findings(std::slice::from_ref(&plan)).and_then(|()| {
+            Ok(obstacles::refuse_unrehearsed(&plan)
+                .map_err(|rejection| rejection.hint(wording::SUBMIT_WITHOUT_REHEARSAL))?)
+        });
+        if !is_accepted || verdict.is_err() {
+            self.show(&upgrade);
+        }
         self.report.upgrade = Some(upgrade);
-        flags.refuse_findings(std::slice::from_ref(&plan))?;
-        obstacles::refuse_unrehearsed(&plan)
-            .map_err(|rejection| rejection.hint("--no-rehearsal submits it without a rehearsal"))?;
-        confirm(*yes, &format!("prepare {}", self.report.release))?;
+        verdict?;
+        confirm(self.arguments.yes || is_accepted, &format!("prepare {}", self.report.release))?;
         Ok(plan)
     }
 
     /// Plans the upgrade, which is the only item. Fails if the releases cannot overlap, or if it needs a decision that nobody can make.
-    async fn plan(&mut self, attempt: &Attempt<'_>, pending: &[SourceChange]) -> Result<Vec<Plan>, Failure> {
-        let plans = attempt.plan(pending).await?;
+    /// The changes in `ending` count as settled.
+    async fn plan(
+        &mut self,
+        attempt: &Attempt<'_>,
+        pending: &[SourceChange],
+        ending: &[String],
+    ) -> Result<Vec<Plan>, Failure> {
+        let plans = attempt.plan_as_if_settled(pending, ending).await?;
         let upgrade = Upgrade::of(plans[0].clone());
         self.report.upgrade = Some(upgrade.clone());
         obstacles::refuse_too_large(&upgrade.plan)?;

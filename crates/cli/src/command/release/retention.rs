@@ -73,14 +73,12 @@ impl Kept {
         )
     }
 
-    /// Ends the retention, if `--allow` or a person says so. `asks` is true if there is a person.
-    pub(super) async fn end(
-        &self,
-        context: &Context,
-        client: &Client,
-        allow: &[String],
-        asks: bool,
-    ) -> Result<(), Failure> {
+    pub(super) fn name(&self) -> &String {
+        &self.change.name
+    }
+
+    /// Fails unless `--allow` or a person lets the retention end. `asks` is true if there is a person.
+    pub(super) fn accept_end(&self, context: &Context, allow: &[String], asks: bool) -> Result<(), Failure> {
         let (name, is_allowed) = (&self.change.name, allow.iter().any(|code| code == ENDS_RETENTION));
         context.output.say(&self.text());
         if !(is_allowed || (asks && ask(&format!("end the retention of {name}")) == Some(true))) {
@@ -90,6 +88,12 @@ impl Kept {
             )
             .hint(format!("or repeat this command after {}", point(self.until))));
         }
+        Ok(())
+    }
+
+    /// Drops what the change has kept.
+    pub(super) async fn end(&self, context: &Context, client: &Client) -> Result<(), Failure> {
+        let name = &self.change.name;
         for step in approve::waiting(&self.change, true) {
             client
                 .approve_step(name, Some(step.to_owned()), Some("a later release needs the room".to_owned()))
@@ -100,6 +104,15 @@ impl Kept {
             exit => Err(Failure::new(exit, format!("{name} has not settled"))),
         }
     }
+}
+
+/// The changes in the way of a plan that only keep a hidden copy.
+pub(super) async fn giving_way(client: &Client, plan: &Plan) -> Result<Vec<String>, Failure> {
+    let mut names = Vec::new();
+    for name in plan.cluster.iter().flat_map(|check| &check.queued_behind) {
+        names.extend(client.change(name).await?.change.gives_way().then(|| name.clone()));
+    }
+    Ok(names)
 }
 
 fn is_finished(change: &lockstep_core::change::Change) -> bool {
