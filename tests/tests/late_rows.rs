@@ -5,6 +5,7 @@ use crate::concurrent_jobs::capture;
 use crate::first_release::{prepare_with_all_accepted, project_with, texts};
 use crate::project::check;
 use lockstep_core::Engine::{self, Postgres, Sqlite};
+use lockstep_database::plain;
 use lockstep_rehearsal::local_mysql::chosen;
 
 const NODES: [&str; 2] = ["eu", "us"];
@@ -84,5 +85,94 @@ async fn an_update_of_an_old_column_is_named_after_the_deployment() {
     shop.run("release prepare 3 --allow update_of_column_in_use,irreversible", 0, "shop 3 may start");
     for line in ["release deployed 3", "release finish 3 --old-release-stopped"] {
         shop.run(line, 0, "repeat the statement in a new migration:\n  UPDATE \"public\".\"users\" SET ");
+    }
+}
+
+/// On `eu` the old release inserts a private post, and on `us` the new one a public post. The two rows look the same.
+async fn a_moved_flag_holds_up_the_finish(engine: Engine) {
+    let shop = project_with(engine, &NODES).await;
+    let schema = if engine == Postgres { "public." } else { "" };
+    let posts = format!(
+        "CREATE TABLE {schema}posts (id int PRIMARY KEY, is_public boolean NOT NULL DEFAULT false, draft int);
+        INSERT INTO posts (id, is_public) VALUES (1, true), (2, false)"
+    );
+    let mut agents = Vec::new();
+    for node in NODES {
+        let agent = plain::connect(engine, &shop.shards.agent_dsn(node)).await.unwrap();
+        agent.batch(&posts).await.unwrap();
+        agents.push(agent);
+    }
+    shop.init(&["--release", "1"], 0, "");
+    for user in ["postgres", "root"] {
+        shop.run(&format!("connection ignore --user {user} --reason tests"), 0, "");
+    }
+    shop.run("connection ignore --user lockstep --application application --reason tests", 0, "");
+    // The first drop waits for the retention, and must not hide the question.
+    shop.write(
+        "migrations/0001_visibility.sql",
+        "ALTER TABLE posts DROP COLUMN draft;
+        ALTER TABLE posts ADD visibility varchar(9) NOT NULL DEFAULT 'public';
+        UPDATE posts SET visibility = 'private' WHERE NOT is_public;
+        ALTER TABLE posts DROP COLUMN is_public;",
+    );
+    prepare_with_all_accepted(&shop, 0, "shop 2 may start");
+    agents[0].batch("INSERT INTO posts (id, is_public) VALUES (3, false)").await.unwrap();
+    agents[1].batch("INSERT INTO posts (id, visibility) VALUES (3, 'public')").await.unwrap();
+    for agent in &agents {
+        agent.batch("UPDATE posts SET visibility = 'public' WHERE id = 2").await.unwrap();
+    }
+    shop.run("release deployed 2", 0, "");
+
+    let finish = "release finish 2 --old-release-stopped";
+    let said = shop.run(finish, 4, "has missed no later row of");
+    let said = Vec::from_iter(said.split_whitespace()).join(" ");
+    let between = |start: &str, end: &str| said.split_once(start).unwrap().1.split_once(end).unwrap().0;
+    agents[0].batch(between("inserted all of them: ", "; otherwise")).await.unwrap();
+    shop.run(finish, 4, "has missed no later row of");
+    agents[1].batch(between("as they are: ", ")` failed")).await.unwrap();
+    shop.run(finish, 0, "");
+
+    // Now that the old release has left, nobody asks about such a row.
+    agents[0].batch("INSERT INTO posts (id) VALUES (4)").await.unwrap();
+    shop.run(&format!("{finish} --now --reason done"), 0, " is finished");
+    let query = "SELECT visibility FROM posts ORDER BY id";
+    assert_eq!(texts(&shop, "eu", query).await, ["public", "public", "private", "public"]);
+    assert_eq!(texts(&shop, "us", query).await, ["public", "public", "public"]);
+}
+
+#[tokio::test]
+async fn a_moved_flag_holds_up_the_finish_on_postgres() {
+    a_moved_flag_holds_up_the_finish(Postgres).await;
+}
+
+#[tokio::test]
+async fn a_moved_flag_holds_up_the_finish_on_mariadb_or_mysql() {
+    a_moved_flag_holds_up_the_finish(chosen()).await;
+}
+
+#[tokio::test]
+async fn a_moved_flag_holds_up_the_finish_on_sqlite() {
+    a_moved_flag_holds_up_the_finish(Sqlite).await;
+}
+
+#[tokio::test]
+async fn a_late_write_holds_up_the_finish_and_another_one_the_drop() {
+    let shop = project_with(Sqlite, &["eu"]).await;
+    shop.init(&["--release", "1"], 0, "");
+    shop.write(
+        "migrations/0001_notes.sql",
+        "CREATE TABLE notes (id integer PRIMARY KEY, mail text); INSERT INTO notes SELECT id, mail FROM users;
+        ALTER TABLE users DROP COLUMN mail;",
+    );
+    prepare_with_all_accepted(&shop, 0, "shop 2 may start");
+    shop.run("release deployed 2", 0, "");
+
+    for (mail, flags) in [("late", ""), ("later", "--now --reason done")] {
+        shop.sql(&["eu"], &format!("UPDATE users SET mail = '{mail}' WHERE id = 1")).await;
+        let finish = format!("release finish 2 --old-release-stopped {flags}");
+        let said = Vec::from_iter(shop.run(&finish, 4, "was written after").split_whitespace()).join(" ");
+        let (_, remedy) = said.split_once("by hand, then: ").unwrap();
+        shop.sql(&["eu"], remedy.split_once(')').unwrap().0).await;
+        shop.run(&finish, 0, "");
     }
 }

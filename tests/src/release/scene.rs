@@ -108,12 +108,13 @@ impl Scene {
         if forward {
             for node in [&self.ahead, &self.behind] {
                 // The old release has written rows after they were copied. An operator accepts that, as the blocker says.
-                let remedies = step
-                    .preconditions
-                    .iter()
-                    .filter_map(|one| one.name.split_once("copy such rows by hand, then: "));
+                let remedies = step.preconditions.iter().filter_map(|one| {
+                    let mut openings =
+                        ["copy such rows by hand, then: ", "keep the rest as they are: "].into_iter();
+                    openings.find_map(|opening| one.name.split_once(opening))
+                });
                 for (_, remedy) in remedies {
-                    node.agent.batch(remedy.trim_end_matches(')')).await?;
+                    node.agent.batch(remedy.strip_suffix(')').unwrap_or(remedy)).await?;
                 }
                 let proof = |step: Step| async move { prove(&node.agent, &step.preconditions).await };
                 check_before(&step, proof).await.with_context(|| format!("before `{name}`"))?;

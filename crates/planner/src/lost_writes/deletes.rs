@@ -44,7 +44,7 @@ impl Copies {
             let mut tables = catalog.schema.tables.iter();
             let Some(target) = tables.find(|(name, _)| delete.is_of(engine, name)) else { continue };
             let words = Vec::from_iter(statements.iter().flat_map(|one| plain_words(engine, &one.sql)));
-            for (index, source) in self.sources.iter().enumerate() {
+            for (index, source) in self.sources.iter().enumerate().filter(|(_, source)| !source.is_repeated) {
                 let Some(present) = catalog.schema.tables.get(&source.names[1]) else { continue };
                 for cascade in source.ways_from(engine, target, present, &words) {
                     let deletion = Deletion {
@@ -91,7 +91,6 @@ impl Copies {
                 columns: deletion.columns.iter().collect(),
                 is_whole_table: false,
                 misses_inserts: true,
-                loses_other_table: false,
                 has_own_deletes: true,
             };
             let steps = &mut drafted[deletion.at].1.steps;

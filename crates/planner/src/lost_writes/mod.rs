@@ -1,13 +1,15 @@
 //! A file that copies rows elsewhere and then drops or converts their source would lose what clients write in between. The drop
-//! [waits](CopiedRows) while there are such rows. So does [a DELETE](deletes).
+//! [waits](CopiedRows) while there are such rows, or [rows of unknown origin](late_rows). So does [a DELETE](deletes).
 
 mod deletes;
+mod late_rows;
 mod own_writes;
 mod postponed;
 mod updated_rows;
 
 pub(crate) use self::deletes::Clauses;
 
+use self::late_rows::LateRows;
 use self::updated_rows::PlainUpdate;
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Drafts, Role, add_missing};
@@ -20,6 +22,7 @@ use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{ClientRequirement, Phase};
+use lockstep_sql::mysql::Statement::ChangeRows;
 use lockstep_sql::token::{Reader, plain_words, tokens};
 use lockstep_sql::{Write, postgres};
 use std::collections::{BTreeMap, BTreeSet};
@@ -60,7 +63,11 @@ struct Source {
     renamed: BTreeMap<String, String>,
     /// As [`CopiedRows::misses_inserts`].
     misses_inserts: bool,
-    /// As [`CopiedRows::loses_other_table`].
+    /// True when the statement is an UPDATE, of this table or of another one.
+    is_of_update: bool,
+    /// True when a trigger repeats the statement for each write that gives a copied column a value. No checksums are compared then.
+    is_repeated: bool,
+    /// True when the statement has also read another table, which loses those values.
     loses_other_table: bool,
     loss: Option<Loss>,
 }
@@ -83,6 +90,8 @@ impl Source {
             update: None,
             renamed: BTreeMap::new(),
             misses_inserts: true,
+            is_of_update: false,
+            is_repeated: false,
             loses_other_table: false,
             loss: None,
         }
@@ -109,6 +118,7 @@ impl Source {
             renamed: self.renamed.clone(),
             columns: BTreeSet::new(),
             is_whole_table: false,
+            is_converted: false,
             needs_approval: false,
         });
         loss.needs_approval |= drafts.steps.iter().any(|draft| draft.step.needs_approval && !draft.is_of_own);
@@ -141,6 +151,8 @@ struct Loss {
     renamed: BTreeMap<String, String>,
     columns: BTreeSet<String>,
     is_whole_table: bool,
+    /// True when one of the columns stays, with other values.
+    is_converted: bool,
     /// True when any of these statements needs an approval.
     needs_approval: bool,
 }
@@ -258,8 +270,23 @@ impl Copies {
         }
         let is_insert = |one: &ScriptStatement| matches!(one.parsed(), Some(postgres::Statement::Insert(_)));
         let fills_several = statements.len() > 1 && statements.iter().all(is_insert);
-        let written = drafts.subject().filter(|_| !fills_several).cloned();
         let named: BTreeSet<&String> = words.iter().filter_map(|word| self.tables.get(word)).flatten().collect();
+        let assigned = Vec::from_iter(statements.iter().flat_map(|statement| assigned(self.engine, statement)));
+        let may_assign = |table: &String, column: &String| {
+            assigned.contains(&column.to_lowercase())
+                && !matches!(statements[0].mysql(), Some(ChangeRows(change)) if !change.may_assign(table, column))
+        };
+        let updated = named
+            .iter()
+            .copied()
+            .filter(|table| of_table(names, table).any(|(_, column)| may_assign(table, column)));
+        let updated = Vec::from_iter(updated);
+        // The drafts of a join do not say which table it sets.
+        let written = match (statements[0].mysql(), &updated[..]) {
+            (Some(ChangeRows(_)), [only]) => Some((*only).clone()),
+            (Some(ChangeRows(_)), [_, _, ..]) => None,
+            _ => drafts.subject().filter(|_| !fills_several).cloned(),
+        };
         let is_column = |word: &str| {
             named
                 .iter()
@@ -268,10 +295,8 @@ impl Copies {
         };
         let reads_all =
             says("*") || statements.iter().any(|statement| passes_row(self.engine, statement, is_column));
-        let sources = named.iter().copied().filter(|table| {
-            !catalog.is_created_here(table) && ((is_update && !is_repeated) || Some(*table) != written.as_ref())
-        });
-        let assigned = Vec::from_iter(statements.iter().flat_map(|statement| assigned(self.engine, statement)));
+        let is_source = |table: &&String| is_update || Some(*table) != written.as_ref();
+        let sources = named.iter().copied().filter(|table| !catalog.is_created_here(table)).filter(is_source);
         let is_read = |(table, column): &&(String, String)| {
             let (column, is_destination) = (column.to_lowercase(), Some(table) == written.as_ref());
             let times = words.iter().filter(|word| **word == column).count();
@@ -285,13 +310,22 @@ impl Copies {
         for (name, table) in sources.filter_map(|name| catalog.schema.tables.get_key_value(name)) {
             let columns = of_table(names, name).filter(is_read).map(|(_, column)| column.clone()).collect();
             let source = Source::new((at, &statements[0]), name, table, columns);
-            let is_updated = is_update && written.as_ref().is_none_or(|written| written == name);
+            let is_updated =
+                is_update && written.as_ref().map_or(updated.contains(&name), |written| written == name);
             let assigned = if is_updated { assigned.clone() } else { Vec::new() };
             let is_alone = statements.len() == 1 && written.as_ref() == Some(name);
             let update = is_alone.then(|| PlainUpdate::parse(self.engine, &statements[0].sql, catalog)).flatten();
             // A new row of another table may belong to a row that has a value already, which no second run reaches.
             let misses_inserts = misses_inserts || !is_updated;
-            self.sources.push(Source { destination: written.clone(), assigned, update, misses_inserts, ..source });
+            self.sources.push(Source {
+                destination: written.clone(),
+                assigned,
+                update,
+                misses_inserts,
+                is_of_update: is_update,
+                is_repeated: is_repeated && is_updated,
+                ..source
+            });
         }
         let hazard = match copying.filter(|_| self.sources.len() > count) {
             Some(Copying::Insert) => Some(Hazard::InsertMissesWrites),
@@ -362,8 +396,11 @@ impl Copies {
             let Some(column) = gone.first().filter(|_| drops) else { continue };
 
             let what = if column.is_empty() { table.clone() } else { format!("{table}.{column}") };
-            drafts.warn(hazard!(WritesAfterCopyLost { what, line: source.line }));
+            if !source.is_repeated {
+                drafts.warn(hazard!(WritesAfterCopyLost { what, line: source.line }));
+            }
             let loss = source.lose(at, drafts);
+            loss.is_converted |= !converted.is_empty();
             loss.is_whole_table |= is_whole_table && loss.drop == at;
             loss.columns.extend(gone);
         }
@@ -414,9 +451,10 @@ impl Copies {
                     .collect(),
                 is_whole_table: loss.is_whole_table,
                 misses_inserts: source.misses_inserts,
-                loses_other_table: source.loses_other_table,
             };
-            if rows.columns.is_empty() && rows.is_unfilled().is_none() && source.loses_other_table {
+            let late_rows = LateRows { source, loss, rows: &rows, after };
+            let compares = !source.is_repeated && !(rows.columns.is_empty() && source.loses_other_table);
+            if !compares && !late_rows.are_possible() {
                 continue;
             }
             let steps = &mut drafted[loss.drop].1.steps;
@@ -430,18 +468,36 @@ impl Copies {
             let Some(first) = (waiting.unwrap_or_default()..steps.len()).find(|at| takes_away(&steps[*at])) else {
                 continue;
             };
-            let (mut check, removal) = (rows.check(), &mut steps[first].step);
-            for Draft { step, .. } in &mut check {
-                step.restores_at_once = removal.restores_at_once;
-                step.can_follow_release |= removal.can_follow_release;
+            let needs_approval = steps[first].step.needs_approval || loss.needs_approval;
+            if compares {
+                let (mut check, removal) = (rows.check(), &mut steps[first].step);
+                for Draft { step, .. } in &mut check {
+                    step.restores_at_once = removal.restores_at_once;
+                    step.can_follow_release |= removal.can_follow_release;
+                }
+                // Without declared releases, only the approval says that the old one has left.
+                (check[0].step.needs_approval, removal.needs_approval) = (needs_approval, false);
+                check[0].step.approval_reason = std::mem::take(&mut removal.approval_reason);
+                steps.splice(first..first, check);
             }
-            // Without declared releases, only the approval says that the old one has left.
-            check[0].step.needs_approval = std::mem::take(&mut removal.needs_approval) || loss.needs_approval;
-            check[0].step.approval_reason = std::mem::take(&mut removal.approval_reason);
-            steps.splice(first..first, check);
+
+            // No retention holds up a step between the switch and the first Contract step.
+            let mut at_finish = Vec::from_iter(late_rows.are_possible().then(|| late_rows.check(!compares)));
+            if !compares {
+                at_finish.push(rows.discard(Phase::Validate));
+            } else if waiting.is_some() && drafted[loss.drop].0.is_of_upgrade() {
+                at_finish.push(rows.first_check(loss.is_converted));
+            }
+            at_finish.iter_mut().take(1).for_each(|draft| draft.step.needs_approval = needs_approval);
+            let steps = &mut drafted[loss.drop].1.steps;
+            let is_contract = |at: &usize| steps[*at].step.phase == Phase::Contract;
+            let at = (waiting.unwrap_or(first)..first).find(is_contract).unwrap_or(first);
+            let at_finish = at_finish.into_iter().map(|draft| draft.role(Role::Hiding).can_follow_release());
+            steps.splice(at..at, at_finish);
 
             let steps = &mut drafted[source.copy].1.steps;
-            steps.splice(0..0, rows.note(steps[0].step.phase));
+            let phase = steps[0].step.phase;
+            steps.splice(0..0, if source.is_repeated { late_rows.note(phase) } else { rows.note(phase) });
         }
     }
 }

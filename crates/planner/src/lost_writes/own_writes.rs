@@ -17,7 +17,8 @@ impl Copies {
     /// Moves each such copy behind a switch, and returns their positions.
     pub(super) fn await_old_release(&self, drafted: &mut Drafted<'_>) -> BTreeSet<usize> {
         let mut waiting = BTreeSet::new();
-        for (source, loss) in self.sources.iter().filter_map(|source| Some((source, source.loss.as_ref()?))) {
+        let compared = self.sources.iter().filter(|source| !source.is_repeated);
+        for (source, loss) in compared.filter_map(|source| Some((source, source.loss.as_ref()?))) {
             let mut between = drafted[source.copy..loss.drop].iter();
             if !between.any(|(statement, _)| source.is_written_by(self.engine, statement, loss))
                 || !waiting.insert(source.copy)

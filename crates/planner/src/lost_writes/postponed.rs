@@ -153,7 +153,6 @@ impl Copies {
                 columns: Vec::new(),
                 is_whole_table: false,
                 misses_inserts: true,
-                loses_other_table: false,
                 has_own_deletes: true,
             };
             let (steps, mut delete) = (&mut drafted[*at].1.steps, original.clone());

@@ -18,6 +18,8 @@ pub(crate) fn helper_table(engine: Engine, table: &str, suffix: &str) -> String 
     if engine == Engine::Postgres { format!("lockstep.{own}") } else { own }
 }
 
+const LOST: &str = "Rows that older releases wrote after the copy would be lost.";
+
 /// Copied columns of one table.
 #[derive(Clone)]
 pub(crate) struct CopiedRows<'a> {
@@ -39,8 +41,6 @@ pub(crate) struct CopiedRows<'a> {
     pub(crate) is_whole_table: bool,
     /// False when another step copies the rows that are inserted later.
     pub(crate) misses_inserts: bool,
-    /// True when the copy has read another table, which loses those values. Later rows in which `filled` is NULL then count.
-    pub(crate) loses_other_table: bool,
     /// True when the files themselves delete rows of the table after they were noted.
     pub(crate) has_own_deletes: bool,
 }
@@ -48,8 +48,13 @@ pub(crate) struct CopiedRows<'a> {
 impl CopiedRows<'_> {
     /// The steps before the copy.
     pub(crate) fn note(&self, phase: Phase) -> [Draft; 2] {
-        let at_copy = CopiedRows { renamed: &BTreeMap::new(), ..self.clone() };
-        self.note_by(phase, at_copy.fill(self.names[0]))
+        self.note_by(phase, self.at_copy().fill(self.names[0]))
+    }
+
+    /// With the names that the columns have at the copy.
+    pub(crate) fn at_copy(&self) -> Self {
+        static NO_RENAMES: BTreeMap<String, String> = BTreeMap::new();
+        Self { renamed: &NO_RENAMES, ..self.clone() }
     }
 
     /// As [`CopiedRows::note`], with other statements that fill the helper table.
@@ -68,6 +73,38 @@ impl CopiedRows<'_> {
 
     /// The steps before the columns are hidden. The first waits while a row has changed.
     pub(crate) fn check(&self) -> [Draft; 2] {
+        let name = self.names[1];
+        let mut compare = Draft::new(
+            format!("verify that the rows of {name} still match their checksums"),
+            Phase::Contract,
+            Action::Nothing,
+            Some(together(self.fill(name))),
+        );
+        compare.require(self.none_written());
+        [compare.why(LOST), self.discard(Phase::Contract)].map(|draft| draft.role(Role::Hiding))
+    }
+
+    /// The same check as soon as the old release has left: the new one works with the copy long before the retention ends.
+    ///
+    /// If an operator has emptied the helper table, the step fills it again, so that the drop still notices later writes. That is of no
+    /// use where the new release's own writes count as late ones.
+    pub(crate) fn first_check(&self, is_converted: bool) -> Draft {
+        let (name, helper, (key, value)) = (self.names[1], self.helper(), self.digests());
+        let is_computed = |column: &&Column| column.default.as_deref().is_some_and(|sql| !is_constant(sql));
+        let is_empty = format!("NOT EXISTS (SELECT 1 FROM {helper})");
+        let refill = format!(
+            "INSERT INTO {helper} SELECT {key}, {value} FROM {} WHERE {is_empty} \
+             UNION SELECT '', '' FROM (SELECT 1) AS lockstep_one WHERE {is_empty}",
+            self.table_sql(name)
+        );
+        let action =
+            if is_converted || self.columns.iter().any(is_computed) { Action::Nothing } else { together(refill) };
+        let mut compare = Draft::traceless(format!("look for late writes to {name}"), Phase::Validate, action);
+        compare.require(self.none_written());
+        compare.scans(None).why(LOST)
+    }
+
+    fn none_written(&self) -> Vec<Assertion> {
         let (name, helper) = (self.names[1], self.helper());
         let (key, value) = self.digests();
         let noted = |condition: String| format!("EXISTS (SELECT 1 FROM {helper} AS lockstep_noted{condition})");
@@ -83,18 +120,8 @@ impl CopiedRows<'_> {
             "no row of {name} was written after it was copied{to} (copy such rows by hand, then: \
              DELETE FROM {helper})"
         );
-
-        let compare = Draft::new(
-            format!("verify that the rows of {name} still match their checksums"),
-            Phase::Contract,
-            Action::Nothing,
-            Some(together(self.fill(name))),
-        );
-        let mut compare = compare
-            .with_precondition(assertion(claim, query))
-            .why("Rows that older releases wrote after the copy would be lost.");
-        compare.require((self.is_whole_table && !self.has_own_deletes).then(|| self.none_deleted(&to)));
-        [compare, self.discard(Phase::Contract)].map(|draft| draft.role(Role::Hiding))
+        let none_deleted = (self.is_whole_table && !self.has_own_deletes).then(|| self.none_deleted(&to));
+        [assertion(claim, query)].into_iter().chain(none_deleted).collect()
     }
 
     /// What the copy has written, for a message: columns of the same table, or another table.
@@ -128,12 +155,51 @@ impl CopiedRows<'_> {
 
     /// The statement by which an operator keeps the rows that [were written](Self::was_written), and a condition that it has run.
     pub(crate) fn keep_written(&self) -> (String, String) {
-        let helper = self.helper();
-        let mark = if lockstep_sql::is_mysql(self.engine) { "CAST('keep' AS binary(16))" } else { "'keep'" };
         (
-            format!("INSERT INTO {helper} VALUES ('keep', '')"),
-            format!("EXISTS (SELECT 1 FROM {helper} WHERE lockstep_key = {mark})"),
+            format!("INSERT INTO {} VALUES ('keep', '')", self.helper()),
+            format!("EXISTS (SELECT 1 {})", self.mark()),
         )
+    }
+
+    /// The statement that reverts [the operator's](Self::keep_written).
+    pub(crate) fn forget_kept(&self) -> String {
+        format!("DELETE {}", self.mark())
+    }
+
+    fn mark(&self) -> String {
+        let key = if lockstep_sql::is_mysql(self.engine) { "CAST('keep' AS binary(16))" } else { "'keep'" };
+        format!("FROM {} WHERE lockstep_key = {key}", self.helper())
+    }
+
+    /// A condition for a row whose key was not noted. Without a key, every row may be such a row.
+    pub(crate) fn is_inserted(&self) -> String {
+        let is_in_use = format!("EXISTS (SELECT 1 FROM {})", self.helper());
+        if self.has_key() { format!("{is_in_use} AND NOT {}", self.was_noted()) } else { is_in_use }
+    }
+
+    fn was_noted(&self) -> String {
+        let (helper, (key, _)) = (self.helper(), self.digests());
+        format!("EXISTS (SELECT 1 FROM {helper} AS lockstep_noted WHERE lockstep_key = {key})")
+    }
+
+    /// A condition that no copied column shows which release has inserted the row.
+    pub(crate) fn has_only_defaults(&self) -> String {
+        joined(&self.columns, " AND ", |column| self.is_null_or(column, constant_default(column).as_slice()))
+    }
+
+    /// A condition that the column is NULL, or has one of these constants.
+    pub(crate) fn is_null_or(&self, column: &Column, values: &[impl AsRef<str>]) -> String {
+        let others = joined(values, "", |value| format!(" OR {}", self.compared(column, "=", value.as_ref())));
+        format!("({} IS NULL{others})", self.column_sql(&column.name))
+    }
+
+    /// Not every type of PostgreSQL has an equality.
+    fn compared(&self, column: &Column, operator: &str, value: &str) -> String {
+        let name = self.column_sql(&column.name);
+        match self.engine {
+            Engine::Postgres => format!("{name}::text {operator} ({value})::{}::text", column.data_type),
+            Engine::Mariadb | Engine::Mysql | Engine::Sqlite => format!("{name} {operator} {value}"),
+        }
     }
 
     /// A row that an older release has deleted, such as a revoked permission, would live on in the copy.
@@ -180,7 +246,7 @@ impl CopiedRows<'_> {
         format!("DROP TABLE {}", self.helper())
     }
 
-    fn fill(&self, table: &str) -> Vec<String> {
+    pub(crate) fn fill(&self, table: &str) -> Vec<String> {
         self.fill_with(&self.digests().1, &self.table_sql(table))
     }
 
@@ -200,6 +266,10 @@ impl CopiedRows<'_> {
 
     fn column_sql(&self, name: &str) -> String {
         lockstep_sql::quote(self.engine, self.renamed.get(name).map_or(name, String::as_str))
+    }
+
+    pub(crate) fn has_key(&self) -> bool {
+        !self.key().is_empty()
     }
 
     fn key(&self) -> &[String] {
@@ -247,47 +317,30 @@ impl CopiedRows<'_> {
         (!unset.is_empty()).then(|| format!("{name} <> {value} OR ({name} = {value} AND {})", unset.join(" AND ")))
     }
 
-    /// A condition for a row that lacks the values of another table. `None`: there are no such values, or a default hides the lack.
-    pub(crate) fn is_unfilled(&self) -> Option<String> {
-        let shows_lack =
-            !self.filled.is_empty() && self.filled.iter().all(|new| new.nullable && new.default.is_none());
-        let nulls = joined(&self.filled, " AND ", |new| format!("{} IS NULL", self.column_sql(&new.name)));
-        (self.loses_other_table && shows_lack && !self.key().is_empty()).then(|| format!("({nulls})"))
-    }
-
     /// A condition for the rows that count: those that were noted, and those that the new release cannot have inserted, since it leaves
     /// the columns at their defaults. A computed default cannot be told from a client's value. `None`: only the former.
     fn is_given(&self) -> Option<String> {
         if self.is_whole_table {
             return Some("1 = 1".to_owned());
         }
-        let has_key = !self.key().is_empty();
-        let is_given = |column: &&Column| {
-            let name = self.column_sql(&column.name);
-            match column
-                .default
-                .as_deref()
-                .filter(|default| is_constant(default) && !default.eq_ignore_ascii_case("null"))
-            {
-                Some(default) if self.engine == Engine::Postgres => {
-                    format!("{name}::text <> ({default})::{}::text", column.data_type)
-                }
-                Some(default) => format!("{name} <> {default}"),
-                None => self.differs_from_placeholder(column).unwrap_or_else(|| format!("{name} IS NOT NULL")),
-            }
+        let is_given = |column: &&Column| match constant_default(column) {
+            Some(default) => self.compared(column, "<>", default),
+            None => self
+                .differs_from_placeholder(column)
+                .unwrap_or_else(|| format!("{} IS NOT NULL", self.column_sql(&column.name))),
         };
-        let mut conditions = Vec::from_iter(self.columns.iter().map(is_given).chain(self.is_unfilled()));
-        if has_key && (!self.misses_inserts || conditions.is_empty()) {
+        let mut conditions = Vec::from_iter(self.columns.iter().map(is_given));
+        if self.has_key() && (!self.misses_inserts || conditions.is_empty()) {
             return None;
         }
-        let was_noted = format!(
-            "EXISTS (SELECT 1 FROM {} AS lockstep_noted WHERE lockstep_key = {})",
-            self.helper(),
-            self.digests().0
-        );
-        conditions.extend(has_key.then_some(was_noted));
+        conditions.extend(self.has_key().then(|| self.was_noted()));
         Some(format!("({})", conditions.join(" OR ")))
     }
+}
+
+/// The default of a column, unless that is NULL or computed.
+pub(crate) fn constant_default(column: &Column) -> Option<&str> {
+    column.default.as_deref().filter(|default| is_constant(default) && !default.eq_ignore_ascii_case("null"))
 }
 
 fn is_constant(default: &str) -> bool {
