@@ -6,7 +6,7 @@ use lockstep_core::step::{Action, Phase};
 use lockstep_core::upgrade::steps_before_deployment;
 use lockstep_core::{Engine, Step};
 use lockstep_planner::source::{self, File};
-use lockstep_planner::{Catalog, Target, plan_upgrade};
+use lockstep_planner::{Catalog, Plan, Target, plan_upgrade};
 use lockstep_rehearsal::Options;
 use lockstep_rehearsal::local_mysql::chosen;
 use lockstep_tests::golden::{Golden, Ground, REHEARSAL, Stand};
@@ -43,10 +43,13 @@ impl Faulty {
         Change { name: "faulty".to_owned(), steps, statements: statements(self.files), meeting_point }
     }
 
-    async fn is_found(self, ground: &Ground, name: &str, expected: Expected) {
+    async fn compared(self, ground: &Ground, name: &str) -> Comparison {
         let outcome = ground.rehearse(&stand(ground, name, self.before).await, self.change()).await.unwrap();
-        let found = outcome.comparison.unwrap_or_else(|| panic!("{name}: {:?}", outcome.findings));
-        assert_has(name, &found, expected);
+        outcome.comparison.unwrap_or_else(|| panic!("{name}: {:?}", outcome.findings))
+    }
+
+    async fn is_found(self, ground: &Ground, name: &str, expected: Expected) {
+        assert_has(name, &self.compared(ground, name).await, expected);
     }
 }
 
@@ -59,14 +62,8 @@ fn assert_has(name: &str, found: &Comparison, (release, effect, text): Expected)
     assert!(fitting.any(|one| one.to_string().contains(text)), "{name}: {found:#?}");
 }
 
-/// The rehearsal finds the harm in the planner's own steps. It stops the plan, unless the `hazard` of this code names it.
-async fn is_not_unasked(
-    ground: &Ground,
-    name: &str,
-    [before, sql]: [&str; 2],
-    harm: Expected,
-    hazard: Option<&str>,
-) {
+/// Plans a file as an upgrade, and rehearses the planner's own steps.
+async fn rehearsed(ground: &Ground, name: &str, [before, sql]: [&str; 2]) -> (Plan, Comparison) {
     let stand = stand(ground, name, before).await;
     let file = File { shown: "1.sql".to_owned(), path: "1_file.sql".to_owned(), text: sql.to_owned() };
     let (schema, facts) = stand.database().schema_with_facts().await.unwrap();
@@ -82,7 +79,19 @@ async fn is_not_unasked(
     let outcome =
         ground.rehearse(&stand, Change { name: name.to_owned(), steps, statements, meeting_point }).await;
     let outcome = outcome.unwrap();
-    let found = outcome.comparison.unwrap_or_else(|| panic!("{name}: {:?}", outcome.findings));
+    (plan, outcome.comparison.unwrap_or_else(|| panic!("{name}: {:?}", outcome.findings)))
+}
+
+/// The rehearsal tries the tables, and finds nothing that the plan does not name.
+async fn passes(ground: &Ground, name: &str, case: [&str; 2]) {
+    let (plan, found) = rehearsed(ground, name, case).await;
+    let unannounced = Vec::from_iter(found.differences.iter().filter(|one| !plan.announces(one)));
+    assert!(found.tables > 0 && unannounced.is_empty(), "{name}: {unannounced:#?} {:?}", found.not_tried);
+}
+
+/// The rehearsal finds the harm in the planner's own steps. It stops the plan, unless the `hazard` of this code names it.
+async fn is_not_unasked(ground: &Ground, name: &str, case: [&str; 2], harm: Expected, hazard: Option<&str>) {
+    let (plan, found) = rehearsed(ground, name, case).await;
     assert_has(name, &found, harm);
 
     let unannounced = Vec::from_iter(found.differences.iter().filter(|one| !plan.announces(one)));
@@ -240,6 +249,112 @@ async fn known_harms_are_stopped_or_asked_on_mariadb_or_mysql() {
         finish: &["ALTER TABLE t CONVERT TO CHARACTER SET utf8mb4"],
     };
     late_swap.is_found(ground, "late_swap", (Release::New, Effect::Fails, "Incorrect string value")).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_late_default_is_stopped_on_postgres() {
+    let ground = &Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
+    let before = "CREATE TABLE t (id int PRIMARY KEY, c int NOT NULL DEFAULT 1, d int);";
+    let widen = "ALTER TABLE t ALTER c TYPE bigint; ALTER TABLE t ALTER c SET DEFAULT 7;";
+    is_not_unasked(ground, "other", [before, widen], (Release::New, Effect::Definition, "default of c"), None)
+        .await;
+    let widen = "ALTER TABLE t ALTER d TYPE bigint, ALTER d SET DEFAULT 7;";
+    is_not_unasked(ground, "first", [before, widen], (Release::New, Effect::Definition, "default of d"), None)
+        .await;
+    passes(ground, "early", [before, "ALTER TABLE t ALTER c SET DEFAULT 7;"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_late_default_or_length_is_stopped_on_mariadb_or_mysql() {
+    let ground = &Ground::ready(Target { engine: chosen(), version: 0 }).await;
+    let before = "CREATE TABLE t (id int PRIMARY KEY, c decimal(8,2) NOT NULL DEFAULT 1);";
+    let widen = [before, "ALTER TABLE t MODIFY c decimal(12,2) NOT NULL DEFAULT 7;"];
+    is_not_unasked(ground, "other", widen, (Release::New, Effect::Definition, "default of c"), None).await;
+
+    let longer = [
+        "CREATE TABLE p (code varchar(40) PRIMARY KEY) CHARSET utf8mb4;
+        CREATE TABLE c (id int PRIMARY KEY, code varchar(40), CONSTRAINT fk FOREIGN KEY (code) REFERENCES p (code)) CHARSET utf8mb4;",
+        "ALTER TABLE c DROP FOREIGN KEY fk; ALTER TABLE p MODIFY code varchar(100) NOT NULL; ALTER TABLE c MODIFY code varchar(100);
+        ALTER TABLE c ADD CONSTRAINT fk FOREIGN KEY (code) REFERENCES p (code);",
+    ];
+    is_not_unasked(ground, "longer", longer, (Release::New, Effect::Fails, "Data too long"), None).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sequence_does_not_reach_the_generated_keys() {
+    let ground = &Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
+    let indexes = String::from_iter((0..60).map(|number| format!("CREATE INDEX i{number} ON t (a);")));
+    passes(ground, "indexes", ["CREATE TABLE t (id serial PRIMARY KEY, a int);", &indexes]).await;
+
+    let recipe = [
+        "CREATE TABLE users (id serial PRIMARY KEY);
+        CREATE TABLE orders (id serial PRIMARY KEY, user_id int NOT NULL REFERENCES users);
+        CREATE TABLE notes (id int GENERATED BY DEFAULT AS IDENTITY PRIMARY KEY, user_id int REFERENCES users);",
+        "ALTER TABLE orders ALTER user_id TYPE bigint; ALTER TABLE notes ALTER user_id TYPE bigint;
+        ALTER TABLE users ALTER id TYPE bigint; ALTER SEQUENCE users_id_seq AS bigint;",
+    ];
+    passes(ground, "recipe", recipe).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn materialized_views_are_populated_as_on_the_node() {
+    let ground = &Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
+    let before = "CREATE TABLE t (id int PRIMARY KEY, a int);
+        CREATE MATERIALIZED VIEW m AS SELECT id, a FROM t; CREATE UNIQUE INDEX ON m (id);
+        CREATE MATERIALIZED VIEW a_total AS SELECT count(*) AS n FROM m; CREATE VIEW v AS SELECT n FROM a_total;";
+    for (name, sql) in [
+        ("refresh", "ALTER TABLE t ADD b int; REFRESH MATERIALIZED VIEW m;"),
+        ("view", "ALTER TABLE t ADD b int; CREATE MATERIALIZED VIEW w AS SELECT id FROM m;"),
+        ("table", "ALTER TABLE t ADD b int; CREATE TABLE u AS SELECT n FROM v;"),
+    ] {
+        passes(ground, name, [before, sql]).await;
+    }
+
+    let empty = Faulty {
+        before: "CREATE MATERIALIZED VIEW m AS SELECT 1 AS id WITH NO DATA;",
+        files: "",
+        prepare: &["CREATE TABLE u AS SELECT id FROM m"],
+        finish: &[],
+    };
+    let outcome = ground.rehearse(&stand(ground, "empty", empty.before).await, empty.change()).await.unwrap();
+    assert!(format!("{:?}", outcome.findings).contains("has not been populated"), "{:?}", outcome.findings);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_value_is_not_forbidden_by_the_rows_that_the_files_insert_with_it() {
+    let ground = &Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
+    const COPY: &str = "INSERT INTO t SELECT -id, owner, 'b' FROM t";
+    let label = Faulty {
+        before: "CREATE TYPE kind AS ENUM ('a');
+            CREATE TABLE t (id int PRIMARY KEY, owner int NOT NULL, kind kind NOT NULL, UNIQUE (owner, kind));",
+        files: "ALTER TYPE kind ADD VALUE 'b' ;; INSERT INTO t SELECT -id, owner, 'b' FROM t",
+        prepare: &["ALTER TYPE kind ADD VALUE 'b'", COPY],
+        finish: &[],
+    };
+    let check = Faulty {
+        before: "CREATE TABLE t (id int PRIMARY KEY, owner int NOT NULL, kind text NOT NULL, UNIQUE (owner, kind),
+            CONSTRAINT known CHECK (kind IN ('a')));",
+        files: "ALTER TABLE t DROP CONSTRAINT known, ADD CONSTRAINT known CHECK (kind IN ('a', 'b')) ;;
+            INSERT INTO t SELECT -id, owner, 'b' FROM t",
+        prepare: &["ALTER TABLE t DROP CONSTRAINT known, ADD CONSTRAINT known CHECK (kind IN ('a', 'b'))", COPY],
+        finish: &[],
+    };
+    for (name, case) in [("label", label), ("check", check)] {
+        let found = case.compared(ground, name).await;
+        let is_accepted = found.differences.iter().any(|one| one.effect == Effect::Accepts);
+        assert!(found.tables == 1 && !is_accepted, "{name}: {found:#?}");
+    }
+
+    let unchecked = Faulty {
+        before: "CREATE TABLE t (id int PRIMARY KEY, a int UNIQUE, CONSTRAINT positive CHECK (a > 0));",
+        files: "ALTER TABLE t ADD b int, ALTER a SET DEFAULT 5",
+        prepare: &[
+            "ALTER TABLE t ADD b int, ALTER a SET DEFAULT 5, DROP CONSTRAINT positive",
+            "ALTER TABLE t ADD CONSTRAINT positive CHECK (a > 0)",
+        ],
+        finish: &[],
+    };
+    unchecked.is_found(ground, "unchecked", (Release::Both, Effect::Accepts, "positive")).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

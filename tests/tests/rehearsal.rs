@@ -376,3 +376,16 @@ async fn a_row_that_refers_to_existing_rows_is_no_failure() {
     let outcome = rehearse(stand.database(), &[change(plan.change.steps, &[])], REHEARSAL).await;
     assert_matches!(outcome, Err(Impossible::NeedsRows { .. }));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_schema_in_another_encoding_keeps_its_letters() {
+    let ground = Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
+    let create = "CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0";
+    ground.administrator("postgres").await.unwrap().batch(create).await.unwrap();
+    let table = "CREATE TABLE drinks (place text DEFAULT 'café')";
+    ground.administrator("latin").await.unwrap().batch(table).await.unwrap();
+
+    let database = lockstep_database::connect(Engine::Postgres, &ground.dsn("latin")).unwrap();
+    let objects = database.blueprint().await.unwrap().objects;
+    assert!(objects.iter().any(|object| object.statements.concat().contains("'café'")), "{objects:#?}");
+}

@@ -29,6 +29,8 @@ pub struct Blueprint {
     pub frame: [Vec<String>; 2],
     /// In an order in which most can be made.
     pub objects: Vec<Object>,
+    /// PostgreSQL's materialized views that can be read, as SQL. `objects` leaves them unpopulated.
+    pub populated_views: Vec<String>,
     /// Of PostgreSQL only.
     pub access: Access,
 }

@@ -106,6 +106,7 @@ pub(super) async fn read(server: &Server, extent: Extent) -> Result<Blueprint, E
     ];
     let of_database = vec![format!("ALTER DATABASE CHARACTER SET {} COLLATE {}", setting(0), setting(1))];
     Ok(Blueprint {
+        populated_views: Vec::new(),
         database: server.database().to_owned(),
         release: release.version,
         user: server.user().to_owned(),

@@ -10,6 +10,8 @@ use crate::postgres_programs;
 use crate::statement::{literal, quote};
 use crate::tls::Roots;
 use std::collections::BTreeSet;
+use std::ffi::{OsStr, OsString};
+use std::os::unix::ffi::OsStrExt as _;
 use std::process::{Command, Stdio};
 use tokio_postgres::Client;
 use tokio_postgres::config::Host;
@@ -44,6 +46,10 @@ const UNREADABLE: &str =
     "SELECT nspname::text, relname::text FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
     WHERE relkind IN ('r', 'p') AND format('%I.%I', nspname, relname) LIKE ANY ($1)
         AND NOT (has_schema_privilege(n.oid, 'USAGE') AND has_table_privilege(c.oid, 'SELECT'))";
+
+const POPULATED_VIEWS: &str =
+    "SELECT format('%I.%I', nspname, relname), '' FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+    WHERE relkind = 'm' AND relispopulated";
 
 const NAMES_PER_PATTERN: usize = 50;
 
@@ -95,9 +101,15 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
 
     let mut of_database = Vec::new();
     let schemas = pairs(&format!("{SCHEMAS} WHERE {} ORDER BY 1", Visible::to(server).schemas())).await?;
-    let mut arguments = ["--schema-only", "--exclude-schema=lockstep", "--no-tablespaces", "--no-security-labels"]
-        .map(str::to_owned)
-        .to_vec();
+    let mut arguments = [
+        "--schema-only",
+        "--encoding=UTF8",
+        "--exclude-schema=lockstep",
+        "--no-tablespaces",
+        "--no-security-labels",
+    ]
+    .map(str::to_owned)
+    .to_vec();
     let unreadable = client.query(UNREADABLE, &[&rights::ignored(server)]).await;
     for row in unreadable.map_err(|error| meaning(&server.place, UNREADABLE, &error))? {
         arguments.push(format!("--exclude-table={}.{}", quote(row.get(0)), quote(row.get(1))));
@@ -123,6 +135,7 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
         of_database.push(format!("CREATE EXTENSION IF NOT EXISTS {name} SCHEMA {schema} CASCADE"));
     }
     let silences_triggers = super::sizes::may_silence_triggers(&client, release).await;
+    let populated = format!("{POPULATED_VIEWS} AND {} ORDER BY c.oid", Visible::to(server).schemas());
     let first = |pairs: Vec<(String, String)>| pairs.into_iter().map(|(name, _)| name);
     Ok(Blueprint {
         database: server.database().to_owned(),
@@ -138,6 +151,7 @@ pub(super) async fn read(server: &Server) -> Result<Blueprint, Error> {
             owner_of_public: schemas.into_iter().find(|(name, _)| name == "public").map(|(_, owner)| owner),
             creators: first(pairs(CREATORS).await?).collect(),
         },
+        populated_views: first(pairs(&populated).await?).collect(),
         objects: objects(&dump(server, release, &arguments).await?),
     })
 }
@@ -187,36 +201,38 @@ pub(super) async fn dump(server: &Server, release: u32, arguments: &[String]) ->
     if !output.status.success() {
         return Err(failed(String::from_utf8_lossy(&output.stderr).trim().replace('\n', "; ")));
     }
-    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+    String::from_utf8(output.stdout)
+        .map_err(|error| failed(format!("the output of pg_dump is not UTF-8: {error}")))
 }
 
 /// The data source name, as PostgreSQL's own programs take it: arguments could be read by everybody on the machine.
-fn environment(server: &Server) -> Vec<(&'static str, String)> {
+fn environment(server: &Server) -> Vec<(&'static str, OsString)> {
     let (config, tls) = (server.config(), server.tls());
     let host = |host: &Host| match host {
         Host::Tcp(name) => name.clone(),
         Host::Unix(path) => path.display().to_string(),
     };
     let list = |texts: Vec<String>| texts.join(",");
-    let mut variables = vec![
+    let texts = [
         ("PGHOST", list(config.get_hosts().iter().map(host).collect())),
         ("PGPORT", list(config.get_ports().iter().map(ToString::to_string).collect())),
         ("PGDATABASE", server.database().to_owned()),
         ("PGUSER", server.user().to_owned()),
         ("PGSSLMODE", tls::NAMES.modes[tls.mode as usize].to_owned()),
     ];
-    let password = config.get_password().map(|password| String::from_utf8_lossy(password).into_owned());
+    let mut variables = Vec::from(texts.map(|(name, text)| (name, OsString::from(text))));
+    let password = config.get_password().map(|password| OsStr::from_bytes(password).to_owned());
     variables.extend(password.map(|password| ("PGPASSWORD", password)));
     variables.extend(tls.roots.as_ref().map(|roots| {
         let roots = match roots {
-            Roots::System => "system".to_owned(),
-            Roots::File(path) => path.display().to_string(),
+            Roots::System => "system".into(),
+            Roots::File(path) => path.into(),
         };
         ("PGSSLROOTCERT", roots)
     }));
     if let Some((certificate, key)) = &tls.identity {
-        variables.push(("PGSSLCERT", certificate.display().to_string()));
-        variables.push(("PGSSLKEY", key.display().to_string()));
+        variables.push(("PGSSLCERT", certificate.into()));
+        variables.push(("PGSSLKEY", key.into()));
     }
     variables
 }

@@ -1,10 +1,11 @@
 //! Compares the catalog at the meeting point with those before and after the plain files.
 //!
-//! An object that the files do not change must stay the same. One that they change must have its old or its new definition. A view, function or type that
-//! only one release knows must exist. Whether a constraint of one release rejects the writes of the other, the probes show.
+//! An object that the files do not change must stay the same. One that they change must have its old or its new definition, and a default
+//! its new one. A view, function or type that only one release knows must exist. Whether a constraint of one release rejects the writes of the other, the probes show.
 
 use super::Upgrade;
 use super::answer::{Answer, read};
+use super::default::is_replaced;
 use super::definition::{bare, constants, constraints};
 use crate::copy::Copy;
 use lockstep_core::comparison::{Difference, Effect, Release};
@@ -55,7 +56,7 @@ impl Catalog {
     }
 
     /// Where this catalog serves not both of the others.
-    pub(super) fn differences(&self, old: &Self, new: &Self) -> Vec<Difference> {
+    pub(super) fn differences(&self, engine: Engine, old: &Self, new: &Self) -> Vec<Difference> {
         let mut differences = Vec::new();
         for (release, own) in [(Release::Old, old), (Release::New, new)] {
             let lacking = self.lacks(own, new).into_iter();
@@ -67,6 +68,7 @@ impl Catalog {
             let (Some(after), Some(found)) = (new.schema.tables.get(name), self.schema.tables.get(name)) else {
                 continue;
             };
+            differences.extend(late_defaults(engine, name, [before, after, found]));
             let [before, after, found] = [before, after, found].map(parts);
             for (part, first) in &before {
                 let Some(second) = after.get(part) else { continue };
@@ -118,6 +120,18 @@ impl Catalog {
         }
         lacking
     }
+}
+
+/// The new defaults that a table of the copy still lacks. The new release's rows would keep the old ones for good.
+fn late_defaults(engine: Engine, name: &str, [before, after, found]: [&Table; 3]) -> Vec<Difference> {
+    let late = |new: &Column| {
+        let [old, found] = [before, found].map(|table| table.columns.iter().find(|own| own.name == new.name));
+        let (old, found, expected) = (old?, found?, new.default.as_ref()?);
+        let part = format!("default of {}", new.name);
+        (found.default == old.default && is_replaced(engine, old, new))
+            .then(|| difference(Release::New, name, part, expected, found.default.as_ref()))
+    };
+    after.columns.iter().filter_map(late).collect()
 }
 
 /// The checks that both releases have and the copy lacks, in the tables among these words. Generated writes cannot violate every check.

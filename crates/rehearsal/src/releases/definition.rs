@@ -13,7 +13,7 @@ pub(super) fn relation_sql(engine: Engine, name: &str) -> String {
 }
 
 /// The name without its schema and its quotes, in lower case.
-pub(super) fn bare(engine: Engine, name: &str) -> String {
+pub(crate) fn bare(engine: Engine, name: &str) -> String {
     let last = tokens(engine, name).last().filter(|_| engine == Engine::Postgres);
     last.map_or_else(|| name.to_owned(), |piece| unquoted(piece.text)).to_lowercase()
 }

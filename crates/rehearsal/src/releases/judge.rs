@@ -10,6 +10,7 @@ use super::twin::{Answers, Record, Recorded};
 use super::{Catalog, ReleaseView, redefined};
 use lockstep_core::comparison::{self, Difference, Effect};
 use lockstep_core::schema::{Column, ConstraintKind};
+use lockstep_sql::unquoted;
 use std::collections::BTreeSet;
 
 /// Of a statement that is shown.
@@ -160,8 +161,12 @@ impl<'a> Judge<'a> {
 
         let both_reject = self.other.is_some_and(|other| {
             let mut writes = other.script.writes.iter().enumerate();
-            writes.any(|(at, same)| self.is_same(probe, same, other) && is_rejected(other, at))
-        });
+            writes.any(|(at, same)| {
+                self.is_same(probe, same, other)
+                    && is_rejected(other, at)
+                    && !may_collide(self.release.other(), other, same)
+            })
+        }) && !may_collide(self.release, self.twins, probe);
         let own_keys =
             || unique_keys(self.release.engine(), &self.release.schema().tables[&self.twins.script.relation]);
         let release = match &probe.intent {
@@ -220,6 +225,17 @@ impl<'a> Judge<'a> {
             redefined: Vec::new(),
         }
     }
+}
+
+/// True when a write gives a column of a unique key a value that a row of the twin has. The twin allows that value, so its rejection
+/// may only be due to a row that the files add.
+fn may_collide(release: ReleaseView<'_>, twins: &Recorded, probe: &Probe) -> bool {
+    let (Intent::Value(name, value), Answer::Rows(rows)) = (&probe.intent, &twins.answers[0].read) else {
+        return false;
+    };
+    let keys = unique_keys(release.engine(), &release.schema().tables[&twins.script.relation]);
+    let is_held = |at: usize| rows.iter().any(|row| row[at] == Some(unquoted(value)));
+    keys.concat().contains(name) && twins.script.columns.iter().position(|own| own == name).is_some_and(is_held)
 }
 
 /// True when each release has one of two columns alone, and their twins hold the same values in them.

@@ -8,6 +8,7 @@ mod answer;
 mod application;
 mod as_written;
 mod catalog;
+mod default;
 mod definition;
 mod dependents;
 mod judge;
@@ -25,11 +26,11 @@ mod writer;
 pub(crate) use answer::rejection;
 pub(crate) use as_written::{inspect, untried};
 pub(crate) use catalog::Catalog;
-pub(crate) use definition::loose_words;
+pub(crate) use definition::{bare, loose_words};
 
 use crate::Impossible;
 use crate::stage::Stage;
-use definition::{bare, references, words};
+use definition::{references, words};
 use dependents::{Objects, changed_parents};
 use lockstep_core::comparison::{self, Comparison};
 use lockstep_core::facts::Facts;
@@ -46,7 +47,7 @@ use twin::Record;
 use visits::Visits;
 
 /// Through these extensions a trigger can reach other machines, which must not hear of generated rows.
-const NETWORK_EXTENSIONS: [&str; 8] =
+pub(crate) const NETWORK_EXTENSIONS: [&str; 8] =
     ["aws_lambda", "aws_s3", "dblink", "http", "pg_amqp", "pg_curl", "pg_net", "plproxy"];
 
 const OUT_OF_TIME: &str = "the rehearsal reached its time limit";

@@ -3,7 +3,7 @@
 use super::ReleaseView;
 use super::answer::Rows;
 use super::definition::{Reference, constraints, references, relation_sql, unique_keys};
-use super::rows::{NULL, Row, insert, is_optional};
+use super::rows::{NULL, Row, insert, is_optional, takes_numbers};
 use super::value::{Values, Variant};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
@@ -133,8 +133,11 @@ impl Writes<'_> {
 
     /// The named columns that no foreign key of either release refers to: applications do not change those.
     fn updated_columns(&self) -> impl Iterator<Item = &Column> {
-        let referred = self.release.upgrade.referred.get(self.name);
-        self.named_columns().filter(move |column| referred.is_none_or(|columns| !columns.contains(&column.name)))
+        self.named_columns().filter(|column| !self.is_referred(column))
+    }
+
+    fn is_referred(&self, column: &Column) -> bool {
+        self.release.upgrade.referred.get(self.name).is_some_and(|columns| columns.contains(&column.name))
     }
 
     /// The columns that are tried one by one: those that the files name or give another type. A dependent table has none.
@@ -169,7 +172,8 @@ impl Writes<'_> {
         key.map_or_else(String::new, |key| format!(" WHERE {}", equations(self.release.engine(), &key, " AND ")))
     }
 
-    /// With all columns, with the required ones, and without each optional one or with NULL in it.
+    /// With all columns, with the required ones, and without each optional one or with NULL in it. Then with the limits of each retyped
+    /// column that no UPDATE tries, unless a counter would go on from there.
     fn inserts(&self, row: &Row) -> Vec<Probe> {
         let mut required = row.values.clone();
         for column in self.table.columns.iter().filter(|column| is_optional(column)) {
@@ -183,6 +187,15 @@ impl Writes<'_> {
             if column.nullable && column.default.is_some() {
                 values.insert(column.name.clone(), NULL.to_owned());
                 all.push((Intent::Omit(column.name.clone()), values));
+            }
+        }
+        for column in self.named_columns().filter(|column| self.is_referred(column)) {
+            let own = self.values(column);
+            let is_tried = own.is_retyped() && !takes_numbers(self.release.engine(), column);
+            for limit in own.limits().into_iter().filter(|_| is_tried) {
+                let mut values = row.values.clone();
+                values.insert(column.name.clone(), limit.clone());
+                all.push((Intent::Value(column.name.clone(), limit), values));
             }
         }
         let probe = |(intent, values): (Intent, BTreeMap<String, String>)| Probe {

@@ -5,7 +5,7 @@ use super::definition::{bare, relation_sql, words};
 use super::dependents::Objects;
 use super::probe::{Probe, Writes};
 use super::rows::{Generator, takes_rows};
-use super::value::Variant;
+use super::value::{NUMBER_MAX, Variant};
 use super::{ReleaseView, Upgrade};
 use crate::copy::Copy;
 use crate::stage::Stage;
@@ -72,7 +72,7 @@ pub(super) struct Recorded {
 /// All that the twins have shown.
 #[derive(Default)]
 pub(super) struct Record {
-    /// The inserts of the rows that exist before the upgrade.
+    /// The inserts of the rows that exist before the upgrade, and [what follows them](after_inserts).
     pub(super) stored: Vec<String>,
     /// The tables that have no such rows, because the files fail on them.
     pub(super) excluded: BTreeSet<String>,
@@ -101,6 +101,11 @@ pub(super) async fn record(stage: &Stage, upgrade: &Upgrade<'_>) -> Result<Resul
             }
         }
         record.stored = std::mem::take(&mut generator.stored);
+        for statement in after_inserts(upgrade.old(), copy.connection()).await? {
+            if answer::rejection(copy.connection().batch(&statement).await)?.is_ok() {
+                record.stored.push(statement);
+            }
+        }
         record.old = scripts(upgrade.old(), copy.connection(), generator, &mut record.rejections).await?;
 
         let failures = run_files(&mut copy, upgrade).await?;
@@ -114,6 +119,31 @@ pub(super) async fn record(stage: &Stage, upgrade: &Upgrade<'_>) -> Result<Resul
         return Ok(Ok(Record { excluded, failure: reason, ..record }));
     }
     Ok(Err(reason))
+}
+
+/// The statements that bring sequences and materialized views up to date with the generated rows. Any of them may fail.
+///
+/// An insert takes a number even if it is rolled back. So a sequence that starts below the generated keys reaches them after some steps.
+async fn after_inserts(old: ReleaseView<'_>, connection: &Connection) -> Result<Vec<String>, Error> {
+    let engine = old.engine();
+    if engine != Engine::Postgres {
+        let sequences = old.schema().objects.get("sequence").into_iter().flat_map(BTreeMap::keys);
+        return Ok(sequences
+            .map(|name| format!("DO SETVAL({}, {NUMBER_MAX})", relation_sql(engine, name)))
+            .collect());
+    }
+    let mut statements = vec![format!(
+        "SELECT setval(seqrelid, {NUMBER_MAX}) FROM pg_sequence JOIN pg_class ON pg_class.oid = seqrelid
+        WHERE seqincrement > 0 AND seqstart < {NUMBER_MAX} AND seqmax > 10 * {NUMBER_MAX} AND relnamespace::regnamespace::text <> 'lockstep'
+            AND has_sequence_privilege(seqrelid, 'UPDATE')"
+    )];
+    let query = "SELECT format('%I.%I', schemaname, matviewname) FROM pg_matviews WHERE ispopulated";
+    if let (Answer::Rows(rows), None) = (answer::read(connection, query).await?, old.upgrade.network_extension) {
+        let populated = Vec::from_iter(rows.into_iter().flatten().flatten());
+        let views = old.views().into_iter().filter(|view| populated.contains(view));
+        statements.extend(views.map(|view| format!("REFRESH MATERIALIZED VIEW {view}")));
+    }
+    Ok(statements)
 }
 
 impl Record {

@@ -13,6 +13,9 @@ const CONSTANTS_MAX: usize = 12;
 /// The longest text that is generated.
 const TEXT_CHARS_MAX: usize = 2_000;
 
+/// The highest number that a generated row has, apart from the limits of types and checks.
+pub(super) const NUMBER_MAX: usize = 900;
+
 /// Rows of [`Variant::Lasting`] that have different values.
 pub(super) const LASTING_ROWS_MAX: usize = 750;
 
@@ -152,7 +155,7 @@ impl<'a> Values<'a> {
             Variant::Lasting { number, .. } => {
                 let is_byte = matches!(first_word, "tinyint" | "inet" | "cidr" | "inet4");
                 // Downward, because a counter goes on above the highest key.
-                (if is_byte { 20 - number % 20 } else { 900 - number }, 2002 + number / 9 % 20)
+                (if is_byte { 20 - number % 20 } else { NUMBER_MAX - number }, 2002 + number / 9 % 20)
             }
             // It fits the smallest integer, and differs between variants and between most columns.
             _ => (20 + 5 * (hash(&self.column.name) % 20) + small, 2001),

@@ -154,7 +154,12 @@ impl<'a> Visits<'a> {
     async fn meet(&mut self, copy: &Copy, record: &Record, is_of_rollback: bool) -> Result<(), Error> {
         let answers = self.ask(copy, record, self.route.meeting_point, None).await?;
         let (catalog, [old, new]) = (Catalog::of(copy).await?, self.upgrade.catalogs);
-        self.all.push(Visit { after: None, is_of_rollback, answers, of_catalog: catalog.differences(old, new) });
+        self.all.push(Visit {
+            after: None,
+            is_of_rollback,
+            answers,
+            of_catalog: catalog.differences(self.upgrade.engine, old, new),
+        });
         self.catalog.get_or_insert(catalog);
         Ok(())
     }

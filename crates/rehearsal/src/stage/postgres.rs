@@ -2,6 +2,7 @@
 
 use super::shadow::{COPIES, MARK, names};
 use super::{Refusal, Stage, make};
+use crate::releases::{NETWORK_EXTENSIONS, bare};
 use lockstep_core::Engine;
 use lockstep_database::Error;
 use lockstep_database::blueprint::Object;
@@ -11,6 +12,9 @@ use lockstep_sql::quote;
 
 /// What definitions are written for.
 const SESSION: &str = "SET check_function_bodies = false; SET client_min_messages = warning; SELECT set_config('search_path', '', false)";
+
+/// A function that a view calls may need the usual search path. The tables are empty, so a slow query does not depend on them.
+const SESSION_OF_QUERIES: &str = "RESET search_path; SET statement_timeout = '5s'";
 
 /// A transaction has room for few locks.
 const OBJECTS_PER_TRANSACTION: usize = 50;
@@ -61,6 +65,7 @@ pub(super) async fn prepare(stage: &Stage) -> Result<Vec<String>, Refusal> {
     loader.batch(SESSION).await?;
     let objects: Vec<Object> = blueprint.objects.iter().filter_map(to_make).collect();
     left_out.extend(make(&loader, &Vec::from_iter(make_in_bulk(&loader, &objects).await)).await);
+    left_out.extend(populate_views(stage, &loader).await?);
     drop(loader);
     // From here on it only writes sampled rows: no trigger fires for them, and no reference is checked.
     administrator
@@ -70,6 +75,27 @@ pub(super) async fn prepare(stage: &Stage) -> Result<Vec<String>, Refusal> {
         ))
         .await?;
     Ok(left_out)
+}
+
+/// Runs the queries of the materialized views that the original has populated. Returns those that stay empty although the changes name them.
+async fn populate_views(stage: &Stage, loader: &Connection) -> Result<Vec<String>, Error> {
+    let is_named = |view: &str| stage.words_of_changes.contains(&bare(Engine::Postgres, view));
+    let is_networked =
+        |object: &Object| object.kind == "EXTENSION" && NETWORK_EXTENSIONS.contains(&object.name.as_str());
+    // No other machine must hear of a query that the changes have no use for.
+    let may_run_all = !stage.blueprint.objects.iter().any(is_networked);
+    let refresh = |view: &String| Object {
+        kind: "MATERIALIZED VIEW DATA".to_owned(),
+        name: view.clone(),
+        statements: vec![format!("REFRESH MATERIALIZED VIEW {view}")],
+    };
+    let views = stage.blueprint.populated_views.iter().filter(|view| may_run_all || is_named(view));
+    let views = Vec::from_iter(views.map(refresh));
+
+    loader.batch(SESSION_OF_QUERIES).await?;
+    let failed = make(loader, &Vec::from_iter(&views)).await;
+    let named = views.iter().filter(|view| is_named(&view.name)).map(ToString::to_string);
+    Ok(named.filter(|view| failed.contains(view)).collect())
 }
 
 /// Returns the objects from the first transaction on that fails.
