@@ -44,6 +44,8 @@ pub struct Job {
 pub struct AsWritten {
     /// Where an operator has told the node to go on.
     pub resumption: Option<Resumption>,
+    /// True in a rehearsal. A copy lacks the rows that the file's own rows may refer to.
+    pub is_on_copy: bool,
 }
 
 impl Job {

@@ -186,7 +186,7 @@ impl Copy {
             targets: Vec::new(),
             part: step.part.clone(),
             subscribers: Subscribers::None,
-            as_written: step.is_as_written.then(AsWritten::default),
+            as_written: step.is_as_written.then_some(AsWritten { resumption: None, is_on_copy: true }),
             scope: Default::default(),
             patience: Patience::default(),
         };

@@ -117,12 +117,21 @@ pub fn foreign_keys_setting(sql: &str) -> Option<bool> {
     }
 }
 
-/// The statements of SQLite for a plain connection. As in the agent's session, no `DROP TABLE` deletes the rows of child tables.
-pub fn without_cascading_drops<'a>(statements: impl IntoIterator<Item = &'a String>) -> Vec<String> {
+/// True for a statement of SQLite that runs without foreign keys, whatever its file has set.
+///
+/// `DROP TABLE` would first delete all rows, and that cascades: a rebuild would empty the table's children. On a copy, an `INSERT` would
+/// miss the rows that it refers to.
+pub fn suspends_foreign_keys(sql: &str, is_on_copy: bool) -> bool {
+    let head = Head::of(Engine::Sqlite, sql);
+    head.is_any(&["drop table"]) || (is_on_copy && head.is_any(&["insert into", "insert or ignore"]))
+}
+
+/// The statements of SQLite for a plain connection to a copy, with pragmas around each that [suspends foreign keys](suspends_foreign_keys).
+pub fn for_sqlite_copy<'a>(statements: impl IntoIterator<Item = &'a String>) -> Vec<String> {
     let (mut are_keys_on, mut sent) = (false, Vec::new());
     for sql in statements {
         are_keys_on = foreign_keys_setting(sql).unwrap_or(are_keys_on);
-        match are_keys_on && begins_with_any(Engine::Sqlite, sql, &["drop table"]) {
+        match are_keys_on && suspends_foreign_keys(sql, true) {
             true => sent.extend(["PRAGMA foreign_keys = OFF", sql, "PRAGMA foreign_keys = ON"].map(str::to_owned)),
             false => sent.push(sql.clone()),
         }

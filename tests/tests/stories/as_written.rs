@@ -380,8 +380,10 @@ async fn a_file_of_sqlite_loses_no_child_rows_and_leaves_no_orphans() {
     prepare(3, 0).await;
     assert_eq!(children().await, [3; 3]);
 
-    // goose ignores the pragma.
-    let refill = "PRAGMA foreign_keys = ON; DELETE FROM teams; INSERT INTO teams (id) VALUES (1), (2), (3);";
+    // goose ignores the pragma. No copy has team 3.
+    let refill =
+        "PRAGMA foreign_keys = ON; DELETE FROM teams WHERE id < 3; INSERT INTO teams (id) VALUES (1), (2);
+        DELETE FROM members WHERE id = 3; INSERT INTO members VALUES (3, 3);";
     shop.write("0003_refill", &format!("-- +goose Up\n{DIRECTIVE}{refill}"));
     prepare(4, 0).await;
     assert_eq!(children().await, [3; 3]);
@@ -401,9 +403,12 @@ async fn a_file_of_sqlite_loses_no_child_rows_and_leaves_no_orphans() {
     shop.cluster.wait_for("0004_delete", Status::Settled).await;
 
     // sqlx has them on.
-    shop.write("0005_cascade", &format!("{DIRECTIVE}DELETE FROM teams WHERE id = 2;"));
+    shop.write(
+        "0005_cascade",
+        &format!("{DIRECTIVE}DELETE FROM teams WHERE id = 2; INSERT INTO members VALUES (5, 3);"),
+    );
     shop.run("release retire shop 2 --reason stopped", 0).await;
     prepare(5, 0).await;
-    assert_eq!(children().await, [2, 1, 1]);
+    assert_eq!(children().await, [3, 2, 2]);
     shop.cluster.finish().await;
 }

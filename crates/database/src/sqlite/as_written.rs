@@ -9,7 +9,7 @@ use crate::decision::{Begin, decide};
 use crate::error::Error;
 use crate::ledger_update::Confirm;
 use lockstep_core::Engine;
-use lockstep_sql::session::{begins_with_any, needs_autocommit};
+use lockstep_sql::session::{needs_autocommit, suspends_foreign_keys};
 use rusqlite::config::DbConfig::SQLITE_DBCONFIG_ENABLE_FKEY;
 
 #[async_trait::async_trait]
@@ -53,11 +53,12 @@ impl FileSession for Run<'_> {
         self.attempts.next_transaction();
         let written = self.write(move |here, job| {
             from.require(here.place, job, decide(here.place, job, ledger::found(here, job)?)?)?;
-            let run_all = || statements.iter().try_for_each(|sql| run_one(here, sql));
+            let is_on_copy = job.as_written.is_some_and(|file| file.is_on_copy);
+            let run_all = || statements.iter().try_for_each(|sql| run_one(here, sql, is_on_copy));
             let (all, writes) =
                 (job.statements(), |part: &[String]| part.iter().any(|sql| can_leave_orphans(sql)));
             // Between two transactions, a rebuild may have orphans for a moment.
-            if writes(&statements) && !writes(&all[to.done..]) {
+            if !is_on_copy && writes(&statements) && !writes(&all[to.done..]) {
                 // If earlier transactions have written, the old orphans cannot be told from theirs.
                 let before =
                     if writes(&all[..from.done]) { Orphans::default() } else { Orphans::count(here, all)? };
@@ -78,13 +79,12 @@ impl FileSession for Run<'_> {
     }
 }
 
-/// With foreign keys on, `DROP TABLE` first deletes all rows, and that cascades: a rebuild would empty the table's children. Unlike the
-/// pragma, the connection's option can change within a transaction.
-fn run_one(here: &Here<'_>, sql: &str) -> Result<(), Error> {
+/// Unlike the pragma for foreign keys, the connection's option can change within a transaction.
+fn run_one(here: &Here<'_>, sql: &str, is_on_copy: bool) -> Result<(), Error> {
     let enforce = |is_on| here.own(here.connection.set_db_config(SQLITE_DBCONFIG_ENABLE_FKEY, is_on));
-    let would_cascade = begins_with_any(Engine::Sqlite, sql, &["drop table"])
+    let suspends = suspends_foreign_keys(sql, is_on_copy)
         && here.own(here.connection.db_config(SQLITE_DBCONFIG_ENABLE_FKEY))?;
-    if !would_cascade {
+    if !suspends {
         return execute::run_one(here, sql).map(drop);
     }
     enforce(false)?;

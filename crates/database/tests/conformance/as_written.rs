@@ -29,7 +29,7 @@ fn file(sql: &[&str]) -> Job {
 
 fn ordered(job: &Job, statement: usize) -> Job {
     let resumption = Some(Resumption { statement, ordered_at: LogIndex(7) });
-    Job { as_written: Some(AsWritten { resumption }), ..job.clone() }
+    Job { as_written: Some(AsWritten { resumption, is_on_copy: false }), ..job.clone() }
 }
 
 async fn attempt(database: &Arc<dyn Database>, job: &Job, control: &Control) -> Result<(), String> {

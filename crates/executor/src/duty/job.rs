@@ -14,7 +14,7 @@ pub(super) fn forward(state: &State, node: &Node, entry: &Entry, confirm: LogInd
     let earlier = others.filter(|other| state.confirmation(other) < Some(confirm));
     let related = earlier.filter(|other| state.scope_of(other.change).overlaps(&job.scope));
     let base = related.max_by_key(|other| state.confirmation(other)).map_or(entry.base, |other| other.version);
-    let file = AsWritten { resumption: state.resumption(entry.version, node.id) };
+    let file = AsWritten { resumption: state.resumption(entry.version, node.id), is_on_copy: false };
     Job { base, as_written: step.is_as_written.then_some(file), ..job }
 }
 

@@ -17,7 +17,7 @@ use lockstep_core::tenant_schema::Part;
 use lockstep_core::text::DETAILS;
 use lockstep_core::{Engine, Step};
 use lockstep_sql::postgres::set_search_path;
-use lockstep_sql::session::{Control, act_as_table_owner, begins_with_any, is_setting, without_cascading_drops};
+use lockstep_sql::session::{Control, act_as_table_owner, begins_with_any, for_sqlite_copy, is_setting};
 use lockstep_sql::token::plain_words;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -212,7 +212,7 @@ fn twin_batch(engine: Engine, statements: &[String]) -> Option<Arc<str>> {
             || plain_words(engine, sql).windows(2).any(|pair| pair == ["on", "commit"])
     };
     let sent = statements.iter().filter(|sql| engine == Engine::Postgres || Control::of(engine, sql).is_none());
-    let sent = if engine == Engine::Sqlite { without_cascading_drops(sent) } else { sent.cloned().collect() };
+    let sent = if engine == Engine::Sqlite { for_sqlite_copy(sent) } else { sent.cloned().collect() };
     let (begin, end) = match (engine, sent.iter().any(needs_transaction)) {
         (Engine::Sqlite, false) => ("PRAGMA foreign_keys = OFF", ""),
         (Engine::Sqlite, true) => ("PRAGMA foreign_keys = OFF; BEGIN", "COMMIT"),

@@ -6,7 +6,7 @@ use crate::releases::definition::{bare, words};
 use lockstep_core::Engine;
 use lockstep_core::as_written::{Locked, Loss};
 use lockstep_database::Error;
-use lockstep_sql::session::{Control, begins_with_any, is_setting, without_cascading_drops};
+use lockstep_sql::session::{Control, begins_with_any, for_sqlite_copy, is_setting};
 use lockstep_sql::{is_mysql, quote};
 use std::time::Instant;
 
@@ -31,7 +31,7 @@ pub(super) async fn run(watch: &mut Watch<'_>, statements: &[String]) -> Result<
     }
 
     let sent = statements.iter().filter(|sql| Control::of(engine, sql).is_none());
-    for sql in &if is_mysql(engine) { sent.cloned().collect() } else { without_cascading_drops(sent) } {
+    for sql in &if is_mysql(engine) { sent.cloned().collect() } else { for_sqlite_copy(sent) } {
         let began = Instant::now();
         let scans =
             match if is_mysql(engine) { on_mysql(watch, sql).await? } else { on_sqlite(watch, sql).await? } {
