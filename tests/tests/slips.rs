@@ -141,7 +141,8 @@ async fn a_retention_ends_only_for_a_plan_that_has_passed(engine: Engine) {
     shop.write("migrations/2_next.sql", &format!("{rename} {fails};"));
     let said = shop.accepting("release prepare 3 --allow ends_retention", 1).concat();
     assert!(said.contains("fails on an empty copy") && said.contains("no_such_function"), "{said}");
-    shop.sql(&["eu"], "SELECT mail, fax FROM users").await;
+    // A query would hold up the drop, where the server keeps statistics.
+    shop.sql(&["eu"], "EXPLAIN SELECT mail, fax FROM users").await;
 
     shop.write("migrations/2_next.sql", rename);
     shop.accepting("release prepare 3 --allow ends_retention", 0);
