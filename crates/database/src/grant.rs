@@ -23,6 +23,8 @@ pub enum Need {
     MakesSuperuser,
     /// The tables' owner needs it. The agent's role can run it, and an administrator who is no superuser cannot.
     RequiredOfAgent,
+    /// The agent works without it, but some plans then stop. A provider may withhold it.
+    Preferred,
     /// Another role probably needs it, to use the tables that the agent creates.
     Advised,
 }

@@ -219,6 +219,8 @@ pub(crate) struct Draft {
     pub(crate) inserts_values: bool,
     /// True: its preconditions only look at new columns that are NULL in every row, and so cannot fail.
     pub(crate) only_checks_nulls: bool,
+    /// True: its batches only copy or convert values, or give a new column its first ones. The plain statement fires no trigger for that.
+    pub(crate) only_copies: bool,
     /// True: it only removes what the same change created, so it needs no approval.
     pub(crate) is_of_own: bool,
     /// The hazards because of which it needs approval. Empty if it also has a reason of its own.
@@ -415,6 +417,7 @@ impl Draft {
             joins: false,
             inserts_values: false,
             only_checks_nulls: false,
+            only_copies: false,
             is_of_own: false,
             approves: Vec::new(),
             addition: None,
@@ -502,6 +505,11 @@ impl Draft {
     /// Keeps its auto-committing statements in a step of their own.
     pub(crate) fn unmerged(self) -> Self {
         Self { joins: false, ..self }
+    }
+
+    /// Sets [`Self::only_copies`].
+    pub(crate) fn copying_if(self, only_copies: bool) -> Self {
+        Self { only_copies, ..self }
     }
 
     /// Takes its revert away: a rollback passes it, and leaves its effect.

@@ -171,7 +171,7 @@ impl Witness {
         };
         let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
         let names_witness = |hazard: &Hazard| match hazard {
-            Hazard::BackfillFiresTrigger { trigger, .. } | Hazard::WriteFiresTrigger { trigger, .. } => {
+            Hazard::BackfillFiresTrigger { trigger } | Hazard::CopyFiresTrigger { trigger, .. } | Hazard::WriteFiresTrigger { trigger, .. } => {
                 trigger.contains(PREFIX)
             }
             _ => false,

@@ -3,6 +3,7 @@
 mod misfits;
 mod rollback;
 mod second_key;
+mod triggers;
 mod unknown_objects;
 
 use lockstep_core::{Engine, Step};

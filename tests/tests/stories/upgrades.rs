@@ -12,16 +12,14 @@ const NOTES: &str = "CREATE TABLE notes (id integer PRIMARY KEY, body text);";
 const RENAME: &str = "ALTER TABLE users RENAME COLUMN mail TO email;";
 const UPGRADE: &str = "upgrade-0002_email";
 
-const TRIGGER: &str = "CREATE TRIGGER audit AFTER UPDATE ON notes BEGIN SELECT 1; END;";
-
-/// Fires the trigger, so it needs an approval before the deployment.
-const BACKFILL: &str = "-- lockstep: backfill title = body\nALTER TABLE notes ADD COLUMN title text;";
+/// Has no revert, so it needs an approval before the deployment.
+const UPDATE: &str = "UPDATE notes SET body = lower(body);";
 
 pub(crate) async fn an_upgrade_outlives_its_command_and_is_finished(engine: Engine) {
     let mut shop = Shop::start(engine).await;
-    shop.write("0000_notes", &format!("{NOTES} {TRIGGER}"));
+    shop.write("0000_notes", NOTES);
     shop.run("change apply FOLDER", 0).await;
-    shop.write("0001_title", BACKFILL);
+    shop.write("0001_title", UPDATE);
     shop.write("0002_email", RENAME);
 
     let said = shop.run("release prepare shop 2 FOLDER --yes", NEEDS_DECISION).await;
@@ -29,7 +27,7 @@ pub(crate) async fn an_upgrade_outlives_its_command_and_is_finished(engine: Engi
     shop.assert_untouched().await;
     let prepare = format!("release prepare shop 2 FOLDER {}", flags_to_add(&said));
     let (_, codes) = prepare.split_once(" --allow ").expect("the flag is named");
-    assert!(codes.contains("backfill_fires_trigger") && !codes.contains("approval"), "one question: {said}");
+    assert!(codes.contains("irreversible") && !codes.contains("approval"), "one question: {said}");
 
     // No step can run while an agent is down, so the command is killed before the first one.
     let (follower, client) = (shop.cluster.follower().await, shop.cluster.client().await);

@@ -126,6 +126,7 @@ impl Databases {
             return Ok(());
         };
         let mut missing = database.missing_grants().await?;
+        missing.retain(|grant| grant.need != lockstep_database::Need::Preferred);
         if !missing.is_empty() && wanted.tenant_schema().is_none() {
             let of_host = self.config.connect(&server.settings)?.missing_grants().await?;
             missing.retain(|grant| of_host.iter().all(|other| other.statement != grant.statement));

@@ -5,6 +5,7 @@
 
 use super::connect::{Server, meaning};
 use super::provider;
+use super::sizes::{self, VERSION};
 use crate::error::Error;
 use crate::grant::{Grant, Need};
 use lockstep_core::in_flight::Obstacle;
@@ -82,6 +83,15 @@ pub(super) async fn missing_at_first(server: &Server, client: &Client) -> Result
     if row.get(3) {
         let reason = format!("role {role} may not create in schema public");
         grants.push(Grant::required(reason, format!("GRANT CREATE ON SCHEMA public TO {role}")));
+    }
+
+    let version: i32 = client.query_one(VERSION, &[]).await.map_err(failed)?.get(0);
+    if version >= 15 && !sizes::may_silence_triggers(client, version.unsigned_abs()).await.map_err(failed)? {
+        grants.push(Grant {
+            reason: format!("role {role} could not copy a column without firing your triggers"),
+            statement: format!("GRANT SET ON PARAMETER session_replication_role TO {role}"),
+            need: Need::Preferred,
+        });
     }
 
     for row in client.query(WITHOUT_DEFAULTS, &[&ignored(server)]).await.map_err(failed)? {

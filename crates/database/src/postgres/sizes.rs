@@ -45,6 +45,9 @@ const ACTS_FOR_OWNER: &str = "
     SELECT EXISTS (SELECT FROM pg_class WHERE relkind IN ('r', 'p') AND oid >= 16384
         AND pg_get_userbyid(relowner) <> current_user AND pg_has_role(relowner, 'USAGE'))";
 
+/// The server's major version.
+pub(super) const VERSION: &str = "SELECT current_setting('server_version_num')::integer / 10000";
+
 pub(super) async fn read(server: &Server, tables: Option<&[String]>) -> Result<Sizes, Error> {
     let client = server.connect_for_own().await?;
     let is_asked = |id: &str| {
@@ -54,8 +57,7 @@ pub(super) async fn read(server: &Server, tables: Option<&[String]>) -> Result<S
     };
     let sql = sql(server, &is_asked("c.oid"));
     let failed = |error: tokio_postgres::Error| meaning(&server.place, "sizes", &error);
-    let text = "SELECT current_setting('server_version_num')::integer / 10000";
-    let version: i32 = client.query_one(text, &[]).await.map_err(failed)?.get(0);
+    let version: i32 = client.query_one(VERSION, &[]).await.map_err(failed)?.get(0);
     client.batch_execute(introspect::SESSION_SETTINGS).await.map_err(failed)?;
     let mut rows = client.query(&sql, &[]).await.map_err(failed)?;
     if let Some(host) = &server.options.host_schemas {

@@ -15,9 +15,10 @@ use crate::retry::milliseconds;
 use crate::span::Span;
 use crate::statement::quote;
 use lockstep_core::in_flight::Measurement;
-use lockstep_core::step::Backfill;
+use lockstep_core::step::{Backfill, RowWrite};
+use rusqlite::config::DbConfig::SQLITE_DBCONFIG_ENABLE_TRIGGER;
 use rusqlite::types::{Assign, ToSql, Value};
-use rusqlite::{OptionalExtension, params_from_iter};
+use rusqlite::{Connection, OptionalExtension, params_from_iter};
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -314,11 +315,23 @@ fn update(here: &Here<'_>, backfill: &Backfill, after: &[KeyValue], until: &[Key
         conditions.push(format!("({key}) > ({})", places(after.len(), 0)));
     }
     let sql = backfill.statement(Some(&conditions.join(" AND ")));
-    let changed = here
-        .connection
-        .prepare_cached(&sql)
-        .and_then(|mut statement| statement.execute(params_from_iter(after.iter().chain(until))));
+    let run = || {
+        let mut statement = here.connection.prepare_cached(&sql)?;
+        statement.execute(params_from_iter(after.iter().chain(until)))
+    };
+    let changed = match backfill.write {
+        RowWrite::Copy(_) => without_triggers(here.connection, run),
+        _ => run(),
+    };
     changed.map(|rows| rows as u64).map_err(|error| here.meaning(&sql, &error))
+}
+
+/// Other connections keep their triggers.
+fn without_triggers<T>(connection: &Connection, work: impl FnOnce() -> rusqlite::Result<T>) -> rusqlite::Result<T> {
+    connection.set_db_config(SQLITE_DBCONFIG_ENABLE_TRIGGER, false)?;
+    let result = work();
+    connection.set_db_config(SQLITE_DBCONFIG_ENABLE_TRIGGER, true)?;
+    result
 }
 
 fn columns(key: &[String]) -> String {

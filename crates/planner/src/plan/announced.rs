@@ -134,7 +134,7 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
         H::UniqueGap { .. } => reach(either(&[Accepts]) || of(Release::Both, &[Definition]), Own),
         H::KeyGap { .. } => reach(either(&[Accepts, WritesDiffer]) || of(Release::Both, &[Definition]), Own),
         H::KeyComesLate { .. } => reach(new(&[WritesDiffer]), Own),
-        H::BackfillFiresTrigger { .. } | H::WriteFiresTrigger { .. } => reach(either(&[ReadsDiffer]), Anywhere),
+        H::BackfillFiresTrigger { .. } | H::CopyFiresTrigger { .. } | H::WriteFiresTrigger { .. } => reach(either(&[ReadsDiffer]), Anywhere),
 
         // A new rule rejects writes of the old release.
         H::DuplicatesFail { .. }

@@ -76,7 +76,7 @@ pub(crate) fn plan(target: Target, rest: &[ScriptStatement], catalog: &mut Catal
             triggers::name_fired(target.engine, catalog, &outline, drafts);
         }
         if !writes_rows || outline.is_block {
-            triggers::ask_before(target, catalog, drafts);
+            triggers::silence_or_ask(target, catalog, drafts);
         }
         calls::ask_before(target.engine, catalog, &rest[..taken], drafts);
     }

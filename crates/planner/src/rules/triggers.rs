@@ -3,62 +3,97 @@
 use crate::catalog::Catalog;
 use crate::catalog::trigger::{self, Event, State};
 use crate::draft::{Drafts, add_missing, catalog_assertion};
+use crate::fold::postgres::lookup::with_descendants;
 use crate::name;
 use crate::plan::Target;
 use crate::rules::outline::{Outline, TableWrite};
 use crate::wording::hazard;
 use lockstep_core::Engine;
-use lockstep_core::step::{Action, Backfill, RowWrite};
+use lockstep_core::step::{Action, Assertion, Backfill, RowWrite};
 use lockstep_sql::Write;
 use lockstep_sql::token::{Reader, tokens};
 use std::collections::BTreeSet;
 
-/// Added to messages when rows are only copied: this right keeps the triggers from firing.
-const GRANT: &str = "; to avoid that, run `GRANT SET ON PARAMETER session_replication_role TO lockstep` (the agent's \
-     role) on every node: then no trigger fires, and approving is harmless";
+/// The right that keeps PostgreSQL's triggers from firing.
+const GRANT: &str = "To prevent that, run `GRANT SET ON PARAMETER session_replication_role TO lockstep` (the agent's \
+     role) on every node, and plan again. ";
 
 /// The same before PostgreSQL 15, which has no such right.
-const SUPERUSER: &str = "; to avoid that, make the agent's role a superuser on every node while the change runs: then \
-     no trigger fires, and approving is harmless";
+const SUPERUSER: &str =
+    "To prevent that, make the agent's role a superuser on every node while the change runs, and plan again. ";
 
-/// The application's triggers fire for what a backfill writes, though nobody changed a row.
-pub(super) fn ask_before(target: Target, catalog: &Catalog, drafts: &mut Drafts) {
-    let (mut fired, mut are_silenced) = (Vec::new(), false);
+/// Keeps the application's triggers from firing for a backfill that only copies values. Asks where that is impossible, and before any
+/// other backfill that fires them.
+pub(super) fn silence_or_ask(target: Target, catalog: &Catalog, drafts: &mut Drafts) {
+    let (mut hazards, mut needs_right) = (Vec::new(), false);
     for draft in &mut drafts.steps {
-        let backfill = |action: &Action| match action {
-            Action::Backfill(Backfill { write: RowWrite::Set(set), .. }) => Some((set.clone(), false)),
-            Action::Backfill(Backfill { write: RowWrite::Copy(set), .. }) => Some((set.clone(), true)),
-            _ => None,
+        let is_forward = assignments(&draft.step.forward).is_some();
+        let Some(set) = assignments(&draft.step.forward).or(draft.step.revert.as_ref().and_then(assignments))
+        else {
+            continue;
         };
-        let (forward, revert) = (backfill(&draft.step.forward), draft.step.revert.as_ref().and_then(backfill));
-        let Some((set, is_copy)) = forward.clone().or(revert) else { continue };
-        let assigned = Reader::new(&tokens(target.engine, &set)).assigned_names();
-        let triggers = fired_by(catalog, &draft.step.targets, Event::Update, &assigned);
-        let can_silence = is_copy && !fires_for_replicas(catalog, &draft.step.targets);
-        if can_silence && catalog.silences_triggers {
-            are_silenced |= !triggers.is_empty();
+        let assigned = Reader::new(&tokens(target.engine, set)).assigned_names();
+        let tables = Vec::from_iter(draft.step.targets.iter().flat_map(|table| with_descendants(catalog, table)));
+        let triggers = fired_by(catalog, &tables, Event::Update, &assigned);
+        if triggers.is_empty() {
             continue;
         }
-        let remedy = match target.version {
-            _ if !can_silence => "",
-            ..15 => SUPERUSER,
-            _ => GRANT,
+
+        let can_silence = draft.only_copies && !fires_for_replicas(catalog, &tables);
+        let remedy = match target.engine {
+            Engine::Sqlite if can_silence => {
+                without_triggers(&mut draft.step.forward);
+                continue;
+            }
+            Engine::Postgres if can_silence && catalog.silences_triggers => {
+                draft.require([has_right(target)]);
+                needs_right = true;
+                continue;
+            }
+            Engine::Postgres if can_silence && target.version < 15 => SUPERUSER,
+            Engine::Postgres if can_silence => GRANT,
+            _ => "",
         };
-        if let (Some(_), [first, others @ ..]) = (forward, &triggers[..]) {
+        let fired = Vec::from_iter(triggers.iter().map(|trigger| match draft.only_copies {
+            true => hazard!(CopyFiresTrigger { trigger, remedy }),
+            false => hazard!(BackfillFiresTrigger { trigger }),
+        }));
+        if is_forward {
             // Only the first by name: a reason is one line.
-            let fire =
-                if others.is_empty() { "fires".to_owned() } else { format!("and {} more fire", others.len()) };
-            draft.await_decision(hazard!(BackfillFiresTrigger { trigger: first, remedy }));
-            draft.step.approval_reason = format!("{first} {fire} for every backfilled row{remedy}");
+            let fire = match triggers.len() - 1 {
+                0 => "fires".to_owned(),
+                others => format!("and {others} more fire"),
+            };
+            draft.await_decision(fired[0].clone());
+            draft.step.approval_reason = format!("{} {fire} for every backfilled row", triggers[0]);
         }
-        for trigger in triggers {
-            add_missing(&mut fired, [hazard!(BackfillFiresTrigger { trigger, remedy })]);
-        }
+        add_missing(&mut hazards, fired);
     }
-    fired.into_iter().for_each(|hazard| drafts.warn(hazard));
-    if let Some(first) = drafts.steps.first_mut().filter(|_| are_silenced) {
-        first.require([catalog_assertion("the agent may set session_replication_role", without_right(target))]);
+    hazards.into_iter().for_each(|hazard| drafts.warn(hazard));
+    if let Some(first) = drafts.steps.first_mut().filter(|_| needs_right) {
+        add_missing(&mut first.step.preconditions, [has_right(target)]);
     }
+}
+
+/// What follows SET in a backfill.
+fn assignments(action: &Action) -> Option<&String> {
+    match action {
+        Action::Backfill(Backfill { write: RowWrite::Set(set) | RowWrite::Copy(set), .. }) => Some(set),
+        _ => None,
+    }
+}
+
+/// SQLite turns off all triggers or none, and Lockstep copies tables by triggers. So only a backfill that needs it asks for that.
+fn without_triggers(action: &mut Action) {
+    if let Action::Backfill(Backfill { write, .. }) = action
+        && let RowWrite::Set(set) = write
+    {
+        *write = RowWrite::Copy(std::mem::take(set));
+    }
+}
+
+fn has_right(target: Target) -> Assertion {
+    catalog_assertion("the agent may set session_replication_role", without_right(target))
 }
 
 /// The query that finds an agent without the right: the plan was made with the rights of only one.

@@ -26,12 +26,15 @@ messages! {
     AnnouncedTooEarly: "harmless, unless your application uses Lockstep's optional client library. That library would report \
          this statement as done before it has run: move the statement to its own file";
     AsWritten { file, cost, because }: "{file} runs as written, and no rollback is possible after it{cost}{because}";
-    BackfillFiresTrigger { trigger, remedy }: "{trigger} fires for every backfilled row, also during a rollback, so the \
-         backfill needs your approval{remedy}";
+    BackfillFiresTrigger { trigger }: "{trigger} fires for every backfilled row, as it would for your own UPDATE";
     BothTypes { column, from, to }: "clients that understand the change read and write {column} as {from} and as {to}";
     BreaksClients { name }: "as written, the statement immediately breaks every client that uses {name}";
     CallMayWrite { function }: "the statement calls function {function}, which may write to any table, and a rollback does \
          not revert those writes: check the function before you approve";
+    CopyFiresTrigger { trigger, remedy }: "{trigger} would fire for every row that Lockstep copies or fills, also in a \
+         rollback, although your statement does not fire it. {remedy}Allow this only if the trigger does no harm then: it \
+         sets no timestamp, and writes no audit row. Otherwise run the plain statement in a pause: write `-- lockstep: \
+         as-written` at the top of the file, and add --with-pause";
     DeclaredTypeStays { column, from, to }: "{column} is still declared as {from} until `release finish`, although the new \
          release expects {to}. That matters if your driver converts values by their declared type, or if you store numbers \
          in a text column";

@@ -45,6 +45,7 @@ impl Hazard {
             | Self::ConflictClausesDiffer { .. }
             | Self::ConversionFailsWrites
             | Self::CopyFailsIgnore { .. }
+            | Self::CopyFiresTrigger { .. }
             | Self::CopyIsIrreversible { .. }
             | Self::DefaultChanges { .. }
             | Self::DefaultComesLate { .. }

@@ -34,7 +34,11 @@ pub(super) async fn ensure(
 
     for round in 0.. {
         let needed = missing(nodes, ignored, is_needed).await?;
-        if needed.is_empty() {
+        let is_preferred = |grant: &Grant| grant.need == Need::Preferred;
+        if needed.iter().flat_map(|(_, grants)| grants).all(is_preferred) {
+            if round == 0 && !needed.is_empty() && !administrators.is_empty() {
+                grant(&needed, &administrators, is_confirmed, output).await?;
+            }
             break;
         }
         if round == ROUNDS_MAX {
@@ -59,6 +63,13 @@ pub(super) async fn ensure(
         grant(&needed, &administrators, is_confirmed, output).await?;
     }
 
+    let preferred = missing(nodes, ignored, |grant| grant.need == Need::Preferred).await?;
+    if !preferred.is_empty() {
+        output.say(&format!(
+            "warning: let an administrator run this, or renames and type changes stop on tables with triggers:\n{}",
+            script(&preferred)
+        ));
+    }
     let advised = missing(nodes, ignored, |grant| !is_needed(grant)).await?;
     if !advised.is_empty() {
         output.say(&format!(
@@ -146,6 +157,11 @@ async fn grant(
                     plain::connect(node.database.engine(), &node.source.dsn).await?.batch(statement).await
                 };
                 as_agent.await.map_err(|error| node.failure(&error))?;
+                continue;
+            }
+            if *need == Need::Preferred {
+                // The administrator of a managed server may be unable to give it. A warning names it then.
+                let _ = connection.batch(statement).await;
                 continue;
             }
             connection.batch(statement).await.map_err(|error| {

@@ -4,12 +4,13 @@ use crate::draft::{Draft, Finish, Mode, switch, together};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{RuleContext, TableInfo};
 use crate::wording::{Hazard, Refused, hazard};
-use lockstep_core::step::{Action, Phase};
+use lockstep_core::step::{Action, Backfill, Phase, RowWrite};
 
 /// The step that runs the batches. `shown` is the column.
 pub(crate) fn fill<D: Dialect>(found: &TableInfo<D>, shown: &str, batches: Action) -> Draft {
     let why = "Rows are backfilled in key order, in small batches, each in a short transaction.";
-    let step = found.dml(format!("backfill {shown}"), Phase::Backfill, batches);
+    let is_copy = matches!(batches, Action::Backfill(Backfill { write: RowWrite::Copy(_), .. }));
+    let step = found.dml(format!("backfill {shown}"), Phase::Backfill, batches).copying_if(is_copy);
     step.reverted_by(Action::Nothing).goes_through(found.rows).why(why)
 }
 

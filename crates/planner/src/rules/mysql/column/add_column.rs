@@ -128,7 +128,7 @@ fn filled(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, expression
         let clauses = [set, if is_blob { first.modifying() } else { column::defaulting(&new.name, Some("NULL")) }];
         let why = "The default applies to new rows only.";
         steps.push(rule.instant(found, format!("set the default of {shown}"), Phase::Expand, clauses).why(why));
-        steps.push(fill::backfill(&with, &new.name, expression)?);
+        steps.push(fill::backfill(rule, &with, &new.name, expression)?);
         if new.not_null {
             let nullable = NewColumn { not_null: false, position: None, ..new.clone() };
             put_column(&mut with.table, rule.target.engine, &nullable);
@@ -141,7 +141,7 @@ fn filled(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, expression
         let in_place = NewColumn { position: None, ..new.clone() };
         steps.extend(fill::steps(rule, &with, &in_place, expression, Some(Action::Nothing))?);
     } else {
-        steps.extend([fill::written(&shown), fill::backfill(&with, &new.name, expression)?.can_follow_release()]);
+        steps.extend([fill::written(&shown), fill::backfill(rule, &with, &new.name, expression)?.can_follow_release()]);
     }
     let as_written = if new.default.is_some() { COPY.rewriting(found, rows) } else { EXCLUSIVE.on(found) };
     Ok(on(found, steps).instead_of(as_written).with_hazards(hazards))

@@ -33,7 +33,7 @@ pub(crate) fn steps(
     let body = sync::attempt(&new.data_type, &body, &format!("SET {field} = NULL"));
     let sync::Triggers { create, drop } = sync::triggers(found, "fill", column, &body, &body);
     let triggers = backfill::Triggers { found, column, create, drop };
-    let mut steps = triggers.start(EXCLUSIVE, backfill(found, column, expression)?, revert);
+    let mut steps = triggers.start(EXCLUSIVE, backfill(rule, found, column, expression)?, revert);
     steps.extend([written(&found.display_name(column)), not_null(rule, found, new)?, triggers.stop()]);
     Ok(steps)
 }
@@ -68,10 +68,12 @@ pub(crate) fn not_null(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColum
 }
 
 /// Fills the rows that have NULL, in batches.
-pub(crate) fn backfill(found: &TableInfo, name: &str, expression: &str) -> Result<Draft, Refused> {
+pub(crate) fn backfill(rule: &RuleContext<'_>, found: &TableInfo, name: &str, expression: &str) -> Result<Draft, Refused> {
     let write = RowWrite::Set(set(found, name, &format!("({expression})"), None));
     let batches = found.batches(found.batch_key()?, write, Some(format!("{} IS NULL", quote(name))));
-    Ok(backfill::fill(found, &found.display_name(name), batches))
+    let was_there = rule.catalog.schema.tables.get(&found.name).is_some_and(|table| table.columns.iter().any(|column| same(&column.name, name)));
+    let is_new = !was_there || rule.catalog.is_column_created_here(&found.name, name);
+    Ok(backfill::fill(found, &found.display_name(name), batches).copying_if(is_new))
 }
 
 /// What an UPDATE of Lockstep's own sets: one column, and each that the server would move to the present time to what it is. `come` is

@@ -59,7 +59,8 @@ impl Shadow<'_> {
             add = add.holds(&key.target, EXCLUSIVE).goes_through(found.rows);
         }
         let write = RowWrite::Set(fill::set(found, &new.name, using, moving));
-        let fill = backfill::fill(found, &shown, found.batches(found.batch_key()?, write, Some(only_where)));
+        let batches = found.batches(found.batch_key()?, write, Some(only_where));
+        let fill = backfill::fill(found, &shown, batches).copying_if(true);
         let index = |key: &Key| {
             let (name, clauses) =
                 (format!("create index {} on {found}", key.name), [key.adding(), key.dropping()]);

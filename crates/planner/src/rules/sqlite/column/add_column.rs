@@ -64,7 +64,7 @@ fn fill(found: &TableInfo, column: &Column, expression: &str) -> Result<Draft, R
     let has_key = found.batch_key().is_ok() && whole_key(found).is_none();
     let key = if has_key || found.column("rowid").is_ok() { found.batch_key()? } else { vec!["rowid".to_owned()] };
     let batches = found.batches(key, write, Some(format!("{name} IS {default}")));
-    Ok(backfill::fill(found, &found.display_name(&column.name), batches))
+    Ok(backfill::fill(found, &found.display_name(&column.name), batches).copying_if(true))
 }
 
 /// The steps to a column that SQLite cannot add to a table with rows: one with a default that is another for each row, or one that
