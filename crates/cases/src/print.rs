@@ -65,7 +65,8 @@ fn statement(statement: &Explained) -> Vec<String> {
 }
 
 fn step(step: &Step, note: &Note) -> Vec<String> {
-    let printed = ["name", "phase", "forward", "revert", "preconditions", "targets"];
+    // No run of a case has a retention: the planner's `retention` tests say which steps skip it.
+    let printed = ["name", "phase", "forward", "revert", "preconditions", "targets", "skips_retention"];
     let properties = [listed("lines", note.lines.iter().map(place)), listed("with", other_fields(step, &printed))];
     let costs = [listed("targets", step.targets.iter().cloned()), listed("impact", impact(&note.impact))];
     let joined = |lists: [Option<String>; 2]| Vec::from_iter(lists.into_iter().flatten()).join("; ");

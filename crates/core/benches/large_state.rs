@@ -120,6 +120,7 @@ fn change(number: usize) -> Spec {
         approval_reason: String::new(),
         is_scaffolding: false,
         restores_at_once: false,
+        skips_retention: false,
         is_point_of_no_return: false,
         substeps: Vec::new(),
         stays_after_rollback: false,

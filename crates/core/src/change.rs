@@ -538,7 +538,8 @@ impl Spec {
     #[must_use]
     pub fn keeps_old_form(&self) -> bool {
         let is_switch = |step: &Step| matches!(step.phase, Phase::SwitchWrites | Phase::SwitchReads);
-        let is_lost = |step: &Step| step.phase == Phase::Contract && !step.restores_at_once;
+        let is_lost =
+            |step: &Step| step.phase == Phase::Contract && !step.restores_at_once && !step.skips_retention;
         self.steps.iter().any(is_switch) && self.steps.iter().any(is_lost)
     }
 

@@ -16,6 +16,22 @@ pub struct Facts {
     /// SQLite's defaults whose case the schema has changed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub written_defaults: Vec<WrittenDefault>,
+    /// MariaDB and MySQL lose a column's comment unless a statement that redefines the column repeats it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub column_comments: Vec<ColumnComment>,
+    /// PostgreSQL's roles whose rights no known client can use. The agent adds them, because it knows the clients.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unused_roles: Vec<String>,
+}
+
+/// The comment of a column.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ColumnComment {
+    /// As the schema names it.
+    pub table: String,
+    /// As the schema names it.
+    pub column: String,
+    pub text: String,
 }
 
 /// A default as its author spelled it. SQLite keeps that text, and migration tools compare it with their own.

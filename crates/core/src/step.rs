@@ -84,6 +84,10 @@ pub struct Step {
     /// True: what it takes away, such as a default, comes back at once in a rollback. It waits for clients, and not for a time.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub restores_at_once: bool,
+    /// True for a Contract step that has a revert, removes no name and destroys no data. It waits for clients, and not for the retention,
+    /// whatever the other steps of its change do. Needs format 19.
+    #[serde(default, skip_serializing_if = "crate::change::is_false")]
+    pub skips_retention: bool,
     /// True: a release that needs the change can start before this step, as it can before any Contract step. `NOT NULL` is an example.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub can_follow_release: bool,
@@ -152,6 +156,7 @@ impl Step {
             approval_reason: String::new(),
             is_scaffolding: false,
             restores_at_once: false,
+            skips_retention: false,
             is_point_of_no_return: false,
             stays_after_rollback: false,
             part: None,

@@ -13,6 +13,9 @@ pub struct Sizes {
     pub silences_triggers: bool,
     /// True: the agent's role is a member of another role that owns tables.
     pub acts_for_owner: bool,
+    /// For each role of PostgreSQL, the users who can log in and use its rights. A role is left out if anybody may use them, through a
+    /// view or a `SECURITY DEFINER` routine.
+    pub users_of_roles: BTreeMap<String, Vec<String>>,
     /// The default on other engines.
     pub mysql: MysqlServer,
     /// By table, named as in the schema. Tables of which the engine knows nothing are left out.

@@ -66,6 +66,7 @@ fn nothing() -> lockstep_core::Step {
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        skips_retention: false,
         is_point_of_no_return: false,
         substeps: Vec::new(),
         stays_after_rollback: false,

@@ -247,6 +247,10 @@ pub(crate) struct Draft {
     pub(crate) index: Option<IndexWork>,
     /// What it does after older releases have left, if later statements may run before it.
     pub(crate) finish: Option<Finish>,
+    /// Set on each step up to the one from which a column holds the values of its wider type.
+    pub(crate) widens: Option<Widening>,
+    /// Set when it takes access away from clients.
+    pub(crate) ends_access: Option<EndedAccess>,
     /// Set when it gives a column its new type.
     pub(crate) swap: Option<Swap>,
     /// The assignments by which its batches fill new columns, if they can share their pass with others. Each keeps a value that the
@@ -279,6 +283,24 @@ pub(crate) enum Finish {
     RetiredTable,
     /// It belongs to a DELETE of rows that the old release may need.
     DeleteRows,
+}
+
+/// A new type that only gives a column more room.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Widening {
+    /// For messages.
+    pub(crate) column: String,
+    pub(crate) from: String,
+    pub(crate) to: String,
+}
+
+/// Rights or rows that some roles lose.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct EndedAccess {
+    /// For messages, after "clients keep".
+    pub(crate) what: String,
+    /// `None`: every role.
+    pub(crate) roles: Option<Vec<String>>,
 }
 
 /// A foreign key, for comparison with the one that replaces it.
@@ -431,6 +453,8 @@ impl Draft {
             role: None,
             index: None,
             finish: None,
+            widens: None,
+            ends_access: None,
             swap: None,
             first_values: Vec::new(),
         }
@@ -746,6 +770,14 @@ impl Drafts {
     /// Says which object all its steps are there to drop.
     pub(crate) fn drop_object(mut self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
         self.steps = self.steps.into_iter().map(|draft| draft.drops_object(kind, name, table)).collect();
+        self
+    }
+
+    /// Says which access its last step ends.
+    pub(crate) fn ending_access(mut self, access: impl Into<Option<EndedAccess>>) -> Self {
+        if let Some(last) = self.steps.last_mut() {
+            last.ends_access = access.into();
+        }
         self
     }
 

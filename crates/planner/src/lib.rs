@@ -34,6 +34,6 @@ pub use plan::{Plan, Target, plan};
 pub use replay::{replay, replay_all};
 pub use rules::repair::repair_statements;
 pub use wording::{
-    ALREADY_MIGRATED, APPROVAL, Condition, DATA_COUNTS_AS_DONE, ENDS_RETENTION, Hazard, Notice, REVERT_BY_HAND,
-    Summary, codes,
+    ALREADY_MIGRATED, APPROVAL, Condition, DATA_COUNTS_AS_DONE, ENDS_RETENTION, Hazard, Notice, Onset,
+    REVERT_BY_HAND, Summary, codes,
 };

@@ -3,7 +3,7 @@
 use lockstep_core::advice::RemedyKind;
 use lockstep_core::blocker::{self, Blocker, Subject};
 use lockstep_core::change::{Approval, Change, Hold, Spec, Status, StepRecord, StepStatus};
-use lockstep_core::facts::{Dependent, Domain, Facts, ObjectKind, ObjectRef, WrittenDefault};
+use lockstep_core::facts::{ColumnComment, Dependent, Domain, Facts, ObjectKind, ObjectRef, WrittenDefault};
 use lockstep_core::footprint::{Footprint, Object, Seen};
 use lockstep_core::in_flight::{
     Failure, InFlight, Measurement, Obstacle, ObstacleKind, Preparation, RevertReason, Stage,
@@ -87,6 +87,7 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
         needs_approval: true,
         is_scaffolding: true,
         restores_at_once: true,
+        skips_retention: true,
         is_point_of_no_return: true,
         substeps: vec![lockstep_core::substep::Substep { forward: 1, revert: 2, targets: vec![0] }],
         stays_after_rollback: true,
@@ -602,6 +603,8 @@ fn facts() -> Facts {
     Facts {
         dependents: vec![Dependent { object: ObjectRef::whole(ObjectKind::Relation, "v"), uses }],
         domains: [("public.d".into(), domain)].into(),
+        column_comments: vec![ColumnComment { table: "t".into(), column: "c".into(), text: "why".into() }],
+        unused_roles: vec!["anon".to_owned()],
         written_defaults: vec![WrittenDefault { table: "t".into(), column: "c".into(), sql: "TRUE".into() }],
     }
 }

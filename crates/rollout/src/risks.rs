@@ -4,7 +4,7 @@ use crate::Plan;
 use crate::explanation::Line;
 use lockstep_core::usage::{Finding, HazardKind, Question, Topic};
 use lockstep_planner::plan::Explained;
-use lockstep_planner::{Condition, Hazard};
+use lockstep_planner::{Condition, Hazard, Onset};
 use lockstep_proto::limits::USAGE_QUESTIONS_MAX;
 use lockstep_proto::view::Driver;
 use serde::{Deserialize, Serialize};
@@ -45,6 +45,9 @@ pub struct Assessed {
     pub code: String,
     /// Which kind of warning it is.
     pub kind: HazardKind,
+    /// From when it is felt.
+    #[serde(default)]
+    pub onset: Onset,
     /// For people.
     pub text: String,
     /// What all hazards with its code have in common, to be followed by their objects. May be empty.
@@ -107,14 +110,14 @@ fn questions_of(condition: Condition<'_>) -> Vec<Question> {
 /// Every hazard that the steps do not prevent.
 pub(crate) fn assess(planned: &lockstep_planner::Plan, driver: Driver, usage: &[Answer]) -> Vec<Assessed> {
     let assessed = |statement: &Explained, hazard: &Hazard| {
-        let (heading, object) = match hazard.summary() {
-            Some(summary) => (summary.heading, summary.object),
-            None => ("", statement.table().cloned().unwrap_or_default()),
-        };
+        let (heading, object) =
+            hazard.summary().map(|summary| (summary.heading, summary.object)).unwrap_or_default();
+        let object = if object.is_empty() { statement.table().cloned().unwrap_or_default() } else { object };
         Assessed {
             line: Line::from(&statement.line),
             code: hazard.code(),
             kind: hazard.kind(),
+            onset: hazard.onset(),
             text: hazard.to_string(),
             heading: heading.to_owned(),
             object,

@@ -3,17 +3,14 @@
 use crate::Plan;
 use crate::explanation::{Line, Note};
 use crate::risks::{Assessed, Standing};
+use lockstep_core::Step;
 use lockstep_core::step::Phase;
 use lockstep_core::upgrade::steps_before_deployment;
 use lockstep_core::usage::HazardKind;
-use lockstep_core::{Engine, Step};
-use lockstep_planner::{APPROVAL, REVERT_BY_HAND};
+use lockstep_planner::{APPROVAL, Onset, REVERT_BY_HAND};
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{Occurrence, Risk};
 use serde::Serialize;
-
-/// The codes of hazards that reach the new release from its first request, even if their step follows the deployment.
-const FELT_BEFORE_THEIR_STEP: [&str; 2] = ["declared_type_stays", "definition_shared"];
 
 /// The plan of a release's pending files, with the verdict on it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -25,7 +22,7 @@ pub struct Upgrade {
     pub steps_after_deployment: usize,
     /// Risks of the steps before the deployment: a person must accept them, or `--allow`.
     pub decisions: Vec<Risk>,
-    /// Hazards of statements whose steps all follow the deployment, and of drops on SQLite.
+    /// Hazards that are felt only from the finish.
     pub later_hazards: Vec<Risk>,
     /// Hazards that a directive above their statement accepts.
     pub accepted: Vec<Risk>,
@@ -45,9 +42,12 @@ impl Upgrade {
             [early_notes, late_notes].map(|notes| Vec::from_iter(notes.iter().flat_map(Note::lines)));
         let is_late = |line: &Line| late_lines.contains(line) && !early_lines.contains(line);
 
-        // Released plans of SQLite did not name drops, so no pipeline allows these codes. The drop itself follows the deployment.
-        let is_drop_on_sqlite = |code: &str| {
-            plan.planned.change.engine == Engine::Sqlite && ["rows_lost", "values_lost"].contains(&code)
+        let irreversible = steps.iter().zip(early_notes).filter(|(step, _)| step.blocks_rollback());
+        let irreversible_lines = Vec::from_iter(irreversible.flat_map(|(_, note)| note.lines()));
+        let needs_decision = |Assessed { line, onset, .. }: &Assessed| match onset {
+            Onset::FirstStep => !is_late(line),
+            Onset::Deployment | Onset::AnyStep => true,
+            Onset::IrreversibleStep => irreversible_lines.contains(line) || !late_lines.contains(line),
         };
 
         let allows = |line: &Line, code: &str| {
@@ -60,11 +60,8 @@ impl Upgrade {
         let (mut decisions, mut later_hazards, mut accepted, mut notes) = Default::default();
         for assessed in &plan.assessed {
             let risks = match assessed.standing {
-                Standing::Open { .. } if FELT_BEFORE_THEIR_STEP.contains(&&*assessed.code) => &mut decisions,
-                Standing::Open { .. } if is_late(&assessed.line) || is_drop_on_sqlite(&assessed.code) => {
-                    &mut later_hazards
-                }
-                Standing::Open { .. } => &mut decisions,
+                Standing::Open { .. } if needs_decision(assessed) => &mut decisions,
+                Standing::Open { .. } => &mut later_hazards,
                 Standing::Accepted => &mut accepted,
                 Standing::Noted => &mut notes,
                 Standing::RuledOut => continue,
@@ -173,6 +170,29 @@ mod tests {
         let upgrade = Upgrade::of(context.plan(&files, Grouping::Upgrade).unwrap().remove(0));
         assert_eq!(codes(&upgrade.later_hazards), [("values_lost", 1)]);
         assert!(!upgrade.undecided(&[]).contains(&"values_lost"));
+    }
+
+    #[test]
+    fn a_hazard_that_the_new_release_feels_before_its_step_is_a_decision() {
+        const LATE_KEY: &str = "CREATE TABLE n (id int PRIMARY KEY, a int DEFAULT 1, b int REFERENCES t (id), c int);
+            INSERT INTO n SELECT * FROM t; DROP TABLE t; ALTER TABLE n RENAME TO t; CREATE UNIQUE INDEX k ON t (c)";
+        let schema =
+            "CREATE TABLE t (id int PRIMARY KEY, a int DEFAULT 1, b int, c int); CREATE UNIQUE INDEX k ON t (c)";
+        for (engine, sql, code) in [
+            (Engine::Postgres, "DROP INDEX k", "unique_until_dropped"),
+            (Engine::Mysql, "DROP INDEX k ON t", "unique_until_dropped"),
+            (Engine::Sqlite, "DROP INDEX k", "unique_until_dropped"),
+            (Engine::Postgres, "ALTER TABLE t ALTER a DROP DEFAULT", "default_stays"),
+            (Engine::Mysql, "ALTER TABLE t MODIFY a int", "default_stays"),
+            (Engine::Postgres, "ALTER TABLE t DROP b", "hidden_keeps_position"),
+            (Engine::Sqlite, LATE_KEY, "key_comes_late"),
+            (Engine::Mysql, "ALTER TABLE t DROP b", "hidden_column_breaks_insert"),
+        ] {
+            let context = PlanContext::offline(Some(engine), None, Some(("schema.sql", schema))).unwrap();
+            let plan = context.plan(&[sample::file("0001_a.sql", sql)], Grouping::Upgrade).unwrap().remove(0);
+            let upgrade = Upgrade::of(plan);
+            assert!(upgrade.undecided(&[]).contains(&code), "{engine}: {sql}: {:?}", upgrade.undecided(&[]));
+        }
     }
 
     fn upgrade(sql: &str) -> Upgrade {

@@ -171,9 +171,9 @@ impl Witness {
         };
         let mut hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
         let names_witness = |hazard: &Hazard| match hazard {
-            Hazard::BackfillFiresTrigger { trigger } | Hazard::CopyFiresTrigger { trigger, .. } | Hazard::WriteFiresTrigger { trigger, .. } => {
-                trigger.contains(PREFIX)
-            }
+            Hazard::BackfillFiresTrigger { trigger }
+            | Hazard::CopyFiresTrigger { trigger, .. }
+            | Hazard::WriteFiresTrigger { trigger, .. } => trigger.contains(PREFIX),
             _ => false,
         };
         let is_fired_by_steps = hazards.any(names_witness) || golden.change().contains("-- lockstep: opaque");

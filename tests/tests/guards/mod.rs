@@ -1,6 +1,8 @@
 //! The last word is the node's: what happens between a step's preflight and its lock loses nothing.
 
 mod misfits;
+mod moments;
+mod renames;
 mod rollback;
 mod second_key;
 mod triggers;

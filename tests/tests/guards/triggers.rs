@@ -20,12 +20,18 @@ const UPDATE: &str = "UPDATE notes SET points = 7";
 /// The hazards about triggers.
 fn questions(plan: &Plan) -> Vec<String> {
     let hazards = plan.statements.iter().flat_map(|statement| &statement.hazards);
-    hazards.map(|hazard| format!("{}: {hazard}", hazard.code())).filter(|text| text.contains("fires_trigger")).collect()
+    hazards
+        .map(|hazard| format!("{}: {hazard}", hazard.code()))
+        .filter(|text| text.contains("fires_trigger"))
+        .collect()
 }
 
 fn assert_asks(plan: &Plan, ways: &[&str]) {
     let [question] = &questions(plan)[..] else { panic!("{:?}", questions(plan)) };
-    assert!(question.starts_with("copy_fires_trigger") && ways.iter().all(|way| question.contains(way)), "{question}");
+    assert!(
+        question.starts_with("copy_fires_trigger") && ways.iter().all(|way| question.contains(way)),
+        "{question}"
+    );
 }
 
 async fn audit_rows(connection: &Connection) -> Vec<Value> {
@@ -35,8 +41,9 @@ async fn audit_rows(connection: &Connection) -> Vec<Value> {
 #[tokio::test(flavor = "multi_thread")]
 async fn sqlite() {
     let ground = ground(Engine::Sqlite).await;
-    let before =
-        format!("{NOTES} CREATE TRIGGER audits AFTER UPDATE ON notes BEGIN INSERT INTO audit VALUES (NEW.id); END;");
+    let before = format!(
+        "{NOTES} CREATE TRIGGER audits AFTER UPDATE ON notes BEGIN INSERT INTO audit VALUES (NEW.id); END;"
+    );
     for (name, change, rows) in [("fill", FILL, 0), ("update", UPDATE, 2)] {
         let (mut stand, plan) = Golden::of(name, &before, change).stand(&ground, name).await.unwrap();
         execute(&mut stand, &plan.change.steps).await;
@@ -50,8 +57,9 @@ async fn sqlite() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn postgres() {
-    let ground = ground(Engine::Postgres).await.of_own_version().await.unwrap();
-    let trigger = |table| format!("CREATE TRIGGER audits AFTER UPDATE ON {table} FOR EACH ROW EXECUTE FUNCTION audit();");
+    let ground = ground(Engine::Postgres).await;
+    let trigger =
+        |table| format!("CREATE TRIGGER audits AFTER UPDATE ON {table} FOR EACH ROW EXECUTE FUNCTION audit();");
     let plain = format!("{NOTES} {AUDIT_FUNCTION} {}", trigger("notes"));
     let partitioned = format!(
         "CREATE TABLE notes (id int PRIMARY KEY, body text) PARTITION BY RANGE (id); CREATE TABLE audit (note int);
@@ -86,9 +94,10 @@ async fn postgres() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn mariadb_or_mysql() {
-    let ground = ground(chosen()).await.of_own_version().await.unwrap();
-    let before =
-        format!("{NOTES} CREATE TRIGGER audits AFTER UPDATE ON notes FOR EACH ROW INSERT INTO audit VALUES (NEW.id);");
+    let ground = ground(chosen()).await;
+    let before = format!(
+        "{NOTES} CREATE TRIGGER audits AFTER UPDATE ON notes FOR EACH ROW INSERT INTO audit VALUES (NEW.id);"
+    );
     let retype = "ALTER TABLE notes MODIFY points bigint";
     for (name, change) in [("rename", RENAME), ("retype", retype), ("fill", FILL)] {
         let (_, plan) = Golden::of(name, &before, change).stand(&ground, name).await.unwrap();

@@ -5,9 +5,10 @@ mod kept;
 use super::{Context, rails};
 use futures_util::{StreamExt as _, stream};
 pub(super) use kept::Kept;
-use lockstep_core::drift::Ignored;
+use lockstep_core::connection::{Attribution, Connections, Login};
+use lockstep_core::drift::{Ignored, matches};
 use lockstep_core::facts::Facts;
-use lockstep_core::{Engine, Schema, Version};
+use lockstep_core::{Engine, Schema, State, Version};
 use lockstep_database::{Database, Error, Sizes};
 use lockstep_executor::SMALL_SCHEMA_OBJECTS_MAX;
 use lockstep_planner::name::Words;
@@ -97,7 +98,8 @@ impl<'a> Reading<'a> {
         Ok(sizes)
     }
 
-    async fn finish(self, (schema, facts): (Schema, Facts), sizes: Sizes) -> Catalog {
+    async fn finish(self, (schema, mut facts): (Schema, Facts), sizes: Sizes) -> Catalog {
+        facts.unused_roles = self.context.consensus.with_state(|state| unused_roles(state, &sizes));
         Catalog {
             rails_selects_all: rails::tables_selected_whole(self.context, &schema).await,
             node_name: self.node_name,
@@ -113,6 +115,26 @@ impl<'a> Reading<'a> {
             facts,
         }
     }
+}
+
+/// The roles that no user of a release or of a connection has. While no user of a release is known, any login may be one.
+fn unused_roles(state: &State, sizes: &Sizes) -> Vec<String> {
+    let declared = state.releases().iter().flat_map(|release| &release.declaration.logins);
+    let (mut of_releases, mut others) =
+        (Vec::from_iter(declared.filter(|login| login.user != Login::ANY)), Vec::new());
+    for Connections { login, .. } in state.connections() {
+        match state.attribution(login) {
+            Attribution::Ignored => {}
+            Attribution::Unknown => others.push(login),
+            Attribution::Releases(_) => of_releases.push(login),
+        }
+    }
+    let is_client = |user: &String| {
+        of_releases.is_empty() || of_releases.iter().chain(&others).any(|login| matches(&login.user, user))
+    };
+
+    let unused = sizes.users_of_roles.iter().filter(|(_, users)| !users.iter().any(is_client));
+    unused.map(|(role, _)| role.clone()).collect()
 }
 
 /// A database that does not answer is left out. Tenants' schemas are covered by the sizes of their database.

@@ -54,7 +54,8 @@ impl State {
         // Statement statistics need the time, too, before a name goes.
         let removes_names =
             change.footprint.as_ref().is_some_and(|footprint| footprint.removed().next().is_some());
-        let is_needless = record.step.restores_at_once && self.knows_clients() && !removes_names;
+        let loses_nothing = record.step.skips_retention || (record.step.restores_at_once && !removes_names);
+        let is_needless = loses_nothing && self.knows_clients();
         if !record.is_contract() || record.is_waived() || is_needless || change.retention_ms == 0 {
             return None;
         }

@@ -203,6 +203,7 @@ impl Step {
             approval_reason: String::new(),
             is_scaffolding: false,
             restores_at_once: false,
+            skips_retention: false,
             is_point_of_no_return: false,
             stays_after_rollback: false,
             part: self.part.clone(),

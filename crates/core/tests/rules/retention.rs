@@ -117,6 +117,20 @@ fn what_comes_back_at_once_waits_for_clients_only() {
 }
 
 #[test]
+fn a_step_that_skips_the_retention_waits_for_clients_only() {
+    check(
+        r#"
+        cluster 1                                                              | shard-1 v0
+        open shop/new                                                          | ok
+        submit users switch_writes swap=contract. drop=contract retention 7200 | ok; v1 -> preparing
+        pass v1                                                                | ok; v1 -> settled; v2 -> preparing
+        pass v2                                                                | ok; v2 -> settled
+        why                                                                    | users/drop queued: users: the old column or table is kept for 2 h after clients stop using it
+        "#,
+    );
+}
+
+#[test]
 fn housekeeping_waits_from_the_step_that_hides() {
     check(
         r#"

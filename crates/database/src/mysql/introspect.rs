@@ -15,6 +15,7 @@ use super::portable;
 use super::printed::{self, Place};
 use super::sql::{canonical, literal, quote, tokens, without_database};
 use crate::error::Error;
+use lockstep_core::facts::{ColumnComment, Facts};
 use lockstep_core::footprint::Scope;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Table};
 use lockstep_core::{Engine, text};
@@ -30,6 +31,18 @@ const TABLES_PER_LOOKUP: usize = 20;
 
 pub(super) async fn schema(server: &Server) -> Result<Schema, Error> {
     schema_within(server, &Scope::default()).await
+}
+
+/// With the comments of columns.
+pub(super) async fn schema_with_facts(server: &Server) -> Result<(Schema, Facts), Error> {
+    const COMMENTS: &str = "SELECT TABLE_NAME, COLUMN_NAME, COLUMN_COMMENT FROM information_schema.COLUMNS
+        WHERE TABLE_SCHEMA = DATABASE() AND COLUMN_COMMENT <> '' ORDER BY TABLE_NAME, ORDINAL_POSITION";
+    let schema = schema(server).await?;
+    let (mut connection, _) = server.connect().await?;
+    let comments = connection.query_map(COMMENTS, |(table, column, text)| ColumnComment { table, column, text });
+    let mut column_comments = comments.await.map_err(|error| meaning(&server.place, COMMENTS, &error))?;
+    column_comments.retain(|comment| schema.tables.contains_key(&comment.table));
+    Ok((schema, Facts { column_comments, ..Facts::default() }))
 }
 
 /// At least the objects of a scope.

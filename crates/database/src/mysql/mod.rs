@@ -74,6 +74,7 @@ use crate::statistics::Statement;
 use crate::tenants::Reach;
 use crate::volume::Volume;
 pub(crate) use connect::{Server, code, meaning};
+use lockstep_core::facts::Facts;
 use lockstep_core::footprint::Scope;
 use lockstep_core::in_flight::{Measurement, Obstacle};
 use lockstep_core::progress::Progress;
@@ -182,6 +183,10 @@ impl Database for Mysql {
 
     async fn schema(&self) -> Result<Schema, Error> {
         introspect::schema(&self.server).await
+    }
+
+    async fn schema_with_facts(&self) -> Result<(Schema, Facts), Error> {
+        introspect::schema_with_facts(&self.server).await
     }
 
     async fn schema_within(&self, scope: &Scope) -> Result<Schema, Error> {

@@ -83,7 +83,7 @@ impl Rows {
         Facts {
             dependents: uses.into_iter().map(|(object, uses)| Dependent { object, uses }).collect(),
             domains: self.domains.iter().filter_map(domain).collect(),
-            written_defaults: Vec::new(),
+            ..Facts::default()
         }
     }
 }

@@ -45,6 +45,17 @@ const ACTS_FOR_OWNER: &str = "
     SELECT EXISTS (SELECT FROM pg_class WHERE relkind IN ('r', 'p') AND oid >= 16384
         AND pg_get_userbyid(relowner) <> current_user AND pg_has_role(relowner, 'USAGE'))";
 
+/// See [`Sizes::users_of_roles`].
+const USERS_OF_ROLES: &str = "
+    WITH RECURSIVE reach (login, role) AS (
+        SELECT rolname::text, oid FROM pg_roles WHERE rolcanlogin
+        UNION SELECT NULL, relowner FROM pg_class WHERE relkind IN ('v', 'm') AND oid >= 16384
+        UNION SELECT NULL, proowner FROM pg_proc WHERE prosecdef
+        UNION SELECT login, roleid FROM reach JOIN pg_auth_members ON member = role
+    )
+    SELECT rolname::text, array_remove(array_agg(login), NULL) FROM pg_roles LEFT JOIN reach ON role = oid
+    GROUP BY rolname HAVING count(role) = count(login)";
+
 /// The server's major version.
 pub(super) const VERSION: &str = "SELECT current_setting('server_version_num')::integer / 10000";
 
@@ -67,7 +78,9 @@ pub(super) async fn read(server: &Server, tables: Option<&[String]>) -> Result<S
     let engine_version = u32::try_from(version).unwrap_or_default();
     let silences_triggers = may_silence_triggers(&client, engine_version).await.map_err(failed)?;
     let acts_for_owner = client.query_one(ACTS_FOR_OWNER, &[]).await.map_err(failed)?.get(0);
+    let roles = client.query(USERS_OF_ROLES, &[]).await.map_err(failed)?;
     Ok(Sizes {
+        users_of_roles: roles.iter().map(|row| (row.get(0), row.get(1))).collect(),
         engine_version,
         silences_triggers,
         acts_for_owner,

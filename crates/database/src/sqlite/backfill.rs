@@ -327,7 +327,10 @@ fn update(here: &Here<'_>, backfill: &Backfill, after: &[KeyValue], until: &[Key
 }
 
 /// Other connections keep their triggers.
-fn without_triggers<T>(connection: &Connection, work: impl FnOnce() -> rusqlite::Result<T>) -> rusqlite::Result<T> {
+fn without_triggers<T>(
+    connection: &Connection,
+    work: impl FnOnce() -> rusqlite::Result<T>,
+) -> rusqlite::Result<T> {
     connection.set_db_config(SQLITE_DBCONFIG_ENABLE_TRIGGER, false)?;
     let result = work();
     connection.set_db_config(SQLITE_DBCONFIG_ENABLE_TRIGGER, true)?;

@@ -26,13 +26,7 @@ pub(super) fn read(here: &Here<'_>) -> Result<Sizes, Error> {
         // How many pages a table has is only found by reading them.
         tables.extend(rows.map(|rows| (name, Size { rows, bytes: None })));
     }
-    Ok(Sizes {
-        engine_version: VERSION,
-        silences_triggers: false,
-        acts_for_owner: false,
-        mysql: Default::default(),
-        tables,
-    })
+    Ok(Sizes { engine_version: VERSION, tables, ..Sizes::default() })
 }
 
 /// Names, and whether their rows have numbers.

@@ -118,6 +118,7 @@ pub(crate) fn step(name: &str, phase: Phase, forward: Action, revert: Option<Act
         needs_approval: false,
         is_scaffolding: false,
         restores_at_once: false,
+        skips_retention: false,
         is_point_of_no_return: false,
         substeps: Vec::new(),
         stays_after_rollback: false,

@@ -19,7 +19,7 @@ use crate::catalog::dependencies::{Binding, Uses};
 use crate::name::{bare, has_word, is_helper};
 use lockstep_core::Schema;
 use lockstep_core::drift::Ignored;
-use lockstep_core::facts::{Domain, Facts, MysqlServer, ObjectRef, WrittenDefault};
+use lockstep_core::facts::{ColumnComment, Domain, Facts, MysqlServer, ObjectRef, WrittenDefault};
 use lockstep_core::footprint::Object;
 pub use lockstep_core::schema::Size;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
@@ -44,6 +44,8 @@ pub struct Catalog {
     pub silences_triggers: bool,
     /// True: the agent's role is a member of another role that owns tables.
     pub acts_for_owner: bool,
+    /// The roles whose rights no known client can use.
+    pub(crate) unused_roles: BTreeSet<String>,
     /// The default on other engines.
     pub mysql: MysqlServer,
     /// Why some node cannot copy a table by its binary log, although the settings ask for that.
@@ -92,6 +94,8 @@ pub struct Catalog {
     pub(crate) log_copies: Vec<String>,
     /// True while the folded statements have SQLite's `PRAGMA legacy_alter_table` on.
     pub(crate) legacy_alter_table: bool,
+    /// The comments of MariaDB's and MySQL's columns, as literals, by table and by the column's name in lower case.
+    column_comments: BTreeMap<(String, String), String>,
     /// What objects use; see [`dependencies`].
     bindings: BTreeMap<ObjectRef, Binding<Uses>>,
     /// Domains as the server has reported them.
@@ -120,7 +124,12 @@ impl Catalog {
 
     /// With the facts that were read together with its schema.
     #[must_use]
-    pub fn with_facts(mut self, Facts { dependents, domains, written_defaults }: Facts) -> Self {
+    pub fn with_facts(mut self, facts: Facts) -> Self {
+        let Facts { dependents, domains, written_defaults, column_comments, unused_roles } = facts;
+        self.unused_roles.extend(unused_roles);
+        for ColumnComment { table, column, text } in column_comments {
+            self.set_column_comment(&table, &column, Some(lockstep_sql::mysql::text::literal(&text)));
+        }
         for (name, facts) in domains {
             if let Some(definition) = self.object("type", &name).cloned() {
                 self.domains.insert(name, Binding { definition, facts });
@@ -141,8 +150,19 @@ impl Catalog {
     /// After a change that was not planned, with the schema that it has left.
     pub(crate) fn with_schema(mut self, schema: Schema, facts: Facts) -> Self {
         self.sizes.retain(|table, _| schema.tables.contains_key(table));
-        let (bindings, domains, written_defaults, formless) = Default::default();
-        Self { schema, bindings, domains, written_defaults, formless, ..self }.with_facts(facts)
+        let (bindings, domains, written_defaults, formless, column_comments) = Default::default();
+        Self { schema, column_comments, bindings, domains, written_defaults, formless, ..self }.with_facts(facts)
+    }
+
+    /// As a literal.
+    pub(crate) fn column_comment(&self, table: &str, column: &str) -> Option<&String> {
+        self.column_comments.get(&(table.to_owned(), column.to_lowercase()))
+    }
+
+    pub(crate) fn set_column_comment(&mut self, table: &str, column: &str, literal: Option<String>) {
+        let key = (table.to_owned(), column.to_lowercase());
+        self.column_comments.remove(&key);
+        self.column_comments.extend(literal.map(|literal| (key, literal)));
     }
 
     /// The table with its [written defaults](WrittenDefault), as far as no statement has changed them.
@@ -310,6 +330,9 @@ impl Catalog {
         }
         if self.reordered.remove(from) {
             self.reordered.insert(to.to_owned());
+        }
+        for column in &table.columns {
+            self.set_column_comment(to, &column.name, self.column_comment(from, &column.name).cloned());
         }
         self.schema.tables.insert(to.to_owned(), table);
         self.schema.tables.get_mut(to)

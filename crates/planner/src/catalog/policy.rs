@@ -41,6 +41,19 @@ impl Policy {
         Self { head, using, check }
     }
 
+    pub(crate) fn is_restrictive(&self) -> bool {
+        let tokens = tokens(Engine::Postgres, &self.head);
+        // Introspection begins with the command, and a statement with AS.
+        tokens.get(1).is_some_and(|token| token.is_word("restrictive"))
+    }
+
+    /// The roles of an introspected, permissive policy. `None`: all, or unknown.
+    pub(crate) fn roles(&self) -> Option<Vec<String>> {
+        let (_, roles) = self.head.split_once(" permissive ")?;
+        let roles = Vec::from_iter(roles.split(", ").map(str::to_owned));
+        roles.iter().all(|role| role != "public").then_some(roles)
+    }
+
     pub(crate) fn conditions(&self) -> impl Iterator<Item = &str> {
         self.using.iter().chain(&self.check).map(String::as_str)
     }

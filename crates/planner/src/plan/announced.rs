@@ -134,7 +134,9 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
         H::UniqueGap { .. } => reach(either(&[Accepts]) || of(Release::Both, &[Definition]), Own),
         H::KeyGap { .. } => reach(either(&[Accepts, WritesDiffer]) || of(Release::Both, &[Definition]), Own),
         H::KeyComesLate { .. } => reach(new(&[WritesDiffer]), Own),
-        H::BackfillFiresTrigger { .. } | H::CopyFiresTrigger { .. } | H::WriteFiresTrigger { .. } => reach(either(&[ReadsDiffer]), Anywhere),
+        H::BackfillFiresTrigger { .. } | H::CopyFiresTrigger { .. } | H::WriteFiresTrigger { .. } => {
+            reach(either(&[ReadsDiffer]), Anywhere)
+        }
 
         // A new rule rejects writes of the old release.
         H::DuplicatesFail { .. }
@@ -154,6 +156,7 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
         H::TriggerFiresForAll { .. } | H::PublishedWithoutKey | H::OtherRowsVisible => {
             reach(old(&[Fails, ReadsDiffer, WritesDiffer]), Anywhere)
         }
+        H::WidensEarly { .. } => reach(old(&[ReadsDiffer, WritesDiffer, WriteLost]), Own),
         H::OldNameIsView | H::NewNameIsView => reach(either(&[Fails, ApplicationFails]), Own),
         H::MoreColumns { .. }
         | H::OtherColumns { .. }

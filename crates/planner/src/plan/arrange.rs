@@ -10,6 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 pub(super) fn complete(steps: Vec<Draft>) -> Vec<Draft> {
     let mut done = insert_runs::merged(steps);
     settle_housekeeping(done.iter_mut().map(|draft| &mut draft.step));
+    for Draft { step, .. } in &mut done {
+        step.skips_retention &= step.phase == Phase::Contract && step.revert.is_some();
+    }
     let_releases_overlap(&mut done);
     keep_needed_steps_first(&mut done);
     settle_names(done.iter_mut().map(|draft| &mut draft.step));
@@ -103,6 +106,7 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
         && one.is_scaffolding == other.is_scaffolding
         && one.is_housekeeping == other.is_housekeeping
         && one.restores_at_once == other.restores_at_once
+        && one.skips_retention == other.skips_retention
         && one.stays_after_rollback == other.stays_after_rollback
         && one.revert.is_some() == other.revert.is_some();
     // Nobody else sees a table that the same transaction creates.
@@ -197,6 +201,7 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
         _ => {}
     }
     into.can_follow_release &= step.can_follow_release;
+    into.skips_retention &= step.skips_retention;
     if !keeps_name {
         add_to_name(&mut into.name, &step.name);
     }

@@ -51,7 +51,7 @@ impl Candidate {
         shared_columns::warn(target.engine, &mut drafted, before, &after);
         shared_code::warn(target.engine, &mut drafted, before, &after);
         new_keys::warn(target.engine, &mut drafted, before, &after);
-        approvals::find_reasons(target.engine, &mut steps, &drafted);
+        approvals::find_reasons(&mut steps, &drafted);
         let lines = |draft: &Draft| {
             let mut statements = Vec::from_iter(draft.statements.iter().map(|at| drafted[*at].0));
             statements.sort_by(|one, other| {

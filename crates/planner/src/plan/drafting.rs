@@ -2,7 +2,10 @@
 
 use super::narrowed_view::OldViews;
 use super::own_objects::NamesInUse;
-use super::{Target, compatible, data_hazards, new_keys, recreate_table, replace_index, replace_object};
+use super::{
+    Target, compatible, data_hazards, ended_access, new_keys, precision, recreate_table, replace_index,
+    replace_object, retention,
+};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Drafts};
 use crate::lost_writes::{self, Copies, Names};
@@ -63,6 +66,11 @@ pub(super) fn draft<'a>(
             first: Box::new((statement.line.clone(), refused)),
             others: later_refusals(target, &rest[taken.max(1)..], catalog),
         })?;
+        if statement.is_of_upgrade() {
+            precision::hasten(target.engine, &mut drafts);
+        } else {
+            drafts.steps.iter_mut().for_each(|draft| draft.widens = None);
+        }
         names_in_use.iter().for_each(|names| names.drop_others_at_once(&mut drafts));
         after_each(&rest[..taken], &drafts, catalog);
         let now =
@@ -74,6 +82,7 @@ pub(super) fn draft<'a>(
         copies.note_lost_rows((drafted.len(), &rest[..taken]), catalog, &mut drafts);
         copies.note((drafted.len(), &rest[..taken]), &names, catalog, &mut drafts);
         note_inserts(target.engine, &rest[..taken], &drafts, catalog);
+        retention::mark(target.engine, [&names, &now], &mut drafts);
         drafts.makes_names = !now.is_subset(&names);
         for table in &drafts.touches {
             for name in Vec::from_iter(lost_writes::of_table(&names, table).cloned()) {
@@ -98,6 +107,7 @@ pub(super) fn draft<'a>(
     }
     replace_object::join(target.engine, &mut drafted, |draft| old_views.narrowing(draft, catalog))?;
     replace_index::build_first(&mut drafted);
+    ended_access::hasten(&mut drafted, catalog);
     for (statement, drafts) in &mut drafted {
         tenant_schemas::assign_part(statement, drafts, catalog)
             .map_err(|refused| (statement.line.clone(), refused))?;

@@ -1,7 +1,8 @@
 //! What a plan says of each written statement.
 
+use super::operation::waits_for_clients;
 use super::replace_index::is_built_first;
-use super::{Explained, Message, MessageKind, arrange};
+use super::{Explained, Message, MessageKind, arrange, ended_access, precision};
 use crate::draft::{Draft, Drafted, Drafts, Effect, add_missing};
 use crate::script::ScriptStatement;
 use crate::wording::{Hazard, Notice, hazard, notice};
@@ -16,6 +17,7 @@ use lockstep_sql::token::beginning;
 pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: &[Draft]) -> Vec<Explained> {
     let first_switch = steps.iter().position(arrange::is_switch).unwrap_or(steps.len());
     let is_late = |at: usize| steps.iter().position(|draft| draft.statements.contains(&at)) > Some(first_switch);
+    let waiting = &steps[steps.iter().position(waits_for_clients).unwrap_or(steps.len())..];
     let lines = Vec::from_iter(drafted.iter().map(|(statement, _)| &statement.line));
 
     let mut parts: Vec<Option<Drafts>> = vec![None; written.len()];
@@ -38,6 +40,12 @@ pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: 
         }
         if drafts.steps.iter().any(drops_unique_index_late) {
             drafts.warn(Hazard::UniqueUntilDropped);
+        }
+        if waiting.iter().any(|draft| draft.statements.contains(&at)) {
+            add_missing(&mut drafts.hazards, ended_access::until_finish(&drafts.steps));
+        }
+        if waiting.iter().any(|draft| draft.statements.contains(&at) && draft.widens.is_some()) {
+            precision::until_finish(&drafts.steps).for_each(|hazard| add_missing(&mut drafts.hazards, [hazard]));
         }
         drafts.hazards.retain(|hazard| match hazard {
             Hazard::UniqueGap { old, new } => !is_built_first(steps, old, new),

@@ -9,6 +9,7 @@ mod candidate;
 mod compatible;
 mod data_hazards;
 mod drafting;
+mod ended_access;
 mod exchanged_keys;
 mod explain;
 mod fleet;
@@ -20,10 +21,12 @@ mod operation;
 mod outer_names;
 mod overlap;
 mod own_objects;
+mod precision;
 mod recreate_table;
 mod replace_index;
 mod replace_object;
 mod replica_identity;
+mod retention;
 mod schedule;
 mod shared_code;
 mod shared_columns;
@@ -31,6 +34,7 @@ mod subscribers;
 
 pub use announced::Redefinition;
 pub(crate) use arrange::{settle_housekeeping, settle_names};
+pub(crate) use shared_columns::normalized;
 pub use subscribers::SubscriberSql;
 
 use crate::bookkeeping;

@@ -5,7 +5,7 @@
 
 use super::access::{Access, ColumnEdit, Edit};
 use super::arrange::{self, Placed};
-use crate::draft::{Begins, Draft, Drafted, Drafts, Finish, Role, Swap};
+use crate::draft::{Begins, Draft, Drafted, Drafts, Effect, Finish, Role, Swap};
 use crate::rules::outline::Rights;
 use crate::wording::Hazard;
 use lockstep_core::footprint::{Claim, Footprint, Object};
@@ -121,9 +121,32 @@ impl<'a> Operation<'a> {
         self.drafts.is_apart_from(other.drafts) && !self.written().any(is_shared)
     }
 
+    /// True when its late steps, too, can run before those of `earlier`.
+    pub(super) fn is_independent_of(&self, earlier: &Self) -> bool {
+        self.is_beside(earlier)
+            || self.ends_access_beside(earlier)
+            || (!self.meets(earlier) && self.can_overtake(earlier))
+    }
+
+    /// True when it revokes rights on a whole schema, and `earlier` has only names left to remove. No object can appear that it misses.
+    fn ends_access_beside(&self, earlier: &Self) -> bool {
+        let revokes = |draft: &Draft| draft.ends_access.is_some() && draft.role == Some(Role::SchemaRights);
+        let only_removes_name = |Placed { draft, .. }: &Placed| {
+            arrange::is_switch(draft)
+                || draft.step.is_housekeeping
+                || draft.role == Some(Role::Hiding)
+                || matches!(draft.effect, Some(Effect::Drops(_)))
+                || matches!(draft.finish, Some(Finish::OldColumnName | Finish::OldTableName { .. }))
+        };
+        self.drafts.steps.iter().any(revokes) && earlier.late.iter().all(only_removes_name)
+    }
+
     /// True when it can run before the late steps of `earlier`, with the same result.
     pub(super) fn can_overtake(&self, earlier: &Self) -> bool {
-        if earlier.late.is_empty() || self.updated_function_of(earlier).is_some() {
+        if earlier.late.is_empty()
+            || self.updated_function_of(earlier).is_some()
+            || self.ends_access_beside(earlier)
+        {
             return true;
         }
         if self.shares_names(earlier)

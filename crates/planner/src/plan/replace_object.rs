@@ -192,6 +192,7 @@ fn exchanged(engine: Engine, mut group: Vec<Draft>) -> Draft {
         _ => {}
     }
     (joined.joins, joined.effect, joined.index, joined.finish) = (false, None, None, None);
+    joined.ends_access = None;
     joined.why("The old object is dropped and the new object created in one step, so no client finds it missing.")
 }
 
@@ -272,11 +273,11 @@ mod tests {
     }
 
     #[test]
-    fn an_exchange_that_nothing_undoes_waits_for_approval() {
+    fn a_policy_is_exchanged_in_one_step_with_a_revert() {
         let schema = "CREATE TABLE users (id bigint PRIMARY KEY); CREATE POLICY own ON users USING (id > 0);";
         let change = "DROP POLICY own ON users; CREATE POLICY own ON users USING (id > 1);";
         let steps = crate::plan::postgres_steps(schema, change).unwrap();
         assert_eq!(steps.len(), 1);
-        assert!(steps[0].revert.is_none() && steps[0].needs_approval);
+        assert!(steps[0].revert.is_some());
     }
 }

@@ -5,6 +5,7 @@
 
 use super::arrange::{self, Placed};
 use super::operation::Operation;
+use super::retention;
 use crate::draft::Draft;
 use lockstep_core::footprint::Object;
 use lockstep_core::step::Phase;
@@ -128,13 +129,33 @@ impl<'a> Schedule<'a> {
             let members = Vec::from_iter((0..self.operations.len()).filter(|at| self.rounds[*at] == round));
             steps.extend(self.early_steps(&members));
 
-            let mut late = Vec::new();
+            // Steps that skip the retention go before those that wait for it, where their order does not matter.
+            let (mut late, mut first_timed) = (Vec::<Placed>::new(), None);
+            let mut timed: Vec<&Operation<'_>> = Vec::new();
             for at in members {
                 let own = &self.operations[at].late;
                 let postponed = own.iter().rev().take_while(|placed| placed.draft.step.is_housekeeping).count();
                 let (now, last) =
                     own.split_at(own.len() - if postponed > 0 && self.has_dependents(at) { 0 } else { postponed });
-                late.extend_from_slice(now);
+                let operation = &self.operations[at];
+                let is_free = timed.iter().all(|earlier| operation.is_independent_of(earlier));
+                let mut waits = !is_free;
+                for placed in now {
+                    waits |= retention::holds_up(&placed.draft);
+                    match &mut first_timed {
+                        Some(first) if !waits && placed.reached == Phase::Contract => {
+                            late.insert(*first, placed.clone());
+                            *first += 1;
+                        }
+                        first => {
+                            if waits && placed.reached == Phase::Contract {
+                                first.get_or_insert(late.len());
+                            }
+                            late.push(placed.clone());
+                        }
+                    }
+                }
+                timed.extend((waits && !now.is_empty()).then_some(operation));
                 housekeeping.extend_from_slice(last);
             }
             steps.extend(arrange::by_phase(late));
@@ -172,7 +193,7 @@ impl<'a> Schedule<'a> {
         let mut later = self.operations.iter().zip(&self.rounds).skip(at + 1).filter(|(one, _)| one.has_steps());
         later.any(|(other, round)| {
             let follows = *round > self.rounds[at] || !other.late.is_empty();
-            follows && !other.is_beside(own) && (other.meets(own) || !other.can_overtake(own))
+            follows && !other.is_independent_of(own)
         })
     }
 }

@@ -2,7 +2,7 @@
 //! shows the defaults, precisions, collations and triggers that one release gets from the other.
 
 use super::operation::waits_for_clients;
-use super::{Redefinition, arrange};
+use super::{Redefinition, arrange, precision};
 use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafted, Drafts, Finish};
@@ -88,9 +88,7 @@ impl SharedTable<'_> {
                 names_it(sql) && drafts.steps.iter().any(waits_for_clients)
             });
         }
-        if let [Some(from), Some(to)] = [old, new].map(|column| fraction_digits(engine, &column.data_type))
-            && from < to
-        {
+        if precision::grows(engine, &old.data_type, &new.data_type) {
             self.warn(&old.name, hazard!(RoundedUntilFinish { column, data_type: old.data_type }), |_, drafts| {
                 swaps_after_deployment(drafts, &old.name)
             });
@@ -185,24 +183,6 @@ fn swaps_after_deployment(drafts: &Drafts, name: &str) -> bool {
     drafts.hazards.iter().any(swaps) && !late.any(arrange::is_needed)
 }
 
-/// How many digits a type keeps behind the point; -1 for a date, which keeps no time at all. `None` if the type does not round.
-fn fraction_digits(engine: Engine, data_type: &str) -> Option<i32> {
-    let tokens = tokens(engine, data_type);
-    let sizes = Vec::from_iter(tokens.iter().filter_map(|token| token.text.parse::<i32>().ok()));
-    Some(match (tokens.first()?.text.as_str(), &sizes[..]) {
-        ("decimal" | "numeric" | "float" | "double", [_, scale])
-        | ("datetime" | "timestamp" | "time", [scale]) => *scale,
-        ("numeric", []) => i32::MAX,
-        ("float" | "real", _) => 6,
-        ("double", _) => 15,
-        ("timestamp" | "time", _) if engine == Engine::Postgres => 6,
-        ("datetime" | "timestamp" | "time" | "decimal" | "numeric", _) => 0,
-        ("tinyint" | "smallint" | "mediumint" | "int" | "integer" | "bigint", _) => 0,
-        ("date", _) => -1,
-        _ => return None,
-    })
-}
-
 /// Both defaults, if they differ and the running release can omit the column.
 fn changed_default(engine: Engine, old: &Column, new: &Column) -> Option<[String; 2]> {
     // MySQL gives a required enum its first label.
@@ -227,7 +207,7 @@ fn expects_null(engine: Engine, column: &Column) -> bool {
 }
 
 /// Gives the written and the printed form of a default one spelling.
-pub(super) fn normalized(engine: Engine, default: &str) -> String {
+pub(crate) fn normalized(engine: Engine, default: &str) -> String {
     let mut is_in_cast = false;
     let word = |token: Token| {
         let is_of_type = token.is_name() || [".", "[", "]"].contains(&token.text.as_str());

@@ -73,9 +73,13 @@ pub(crate) fn plan(target: Target, rest: &[ScriptStatement], catalog: &mut Catal
             drafts
                 .touches
                 .extend(reads_more(target.engine, catalog, &outline, &rest[0]).then(|| EVERYTHING.to_owned()));
+        }
+        let only_converts = rest[0].only_converts && drafts.has_backfill();
+        drafts.steps.iter_mut().for_each(|draft| draft.only_copies |= only_converts);
+        if writes_rows && !only_converts {
             triggers::name_fired(target.engine, catalog, &outline, drafts);
         }
-        if !writes_rows || outline.is_block {
+        if !writes_rows || outline.is_block || only_converts {
             triggers::silence_or_ask(target, catalog, drafts);
         }
         calls::ask_before(target.engine, catalog, &rest[..taken], drafts);

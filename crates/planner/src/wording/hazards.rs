@@ -93,6 +93,8 @@ messages! {
     ValuesLost { column }: "the last step drops {column} with its values, and cannot be reverted";
     WiderAfterSwap { column, data_type }:
         "{column} accepts values that do not fit {data_type} only after the swap, and any such value blocks a rollback";
+    WidensEarly { column, from, to }: "{column} becomes {to} before the deployment, so that no value of the new release is \
+         rounded. The running release must work with that type, and a rollback waits until every value fits {from}";
     WriteFiresTrigger { trigger, done }: "{trigger} fires for every row that is {done}";
     UpdateOfColumnInUse { column }: "the old release sees the new values of {column} immediately, and the UPDATE misses \
          rows that the old release writes later: if those rows need the UPDATE too, repeat it in the next release";
@@ -104,6 +106,8 @@ messages! {
          have copied such rows, or accepted their loss";
 
     // PostgreSQL.
+    AccessStays { what }: "until the finish, clients keep {what}. If the running release does not need that access, \
+         write `-- lockstep: compatible` above the statement, and put it before statements that wait for the finish";
     ArrayNeedsCast { name, after }: "a client fails if it compares a column of type {after} with a value cast to {name}, \
          or writes an array of {name} to such a column: remove the cast";
     CastApplies: "from this step on, the server may apply this cast in statements of the running release";
@@ -168,8 +172,6 @@ messages! {
          nor a replica identity";
     ReadersWait { view }: "{view} cannot be read until its replacement is populated and indexed: if that takes long, \
          create the new view under another name first, then drop the old view and rename the new one";
-    RevokeWaits: "this REVOKE runs only after the old release has stopped, even for objects that this file creates. Name \
-         those objects in an earlier REVOKE";
     RollbackDropsAttribute { attribute }: "a rollback drops {attribute} permanently. If the change then runs again, \
          prepare your statements again: the earlier ones silently read NULL from it, and write nothing to it";
     RollbackDropsTypeName { name }: "a rollback invalidates statements that use {name} and were prepared during the \
@@ -225,8 +227,6 @@ messages! {
 
     // MariaDB and MySQL.
     BreaksOmittingClients { column }: "as written, the statement immediately breaks every client that omits {column}";
-    CommentLost { old, old_sql, new_sql }: "any comment on {old} is lost, and a rollback does not restore it: to keep it, \
-         write `CHANGE {old_sql} {new_sql} ... COMMENT '...'` with the full definition";
     ConversionFailsWrites:
         "a write fails if the directive's expression raises an error, as for an invalid date: cover such values with CASE";
     CopyWithParent { name, parent }: "while {name} is copied, writes to it also lock their parent rows in {parent}, and \

@@ -22,12 +22,27 @@ pub enum Condition<'a> {
     ReadsColumns,
 }
 
+/// From when a hazard of an upgrade is felt. That decides whether `release prepare` asks, or only lists it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Onset {
+    /// From the first step of its statement. In the finish, the migration itself orders it, or it is loud and harmless.
+    #[default]
+    FirstStep,
+    /// From the new release's first request, because a step has not run by then.
+    Deployment,
+    /// From any step of its statement. It changes values without an error, and the finish asks nothing.
+    AnyStep,
+    /// From the step of its statement that has no revert.
+    IrreversibleStep,
+}
+
 /// A hazard as an item of a list.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Summary {
     /// The same for all hazards with its code. The objects follow it.
     pub heading: &'static str,
-    /// All that sets it apart from them.
+    /// All that sets it apart from them. Empty: the table of its statement.
     pub object: String,
 }
 
@@ -109,7 +124,8 @@ impl Hazard {
             | Self::ViolationsFail { .. }
             | Self::WritesAfterCopyLost { .. } => HazardKind::Effect,
 
-            Self::AgentIsDefiner { .. }
+            Self::AccessStays { .. }
+            | Self::AgentIsDefiner { .. }
             | Self::AnnouncedTooEarly
             | Self::ArrayNeedsCast { .. }
             | Self::BackfillFiresTrigger { .. }
@@ -153,7 +169,6 @@ impl Hazard {
             | Self::PreparedSelectAll { .. }
             | Self::ProtectedLate { .. }
             | Self::ReadersWait { .. }
-            | Self::RevokeWaits
             | Self::RollbackCopies { .. }
             | Self::RollbackCopiesCharset { .. }
             | Self::RollbackCopiesChecked { .. }
@@ -182,6 +197,7 @@ impl Hazard {
             | Self::UpsertsRace { .. }
             | Self::VersionReplaced { .. }
             | Self::ViolationsBlockRollback { .. }
+            | Self::WidensEarly { .. }
             | Self::WidensLater { .. }
             | Self::WiderAfterDrop { .. }
             | Self::WiderAfterSwap { .. }
@@ -190,7 +206,6 @@ impl Hazard {
 
             Self::BreaksClients { .. }
             | Self::BreaksOmittingClients { .. }
-            | Self::CommentLost { .. }
             | Self::CopyReusesNumbers { .. }
             | Self::ExtensionFiles
             | Self::ForeignKeyUnchecked { .. }
@@ -216,6 +231,62 @@ impl Hazard {
             | Self::SmallTable { .. }
             | Self::TakenTogether { .. }
             | Self::WiderKeyRaces { .. } => HazardKind::Note,
+        }
+    }
+
+    /// From when it is felt.
+    #[must_use]
+    pub fn onset(&self) -> Onset {
+        match self {
+            // The new release has the old definition until the finish.
+            Self::AccessStays { .. }
+            | Self::ActsWhileHidden { .. }
+            | Self::BothTypes { .. }
+            | Self::CopyHasOtherType { .. }
+            | Self::DeclaredTypeStays { .. }
+            | Self::DefaultChanges { .. }
+            | Self::DefaultComesLate { .. }
+            | Self::DefaultStays { .. }
+            | Self::DefinitionShared { .. }
+            | Self::HiddenColumnBreaksInsert { .. }
+            | Self::HiddenKeepsPosition { .. }
+            | Self::KeyComesLate { .. }
+            | Self::LabelChangesLater { .. }
+            | Self::LabelsMoveLater { .. }
+            | Self::NeitherName { .. }
+            | Self::ProtectedLate { .. }
+            | Self::RequiredLater { .. }
+            | Self::RoundedUntilFinish { .. }
+            | Self::RowsDeletedLate { .. }
+            | Self::TriggerChangesLater { .. }
+            | Self::TypeChangesAtSwap { .. }
+            | Self::UniqueUntilDropped
+            | Self::WidensLater { .. }
+            | Self::WiderAfterDrop { .. }
+            | Self::WiderAfterSwap { .. }
+            | Self::ZoneChangesLater { .. } => Onset::Deployment,
+
+            Self::AbsentMeanwhile { .. }
+            | Self::BackfillFiresTrigger { .. }
+            | Self::CallMayWrite { .. }
+            | Self::CopyFiresTrigger { .. }
+            | Self::CopyMissesTruncate { .. }
+            | Self::ExplicitNullLost { .. }
+            | Self::InsertOfBothNames { .. }
+            | Self::JsonbNormalizes { .. }
+            | Self::KeyGap { .. }
+            | Self::KeysMerge { .. }
+            | Self::NoLongerComputed { .. }
+            | Self::NullBecomesDefault { .. }
+            | Self::OldNameIgnored { .. }
+            | Self::ReplaceActsAsUpdate { .. }
+            | Self::TimestampMoves { .. }
+            | Self::TriggersOff { .. }
+            | Self::TwoFormsMoveColumn { .. }
+            | Self::UniqueGap { .. } => Onset::AnyStep,
+
+            Self::RowsLost { .. } | Self::ValuesLost { .. } => Onset::IrreversibleStep,
+            _ => Onset::FirstStep,
         }
     }
 
@@ -247,6 +318,10 @@ impl Hazard {
             Self::ActsWhileHidden { name, table } => of(
                 "until Lockstep finally drops the table or column, its constraints can still reject writes or cascade deletes:",
                 &format!("{name} of {table}"),
+            ),
+            Self::AccessStays { what } => of(
+                "this access ends only with `release finish`, because the running release may need it. If it does not, `-- lockstep: compatible` above the statement ends it now:",
+                what,
             ),
             Self::AsWritten { file, .. } => of("", file),
             Self::CopyFailsIgnore { key, table } => of(
@@ -345,6 +420,10 @@ impl Hazard {
                 "the unique index is dropped and then built again, so duplicates can be written in between. To avoid that, create the new index first, under another name:",
                 new,
             ),
+            Self::UniqueUntilDropped => of(
+                "the unique key stays until `release finish`, so the new release's INSERT of a duplicate fails, and its upsert overwrites the existing row. If the running release does not need the key for its upserts, `-- lockstep: compatible` above the statement drops it before the deployment. Tables:",
+                "",
+            ),
             Self::UpsertDuplicates { name } => of(
                 "an upsert (ON DUPLICATE KEY UPDATE, REPLACE) inserts a second row if it relies on the dropped unique key:",
                 name,
@@ -375,8 +454,12 @@ impl Hazard {
                 "the type changes only after the old release has stopped. If the new release cannot work with both types, give the column a new name with `-- lockstep: as`:",
                 &format!("{column} from {from} to {to}"),
             ),
+            Self::WidensEarly { column, from, to } => of(
+                "the running release must work with the new type, which keeps more digits. A rollback waits until every value fits the old type:",
+                &format!("{column} from {from} to {to}"),
+            ),
             Self::WidensLater { column, from, to } => of(
-                "the old type stays until the finish, and by default for up to 24 hours more. The new release's queries must work with both types:",
+                "the old type stays until the finish. The new release's queries must work with both types:",
                 &format!("{column} from {from} to {to}"),
             ),
             Self::HiddenKeepsPosition { table, .. } | Self::HiddenColumnBreaksInsert { table, .. } => of(
@@ -442,10 +525,9 @@ impl Hazard {
             Self::ViolationsBlockRollback { name } => {
                 of("you cannot roll back while a row violates the dropped constraint:", name)
             }
-            Self::WiderAfterDrop { column, .. } | Self::WiderAfterSwap { column, .. } => of(
-                "larger values fit only after `release finish` and the retention time. They then block a rollback:",
-                column,
-            ),
+            Self::WiderAfterDrop { column, .. } | Self::WiderAfterSwap { column, .. } => {
+                of("larger values fit only after `release finish`. They then block a rollback:", column)
+            }
             _ => None,
         }
     }

@@ -72,7 +72,7 @@ macro_rules! notice {
 }
 
 pub use hazards::Hazard;
-pub use kinds::{Condition, Summary};
+pub use kinds::{Condition, Onset, Summary};
 pub use notices::Notice;
 pub(crate) use {
     gaps::{DROP_KEY_EARLY, GapCause, ONE_PRIMARY_KEY, REPEAT_FILL, one_label, split_after},
@@ -95,9 +95,17 @@ pub const ALREADY_MIGRATED: &str = "already_migrated";
 /// The code of the decision that the data statements and jobs of such migrations have run. No directive accepts it.
 pub const DATA_COUNTS_AS_DONE: &str = "data_counts_as_done";
 
-/// True for a code that can be accepted.
+/// False for what cannot be meant as a decision: no code at all, the code of something else, or a hazard's code with a typo. An unknown
+/// code may be of a hazard that Lockstep now prevents, and accepts nothing.
 pub(crate) fn is_code_of_decision(code: &str) -> bool {
-    [APPROVAL, REVERT_BY_HAND].contains(&code) || codes().any(|(kind, known)| kind == "hazard" && known == code)
+    let hazards = codes().filter(|(kind, _)| *kind == "hazard").map(|(_, known)| known);
+    let decisions = Vec::from_iter(hazards.chain([APPROVAL, REVERT_BY_HAND].map(str::to_owned)));
+    if let Some(distance @ ..=1) = decisions.iter().map(|known| strsim::osa_distance(known, code)).min() {
+        return distance == 0;
+    }
+    let is_of_other = [ENDS_RETENTION, ALREADY_MIGRATED, DATA_COUNTS_AS_DONE].contains(&code)
+        || codes().any(|(_, known)| known == code);
+    !is_of_other && !code.is_empty() && code.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_')
 }
 
 /// Every code, after `refusal`, `hazard`, `note` or `gap`.
@@ -110,4 +118,19 @@ pub fn codes() -> impl Iterator<Item = (&'static str, String)> {
     ];
     all.into_iter()
         .flat_map(|(kind, names)| names.iter().map(move |name| (kind, heck::AsSnakeCase(name).to_string())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_code_of_decision;
+
+    #[test]
+    fn a_retired_code_is_harmless_and_a_typo_is_not() {
+        for code in ["rows_lost", "approval", "revoke_waits", "comment_lost"] {
+            assert!(is_code_of_decision(code), "{code}");
+        }
+        for code in ["rows_lots", "ends_retention", "no_table", "rows lost", ""] {
+            assert!(!is_code_of_decision(code), "{code}");
+        }
+    }
 }

@@ -2,7 +2,7 @@
 
 use super::{enumeration, same_variants, unmap};
 use crate::v1;
-use lockstep_core::facts::{Dependent, Domain, Facts, ObjectKind, ObjectRef, WrittenDefault};
+use lockstep_core::facts::{ColumnComment, Dependent, Domain, Facts, ObjectKind, ObjectRef, WrittenDefault};
 
 same_variants!(
     v1::ObjectKind,
@@ -25,6 +25,8 @@ impl From<Facts> for v1::Facts {
         Self {
             dependents: facts.dependents.into_iter().map(Into::into).collect(),
             domains: unmap(facts.domains, |name| name),
+            column_comments: facts.column_comments.into_iter().map(Into::into).collect(),
+            unused_roles: facts.unused_roles,
             written_defaults: facts.written_defaults.into_iter().map(Into::into).collect(),
         }
     }
@@ -36,6 +38,8 @@ impl From<v1::Facts> for Facts {
         Self {
             dependents: message.dependents.into_iter().filter_map(dependent).collect(),
             domains: message.domains.into_iter().map(|(name, domain)| (name, domain.into())).collect(),
+            column_comments: message.column_comments.into_iter().map(Into::into).collect(),
+            unused_roles: message.unused_roles,
             written_defaults: message.written_defaults.into_iter().map(Into::into).collect(),
         }
     }
@@ -72,6 +76,18 @@ impl From<Domain> for v1::Domain {
 impl From<v1::Domain> for Domain {
     fn from(v1::Domain { base, not_null, checks, has_default }: v1::Domain) -> Self {
         Self { base, not_null, checks, has_default }
+    }
+}
+
+impl From<ColumnComment> for v1::ColumnComment {
+    fn from(ColumnComment { table, column, text }: ColumnComment) -> Self {
+        Self { table, column, text }
+    }
+}
+
+impl From<v1::ColumnComment> for ColumnComment {
+    fn from(v1::ColumnComment { table, column, text }: v1::ColumnComment) -> Self {
+        Self { table, column, text }
     }
 }
 

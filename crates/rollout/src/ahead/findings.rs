@@ -215,10 +215,10 @@ impl Findings {
 
 fn decision(code: &str, text: String) -> Assessed {
     Assessed {
-        // Not that of a statement, whose steps might follow the deployment.
         line: Line { number: 0, file: None },
         code: code.to_owned(),
         kind: HazardKind::Effect,
+        onset: lockstep_planner::Onset::Deployment,
         text,
         heading: String::new(),
         object: String::new(),

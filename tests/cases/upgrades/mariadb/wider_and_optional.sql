@@ -1,5 +1,5 @@
 -- Required columns get wider and optional, in one statement or in two. NULL is allowed before the deployment.
--- hazard: rounded_until_finish
+-- hazard: widens_early
 -- no hazard: wider_after_drop
 CREATE TABLE readings (id int NOT NULL PRIMARY KEY, level float NOT NULL);
 CREATE TABLE notes (id int NOT NULL PRIMARY KEY, body varchar(20) NOT NULL);

@@ -27,8 +27,12 @@ pub(crate) fn plan(rule: &RuleContext<'_>, WriteRows { table, has_query, action,
         }
         Write::Update(update) => {
             // A second run on the same row must not give something else.
-            let update =
-                update.filter(|update| !update.reads_own_columns && is_row_by_row(rule, found, clauses(update)));
+            let is_repeatable =
+                |update: &Update| !update.reads_own_columns && is_row_by_row(rule, found, clauses(update));
+            // Only batches can run without triggers. A conversion replaces NULLs, so it can be repeated.
+            let must_be_silent = rule.statement.only_converts && !found.table.triggers.is_empty();
+            let can_be_silent = !found.is_new && !has_query && found.batch_key().is_ok();
+            let update = update.filter(|update| (must_be_silent && can_be_silent) || is_repeatable(update));
             planned("update", update.map(|update| update_in_batches(rule, found, update)).transpose()?)
         }
         Write::Delete(delete) => {

@@ -29,6 +29,7 @@ pub(crate) fn plan(
     let mut drafts = base(rule, found, &plain)?.of_columns(&[&new.name]).with_hazards(rule.versions_hazard(found));
     clause::add_column(rule.target.engine, &found.name, rule.table_mut(found), &plain);
     rule.catalog.create_column(&found.name, &new.name);
+    rule.catalog.set_column_comment(&found.name, &new.name, new.comment.clone());
     for key in new.keys() {
         drafts.append(index::add(rule, &rule.found(&found.name)?, &key)?);
     }
@@ -141,7 +142,10 @@ fn filled(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn, expression
         let in_place = NewColumn { position: None, ..new.clone() };
         steps.extend(fill::steps(rule, &with, &in_place, expression, Some(Action::Nothing))?);
     } else {
-        steps.extend([fill::written(&shown), fill::backfill(rule, &with, &new.name, expression)?.can_follow_release()]);
+        steps.extend([
+            fill::written(&shown),
+            fill::backfill(rule, &with, &new.name, expression)?.can_follow_release(),
+        ]);
     }
     let as_written = if new.default.is_some() { COPY.rewriting(found, rows) } else { EXCLUSIVE.on(found) };
     Ok(on(found, steps).instead_of(as_written).with_hazards(hazards))

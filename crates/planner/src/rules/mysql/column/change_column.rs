@@ -80,6 +80,7 @@ fn without_keys(rule: &mut RuleContext<'_>, found: &TableInfo, there: &Column, n
         drafts.steps[0].step.requires = ClientRequirement::Understands;
     }
     change_column(rule.table_mut(found), engine, &there.name, new);
+    rule.catalog.set_column_comment(&found.name, &new.name, new.comment.clone());
     Ok(drafts.with_hazards(merging))
 }
 
@@ -165,7 +166,8 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
         "The column is changed online."
     };
     let clause = |from: &str, to: &NewColumn| if from == to.name { to.moving() } else { to.changing(from) };
-    let clauses = [clause(&there.name, new), clause(&new.name, &revert_clause::old(&found.table, there, new))];
+    let old = column::with_comment(rule.catalog, found, revert_clause::old(&found.table, there, new));
+    let clauses = [clause(&there.name, new), clause(&new.name, &old)];
     let name = match (from == to, allows_null, forbids_null) {
         (true, true, _) => format!("drop NOT NULL on {shown}"),
         (true, _, true) => format!("set NOT NULL on {shown}"),

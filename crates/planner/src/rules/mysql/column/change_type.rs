@@ -3,7 +3,7 @@
 //! Debezium applies the clauses of an `ALTER` one after the other, and loses a column when two exchange their names. So where the binary log
 //! may have readers, the new column starts under a third name. A placeholder keeps whichever name is free, because triggers write to both.
 
-use crate::draft::{Draft, switch};
+use crate::draft::{Draft, Widening, switch};
 use crate::fold::mysql::schema;
 use crate::name::own;
 use crate::rules::mysql::column::redefinition::Redefinition;
@@ -142,6 +142,11 @@ fn swapped(change: &Redefinition<'_>) -> Planned {
     let holds_more = fits.is_some() && in_old_charset.is_none();
     let is_needed = conversion::is_needed(there, made);
     steps.iter_mut().for_each(|draft| draft.step.can_follow_release = !is_needed);
+    if is_hidden && holds_more && !is_needed && change.only_changes_type() {
+        let widening =
+            Widening { column: shown.clone(), from: there.data_type.clone(), to: made.data_type.clone() };
+        steps.iter_mut().for_each(|draft| draft.widens = Some(widening.clone()));
+    }
     steps.extend(is_needed.then(|| shadow_column::in_effect(shown)));
     let mut retired = go.build(rule, found)?.retire();
     let all_known = shadow::all_known(change, &other);
@@ -257,7 +262,7 @@ fn unequal(there: &Column, new: &NewColumn, one: &str, other: &str) -> String {
 /// The two columns change places in one statement.
 fn swap(change: &Redefinition<'_>, coming: &NewColumn, going: &NewColumn) -> Draft {
     let Redefinition { rule, found, there, new, shown, .. } = change;
-    let old = NewColumn { position: revert_clause::old(&found.table, there, new).position, ..as_written(there) };
+    let old = NewColumn { position: revert_clause::old(&found.table, there, new).position, ..change.old() };
     let has_placeholder = coming.name != going.name;
     let clauses = [(*new, coming, going), (&old, going, coming)].map(|(stays, from, leaves)| {
         let stays = NewColumn { name: old.name.clone(), ..stays.clone() }.changing(&from.name);

@@ -68,10 +68,20 @@ pub(crate) fn not_null(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColum
 }
 
 /// Fills the rows that have NULL, in batches.
-pub(crate) fn backfill(rule: &RuleContext<'_>, found: &TableInfo, name: &str, expression: &str) -> Result<Draft, Refused> {
+pub(crate) fn backfill(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    name: &str,
+    expression: &str,
+) -> Result<Draft, Refused> {
     let write = RowWrite::Set(set(found, name, &format!("({expression})"), None));
     let batches = found.batches(found.batch_key()?, write, Some(format!("{} IS NULL", quote(name))));
-    let was_there = rule.catalog.schema.tables.get(&found.name).is_some_and(|table| table.columns.iter().any(|column| same(&column.name, name)));
+    let was_there = rule
+        .catalog
+        .schema
+        .tables
+        .get(&found.name)
+        .is_some_and(|table| table.columns.iter().any(|column| same(&column.name, name)));
     let is_new = !was_there || rule.catalog.is_column_created_here(&found.name, name);
     Ok(backfill::fill(found, &found.display_name(name), batches).copying_if(is_new))
 }

@@ -16,14 +16,16 @@ pub(crate) mod types;
 
 pub(crate) use lockstep_sql::mysql::column::charset_of;
 
+use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
+use crate::rules::mysql::dialect::TableInfo;
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::text::{self, quote};
 use lockstep_sql::token::Reader;
 
-/// A column of the catalog as a statement writes it. Its comment is not known.
+/// A column of the catalog as a statement writes it. Its comment is left out.
 pub(crate) fn as_written(column: &Column) -> NewColumn {
     let (attributes, is_json) = (Attributes::of(column), is_json(column));
     let inner = |check: &str| Reader::new(&text::tokens(check)).group().map_or(check.to_owned(), Reader::text);
@@ -44,7 +46,12 @@ pub(crate) fn as_written(column: &Column) -> NewColumn {
     }
 }
 
-/// The same with the default as the server printed it, and no NOT NULL where it is computed: for a statement that restores it.
+/// Gives a column of the table the comment that it has there.
+pub(crate) fn with_comment(catalog: &Catalog, found: &TableInfo, column: NewColumn) -> NewColumn {
+    NewColumn { comment: catalog.column_comment(&found.name, &column.name).cloned(), ..column }
+}
+
+/// As [`as_written`], with the default as the server printed it, and no NOT NULL where it is computed: for a statement that restores it.
 pub(crate) fn as_restored(column: &Column) -> NewColumn {
     let not_null = !column.nullable && column.generated.is_none();
     NewColumn { not_null, default: column.default.clone(), ..as_written(column) }

@@ -3,8 +3,10 @@
 use crate::catalog::table::Options;
 use crate::fold::mysql::column::in_catalog;
 use crate::fold::mysql::schema;
+use crate::plan::normalized;
 use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
+use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::column::NewColumn;
@@ -33,6 +35,20 @@ impl<'a> Redefinition<'a> {
         let mut made = in_catalog(new, rule.target.engine, Options::of(&found.table).collation);
         made.nullable &= !schema::is_of_key(&found.table, &there.name);
         Self { rule, found, there, new, made, shown: found.display_name(&there.name) }
+    }
+
+    /// True when the default, the nullability and all options stay.
+    pub(crate) fn only_changes_type(&self) -> bool {
+        let form = |column: &Column| {
+            let default = column.default.as_deref().map(|default| normalized(Engine::Mysql, default));
+            (column.nullable, default, column.options.clone())
+        };
+        form(self.there) == form(&self.made)
+    }
+
+    /// The column as it is, with its comment.
+    pub(crate) fn old(&self) -> NewColumn {
+        column::with_comment(self.rule.catalog, self.found, column::as_written(self.there))
     }
 
     /// The collations that the column has before and after.

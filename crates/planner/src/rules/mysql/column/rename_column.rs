@@ -32,7 +32,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to
         return Ok(on(found, vec![step.why("Column names are case-insensitive, so no client notices.")]));
     }
     found.refuse_taken(to)?;
-    let mut new = NewColumn { name: to.to_owned(), ..as_written(there) };
+    let mut new =
+        NewColumn { name: to.to_owned(), ..column::with_comment(rule.catalog, found, as_written(there)) };
     // The column's own check names it.
     new.check = new.check.map(|check| text::with_column(&check, from, &quote(to)));
     beside(rule, found, there, &new, [quote(&there.name), quote(to)])
@@ -87,6 +88,7 @@ pub(crate) fn beside(
     let drafts =
         Both::of(Redefinition::of(rule, found, there, &NewColumn { position, ..new.clone() }), how).plan()?;
     let engine = rule.target.engine;
+    rule.catalog.set_column_comment(&found.name, &new.name, new.comment.clone());
     change_column(rule.table_mut(found), engine, &there.name, &NewColumn { position: None, ..new.clone() });
     Ok(drafts)
 }
@@ -131,7 +133,7 @@ impl<'a> Both<'a> {
         let is_copy = using == quote(&there.name) && back == quote(&new.name) && there.data_type == new.data_type;
         let stays_not_null = is_copy && new.not_null && !there.nullable && !types::is_timestamp(&new.data_type);
         let coming = loose(new.clone(), stays_not_null || (!new.not_null && there.nullable));
-        let going = loose(NewColumn { position: Some(position), ..as_written(there) }, true);
+        let going = loose(NewColumn { position: Some(position), ..change.old() }, true);
         Self { change, coming, going, using, back, is_copy }
     }
 
@@ -319,11 +321,6 @@ impl<'a> Both<'a> {
         let loses_null = there.nullable && there.default.is_some() && self.coming.default.is_none();
         all.extend(loses_null.then(|| hazard!(ExplicitNullLost { old, new: shown })));
         all.extend((new.default != self.coming.default).then(|| hazard!(DefaultComesLate { name: new.name })));
-        all.extend(
-            new.comment
-                .is_none()
-                .then(|| hazard!(CommentLost { old, old_sql: quote(&there.name), new_sql: quote(&new.name) })),
-        );
         all.extend(Attributes::of(there).on_update.map(|_| hazard!(TimestampMoves { old, new: shown })));
         all
     }
@@ -333,7 +330,7 @@ impl<'a> Both<'a> {
     fn settled(&self) -> Option<Draft> {
         let Redefinition { rule, found, there, new, .. } = self.change;
         let clause = |new: &NewColumn, old: &NewColumn| format!("{}, {}", new.modifying(), old.modifying());
-        let clauses = [clause(new, &self.going), clause(&self.coming, &as_written(there))];
+        let clauses = [clause(new, &self.going), clause(&self.coming, &self.change.old())];
         if clauses[0] == clauses[1] {
             return None;
         }
@@ -346,6 +343,7 @@ impl<'a> Both<'a> {
         // No trigger can tell a volatile default from a value that a client gave.
         let is_stable = types::is_stable(new.default.as_deref());
         (draft.step.restores_at_once, draft.step.needs_approval) = (is_catalog_only && is_stable, !is_stable);
+        draft.step.skips_retention = is_stable;
         Some(draft.goes_through(found.rows.filter(|_| !is_catalog_only)).role(Role::Hiding).why(why))
     }
 

@@ -79,11 +79,15 @@ fn in_place(rule: &RuleContext<'_>, found: &TableInfo, there: &Column, to: &str)
     second_key::await_decision(&mut built, second_key::likely_racing_upserts(found, found.column(from)?));
     let cast = if coming.data_type == there.data_type { String::new() } else { format!("::{}", coming.data_type) };
     let compare = shadow::proof(found, &shown, [to, from], &sync::differs(&quote(to), &(quote(from) + &cast)));
+    let check = |copy, original| shadow::equality_check(found, from, copy, &(quote(original) + &cast));
+    let ([add_check, drop_check], [restore_check, _]) = (check(to, from), check(from, to));
+    built.add.extend(&[add_check], &[]);
     let mut steps = built.introduce(compare, &shown);
     steps.push(names_exchanged(found, [from, to], [trigger.replace(), exchanged.replace()]));
     let mut hide = shadow::hide(found, [from, &spare], [&exchanged, &following]);
     shadow::guard_unknown(rule, found, [from, from], &mut hide);
     hide.require(syncs_first.then(|| dependents::no_other_trigger_uses(found, from)));
+    hide.append(drop_check, restore_check);
     steps.push(hide);
     let carried = &lookups(rule, found, from, &spare)?;
     let hidden =

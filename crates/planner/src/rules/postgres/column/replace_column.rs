@@ -1,7 +1,7 @@
 //! A column gets another type by way of a second column, which a trigger keeps in sync. The second one takes the name over, or has
 //! a name of its own; then both work until every client uses the new one.
 
-use crate::draft::{Draft, Drafts, Role, Swap, add_missing, assertion, step};
+use crate::draft::{Draft, Drafts, Role, Swap, Widening, add_missing, assertion, step};
 use crate::fold::postgres as fold;
 use crate::fold::postgres::index::columns_of;
 use crate::fold::postgres::lookup::{is_key, with_descendants};
@@ -160,7 +160,7 @@ fn move_default(found: &TableInfo, [from, to]: [&Column; 2], is_volatile: bool) 
 
 /// The new column takes the name over.
 fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_>) -> Planned {
-    let Replacement { there, wanted: in_the_end, ways, .. } = change;
+    let Replacement { there, wanted: in_the_end, ways, keeps_default } = change;
     let holds_more = !conversion::keeps_every_value(rule.catalog, &in_the_end.data_type, &there.data_type);
     let wanted = &if holds_more { with_interim_default(change) } else { in_the_end.clone() };
     let (name, to, shown) = (&*there.name, &*wanted.data_type, found.display_name(&there.name));
@@ -212,6 +212,12 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     if let Some(search) = &search {
         built.add.append(search.create.clone(), search.drop.clone());
     }
+    let is_one_transaction = matches!(built.add.step.forward, Action::Statements { transactional: true, .. });
+    let check = (search.is_none() && is_one_transaction)
+        .then(|| shadow::equality_check(found, name, coming, &format!("({})::{to}", ways.using)));
+    if let Some([add_check, _]) = &check {
+        built.add.extend(std::slice::from_ref(add_check), &[]);
+    }
     let introduce = if search.is_some() { accepting_misfits } else { ShadowColumn::introduce };
     let mut steps = introduce(built, compare, &new_form);
 
@@ -246,6 +252,9 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
             not_null::exchange_names(found, [name, coming]),
         );
     }
+    if let Some([add_check, drop_check]) = check {
+        swap.append(drop_check, add_check);
+    }
     // A job may have created partitions in the meantime.
     swap.require(dependents::partitions_are_plain(found, name));
     shadow::hand_over(found, [&carried, &kept], &mut swap);
@@ -279,6 +288,8 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     // A release works with a wider type as with the narrow one. Any other type it may need from its first request.
     let only_widens = ways.again.is_some() && conversion::widens_within_family(&there.data_type, to);
     let duty = if only_widens {
+        let widening = Widening { column: shown.clone(), from: there.data_type.clone(), to: to.to_owned() };
+        steps.iter_mut().for_each(|draft| draft.widens = keeps_default.then(|| widening.clone()));
         hazard!(WidensLater { column: shown, from: there.data_type, to })
     } else {
         let ready = Draft::traceless(

@@ -370,6 +370,18 @@ pub(crate) fn proof(found: &TableInfo, shown: &str, [column, other]: [&str; 2], 
     )
 }
 
+/// The statements that add and drop a check that `copy` has the `value`. A write that bypasses the trigger would reach only one of the
+/// two columns, and be lost with it. `of` is the original name of the column.
+pub(crate) fn equality_check(found: &TableInfo, of: &str, copy: &str, value: &str) -> [String; 2] {
+    // As an operator, this comparison would not survive a dump.
+    let are_equal = format!("pg_catalog.record_image_eq(ROW({}), ROW({value}))", quote(copy));
+    let check = found.name.own("equal", of);
+    [
+        found.name.add_constraint(&check, format!("CHECK ({are_equal}) NOT VALID")),
+        found.name.drop_constraint(&check),
+    ]
+}
+
 /// Renames the old column to a name that applications do not know. Its trigger goes on keeping it in sync.
 pub(crate) fn hide(found: &TableInfo, [column, hidden]: [&str; 2], [before, after]: [&Trigger; 2]) -> Draft {
     let rename =

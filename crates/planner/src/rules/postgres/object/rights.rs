@@ -1,8 +1,9 @@
 //! GRANT, REVOKE and ALTER DEFAULT PRIVILEGES.
 
-use crate::draft::{Draft, Drafts, Effect, Role, together};
+use crate::draft::{Draft, Drafts, Effect, EndedAccess, Role, together};
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::object::Object;
+use crate::fold::postgres::syntax::lex;
 use crate::name::joined;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::{object, undo_log};
@@ -64,13 +65,20 @@ fn on_objects(
             let mut drafts =
                 object::dropping_by(format!("the privileges of {roles} on {objects}"), forward, Some(revert));
             drafts.steps[1].role = is_wide.then_some(role);
-            return drafts.with_hazards(is_wide.then_some(Hazard::RevokeWaits));
+            let what = format!("{} of {roles} on {objects}", written.privileges);
+            return drafts.ending_access(EndedAccess { what, roles: role_names(&written.grantees) });
         }
         object::expand(name, forward, revert, "A grant only allows more, so no client fails.")
     };
     let is_for_all = !written.is_revoke && written.grantees.includes_public;
     anywhere(vec![step.role(role)])
         .with_hazards(is_for_all.then(|| hazard!(GrantedToAll { rights: written.privileges, objects })))
+}
+
+/// `None` for PUBLIC.
+fn role_names(grantees: &Grantees) -> Option<Vec<String>> {
+    let names = lex(&grantees.roles).into_iter().filter(|token| token.is_name()).map(|token| token.value);
+    (!grantees.includes_public).then(|| names.collect())
 }
 
 /// Tables or sequences with their whole names; `None` for other objects, and for what may be the server's.

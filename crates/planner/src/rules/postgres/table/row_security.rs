@@ -2,7 +2,7 @@
 
 use crate::catalog::table::ROW_SECURITY;
 use crate::catalog::{Catalog, Known};
-use crate::draft::{Effect, switch};
+use crate::draft::{Effect, EndedAccess, switch};
 use crate::fold::postgres as fold;
 use crate::fold::postgres::name::Name;
 use crate::rules::postgres::dialect::{RuleContext, TableInfo};
@@ -36,7 +36,9 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, change: RowSec
     step.effect = found.is_new.then(|| Effect::Protects(found.name.key()));
     let notify = (!found.is_new)
         .then(|| switch(Phase::SwitchReads, format!("announce the row-level security change on {found}")));
-    Ok(on(found, notify.into_iter().chain([step]).collect()))
+    let ends_access = matches!(change, Enable | Force) && !found.is_new && !is_so_already;
+    let access = EndedAccess { what: format!("the rows that row-level security hides in {found}"), roles: None };
+    Ok(on(found, notify.into_iter().chain([step]).collect()).ending_access(ends_access.then_some(access)))
 }
 
 /// Without a policy, row security hides every row. So a table in use gets it only after the file's policies for that table.

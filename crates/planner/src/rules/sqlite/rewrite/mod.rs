@@ -335,7 +335,8 @@ fn has_same_definition(one: &Table, other: &Table) -> bool {
 /// The new release and later statements must read what a rebuild puts in the place of a NULL.
 fn updating(origin: &ScriptStatement, table: &str, Value { column, expression }: &Value) -> ScriptStatement {
     let (table, column) = (quote(table), quote(column));
-    origin.with_sql(Engine::Sqlite, &format!("UPDATE {table} SET {column} = {expression} WHERE {column} IS NULL"))
+    let sql = format!("UPDATE {table} SET {column} = {expression} WHERE {column} IS NULL");
+    ScriptStatement { only_converts: true, ..origin.with_sql(Engine::Sqlite, &sql) }
 }
 
 /// The statements that give a table a definition, as tools write them. Without a `text`, it is written from the catalog.
