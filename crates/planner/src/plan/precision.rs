@@ -2,7 +2,7 @@
 //! and no later step could bring them back.
 
 use super::arrange;
-use crate::draft::{Draft, Drafts, Widening, switch};
+use crate::draft::{Draft, Drafts, Role, Widening, switch};
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::step::{ClientRequirement, Phase};
@@ -28,7 +28,9 @@ pub(super) fn hasten(engine: Engine, drafts: &mut Drafts) {
             continue;
         }
 
-        let steps = drafts.steps[own.clone()].iter().filter(|draft| !arrange::is_switch(draft));
+        // The running release may write more digits than the old type keeps. Those writes must not fail around the swap.
+        let is_kept = |draft: &&Draft| !arrange::is_switch(draft) && draft.role != Some(Role::Restricting);
+        let steps = drafts.steps[own.clone()].iter().filter(is_kept);
         let leave =
             switch(Phase::SwitchReads, format!("wait until no client needs the old type of {}", widening.column));
         let steps = Vec::from_iter(steps.cloned().map(early).chain([leave]));

@@ -1,6 +1,6 @@
 //! These engines' statements that find [misfits](crate::rules::strategy::misfits), and that seal the old column against more of them.
 
-use crate::draft::Draft;
+use crate::draft::{Draft, Role};
 use crate::name::backquote;
 use crate::rules::mysql::column::{conversion, types};
 use crate::rules::mysql::dialect::{Mysql, TableInfo};
@@ -79,7 +79,7 @@ pub(crate) fn around_swap(found: &TableInfo, there: &Column, other: &str) -> Opt
     let open = found
         .ddl(format!("allow wider values in {shown}"), Phase::Contract, drop, create)
         .why("The old column is kept only for a rollback, and may lose a value that it cannot hold.");
-    Some([seal, open].map(|draft| draft.restored_at_once().unmerged()))
+    Some([seal, open].map(|draft| draft.restored_at_once().unmerged().role(Role::Restricting)))
 }
 
 /// Triggers that fail a write of `column` with the `message` if `is_misfit` holds of the row NEW.
