@@ -533,6 +533,8 @@ impl Inner {
         let config = Arc::new(self.config.to_raft(&identity.cluster_id)?);
         let raft =
             Raft::new(identity.node_id, config, network, log.clone(), machine).await.map_err(Error::stopped)?;
+        // Raft answers only after it has published its first metrics. Until then they show a group without members.
+        raft.is_initialized().await.map_err(Error::stopped)?;
         let patience = self.config.election_timeout_max * 2;
         let leader_heard = std::sync::Mutex::default();
         let running =

@@ -66,6 +66,8 @@ pub(super) struct Agent {
     /// Of the cluster, once it has been made.
     authority: Arc<OnceLock<Authority>>,
     life: Option<Life>,
+    /// The number of voters that it knew when its last start returned.
+    pub(super) voters_at_start: Option<usize>,
 }
 
 struct Life {
@@ -129,7 +131,16 @@ impl Cluster {
         let directory = self.directory.path().join(&name);
         let (clock, authority) = (Arc::default(), Arc::clone(&self.authority));
         let config = self.config.clone();
-        let mut agent = Agent { name, address: String::new(), directory, config, clock, authority, life: None };
+        let mut agent = Agent {
+            name,
+            address: String::new(),
+            directory,
+            config,
+            clock,
+            authority,
+            life: None,
+            voters_at_start: None,
+        };
         agent.start_elsewhere().await;
         self.agents.push(agent);
         self.agents.last_mut().expect("just pushed")
@@ -262,9 +273,11 @@ impl Agent {
         let clock: Arc<dyn Clock> = Arc::<TestClock>::clone(&self.clock);
         let starting = runtime.spawn(async move {
             let listener = TcpListener::from_std(listener).expect("a listener");
-            Consensus::start(config, store, listener, clock).await.expect("consensus starts")
+            let consensus = Consensus::start(config, store, listener, clock).await.expect("consensus starts");
+            (consensus.status().ok().map(|status| status.voters.len()), consensus)
         });
-        let consensus = starting.await.expect("no panic");
+        let consensus;
+        (self.voters_at_start, consensus) = starting.await.expect("no panic");
         self.life = Some(Life { runtime, consensus });
     }
 

@@ -157,3 +157,12 @@ async fn a_proposal_for_one_term_enters_the_log_in_that_term_or_not_at_all() {
     let sessions: Vec<String> = cluster.agents[leader].sessions().into_keys().collect();
     assert_eq!(sessions, ["now"]);
 }
+
+/// An agent that saw no voters would take itself for the founder of a half-made cluster, and give up without a majority.
+#[tokio::test]
+async fn a_member_knows_its_voters_as_soon_as_it_has_started() {
+    let mut cluster = Cluster::of(2).await;
+    cluster.agents.iter_mut().for_each(|agent| agent.kill());
+    cluster.agents[0].restart().await;
+    assert_eq!(cluster.agents[0].voters_at_start, Some(2));
+}
