@@ -1,0 +1,2 @@
+ALTER TABLE users DROP COLUMN fax;
+INSERT INTO schema_migrations (version) VALUES ('1');
