@@ -32,7 +32,10 @@ impl LateRows<'_> {
 
         let loses_values = source.loses_other_table || !rows.columns.iter().all(is_own);
         let shows_writer = self.counts_only_defaults() && rows.columns.iter().any(is_required);
-        let matters = if source.is_of_update { !self.copies_null() } else { rows.columns.iter().any(has_default) };
+        let matters = match source.is_of_update {
+            true => !self.copies_null(),
+            false => source.tests_null || rows.columns.iter().any(has_default),
+        };
         source.misses_inserts && !rows.is_whole_table && loses_values && !shows_writer && matters
     }
 

@@ -65,6 +65,8 @@ struct Source {
     misses_inserts: bool,
     /// True when the statement is an UPDATE, of this table or of another one.
     is_of_update: bool,
+    /// True when the statement may make something of a NULL.
+    tests_null: bool,
     /// True when a trigger repeats the statement for each write that gives a copied column a value. No checksums are compared then.
     is_repeated: bool,
     /// True when the statement has also read another table, which loses those values.
@@ -91,6 +93,7 @@ impl Source {
             renamed: BTreeMap::new(),
             misses_inserts: true,
             is_of_update: false,
+            tests_null: false,
             is_repeated: false,
             loses_other_table: false,
             loss: None,
@@ -213,6 +216,17 @@ fn assigned(engine: Engine, statement: &ScriptStatement) -> Vec<String> {
     Vec::from_iter(words.take_until(&["from", "where"]).assigned_names().iter().map(|name| name.to_lowercase()))
 }
 
+fn tests_null(words: &[String]) -> bool {
+    words.windows(2).any(|pair| {
+        matches!(
+            (pair[0].as_str(), pair[1].as_str()),
+            ("is", "null" | "distinct")
+                | ("not", "distinct" | "true" | "false")
+                | (_, "isnull" | "ifnull" | "nvl" | "coalesce" | "case" | "if" | "iif" | "<=>")
+        )
+    })
+}
+
 /// True when a function gets a whole row, as in `to_jsonb(person)`: its only argument is a name, and no column.
 fn passes_row(engine: Engine, statement: &ScriptStatement, is_column: impl Fn(&str) -> bool) -> bool {
     tokens(engine, &statement.sql).windows(3).any(|call| {
@@ -323,6 +337,7 @@ impl Copies {
                 update,
                 misses_inserts,
                 is_of_update: is_update,
+                tests_null: tests_null(&words),
                 is_repeated: is_repeated && is_updated,
                 ..source
             });

@@ -117,7 +117,8 @@ messages! {
     FillMeetsCheck { name }: "the backfill fails on a row that violates {name}, although that check is NOT VALID: correct \
          such rows first, or drop the check";
     FollowsUpdate { column, sources }: "until the old release has stopped, a trigger recomputes {column} whenever that \
-         release writes {sources}. It skips an UPDATE of other columns, and an INSERT that leaves {sources} at the default";
+         release writes {sources}; that write fails if the expression does. The trigger skips an UPDATE of other columns. \
+         The finish waits for an INSERT that leaves {sources} at the default";
     FollowsSource { column, expression }: "until the last step, {column} is recomputed whenever an UPDATE changes `{expression}`, \
          unless the column held a different value. To prevent that, add the column in an earlier change, and backfill it with SET NOT NULL";
     ForeignServer:

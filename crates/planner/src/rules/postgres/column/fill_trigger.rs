@@ -52,8 +52,10 @@ impl FillTrigger<'_> {
         let values =
             joined(["unset", "value", "other"], "", |variable| format!("  lockstep_{variable} {type_of};\n"));
         let declarations = format!("  lockstep_row record;\n  lockstep_follows boolean := false;\n{values}");
-        // An error of the expression must not fail the client's write.
-        let body = format!("  BEGIN\n{body}  EXCEPTION WHEN OTHERS THEN NULL;\n  END;\n");
+        // An error of the expression fails the client's write only where the value would otherwise go with its column.
+        if self.dropped_sources.is_empty() {
+            body = format!("  BEGIN\n{body}  EXCEPTION WHEN OTHERS THEN NULL;\n  END;\n");
+        }
         Trigger::new(&found.name, "derive", &self.column.name, &declarations, &body)
     }
 
