@@ -13,13 +13,16 @@ use crate::{golden_executor, golden_locks};
 use anyhow::{Context as _, Result, ensure};
 use lockstep_cases::{Case, Reading};
 use lockstep_core::footprint::Scope;
+use lockstep_core::kept::KeepingRevert;
 use lockstep_core::progress::Progress;
 use lockstep_core::rehearsal;
 use lockstep_core::schema::Column;
 use lockstep_core::step::{Action, Assertion, Step};
-use lockstep_core::{Engine, Fence, Schema, Version};
+use lockstep_core::substep::Substep;
+use lockstep_core::{ChangeId, Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection, Value};
 use lockstep_database::{Control, Database, Job, Kind, Limits, Owner, Patience, Subscribers};
+use lockstep_planner::kept_data::Rollback;
 use lockstep_planner::{Catalog, Plan, Target, name, script};
 use lockstep_rehearsal::Options;
 use std::collections::{BTreeMap, BTreeSet};
@@ -383,7 +386,11 @@ impl Stand {
     }
 
     /// Makes the ledger.
-    pub(crate) async fn claim(&self) -> Result<()> {
+    ///
+    /// # Errors
+    ///
+    /// As the database says.
+    pub async fn claim(&self) -> Result<()> {
         let owner = Owner { cluster_id: "solo".to_owned(), node_id: None, node_name: "golden".to_owned() };
         self.database.claim(&owner).await?;
         Ok(())
@@ -468,14 +475,42 @@ impl Stand {
         before: &(Schema, Rows),
         seen: &[(Schema, Rows)],
     ) -> Result<()> {
+        let rollback = self.rollback(&plan.change.steps);
         for (index, step) in plan.change.steps.iter().enumerate().rev() {
-            let revert = step.revert.clone().unwrap_or(Action::Nothing);
-            self.execute(&step.name, &revert).await.with_context(|| format!("the revert of `{}`", step.name))?;
+            self.revert(step, &rollback).await?;
             let wanted = if index == 0 { before } else { &seen[index - 1] };
             let differences = self.database.schema().await?.diff(&wanted.0);
             ensure!(differences.is_empty(), "after the revert of `{}`: {differences:#?}", step.name);
         }
         Ok(())
+    }
+
+    /// As an agent would order it now.
+    #[must_use]
+    pub fn rollback(&self, steps: &[Step]) -> Rollback {
+        Rollback::of(self.database.engine(), ChangeId(self.version), steps)
+    }
+
+    /// Reverts a step as the rollback does, as the next version.
+    ///
+    /// # Errors
+    ///
+    /// As the database says.
+    pub async fn revert(&mut self, step: &Step, rollback: &Rollback) -> Result<()> {
+        self.version += 1;
+        self.resume_revert(step, rollback).await
+    }
+
+    /// Goes on after [`Stand::revert`] was interrupted.
+    ///
+    /// # Errors
+    ///
+    /// As the database says.
+    pub async fn resume_revert(&self, step: &Step, rollback: &Rollback) -> Result<()> {
+        let plain = KeepingRevert { action: step.revert.clone().unwrap_or(Action::Nothing), substeps: Vec::new() };
+        let KeepingRevert { action, substeps } = rollback.reverts.get(&step.name).unwrap_or(&plain);
+        let reverted = self.run_substeps(&step.name, action, substeps, Kind::Forward).await;
+        reverted.with_context(|| format!("the revert of `{}`", step.name))
     }
 
     /// Does what a step says, as the next version.
@@ -490,6 +525,16 @@ impl Stand {
 
     /// Executes or reverts the newest version.
     pub(crate) async fn run_job(&self, step_name: &str, action: &Action, kind: Kind) -> Result<()> {
+        self.run_substeps(step_name, action, &[], kind).await
+    }
+
+    async fn run_substeps(
+        &self,
+        step_name: &str,
+        action: &Action,
+        substeps: &[Substep],
+        kind: Kind,
+    ) -> Result<()> {
         let mut action = action.clone();
         if let Action::Backfill(backfill) = &mut action {
             // Each batch has to get on with what the others did.
@@ -505,7 +550,7 @@ impl Stand {
             kind,
             targets: vec![],
             part: None,
-            substeps: Vec::new(),
+            substeps: substeps.to_vec(),
             subscribers: self.subscribers,
             as_written: None,
             scope: Default::default(),

@@ -204,6 +204,7 @@ impl Desk {
             reason: "to come back".to_owned(),
             force: false,
             drops_data: [].into(),
+            keeps: [].into(),
         };
         self.log.apply(ActorRole::Operator, rollback)?;
         self.wait(name, Status::RolledBack).await

@@ -25,6 +25,7 @@ mod goldens;
 mod guards;
 mod hostile;
 mod init;
+mod kept_data;
 mod killed;
 mod late_rows;
 mod log_copy;

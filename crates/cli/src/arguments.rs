@@ -96,6 +96,9 @@ pub(crate) enum Command {
     /// Declare, check and list the releases of applications
     #[command(subcommand)]
     Release(command::release::Command),
+    /// List, restore and discard the data that rollbacks have kept
+    #[command(subcommand)]
+    Kept(command::kept::Command),
     /// Show who is connected to the databases, and map connections to releases
     #[command(subcommand)]
     Connection(command::connection::Command),

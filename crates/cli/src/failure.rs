@@ -4,6 +4,7 @@ use crate::exit::Exit;
 use crate::view::Refusal;
 use lockstep_client::{Error, Kind, Outcome, Problem};
 use lockstep_presentation::wording;
+use lockstep_proto::reason::Reason;
 use lockstep_rollout::Rejection;
 
 /// Why a command did not do what was asked.
@@ -98,6 +99,7 @@ pub(crate) fn exit(problem: &Problem) -> Exit {
         Kind::Conflict => Exit::Conflict,
         Kind::Invalid => Exit::Usage,
         Kind::Denied => Exit::Denied,
+        Kind::NotNow if problem.reason == Reason::LosesData.name() => Exit::NeedsDecision,
         Kind::NotNow if !problem.blockers.is_empty() => Exit::Blocked,
         Kind::NotNow if GATE_REASONS.contains(&problem.reason.as_str()) => Exit::Blocked,
         Kind::NotLeader | Kind::NoQuorum | Kind::Overloaded | Kind::Unreachable | Kind::OutcomeUnknown => {

@@ -73,6 +73,7 @@ async fn run(command: Command, context: &Context) -> Result<Exit, Failure> {
         Command::Release(command) => command::release::run(command, context).await,
         Command::Connection(command) => command::connection::run(command, context).await,
         Command::Session(command) => command::session::run(command, context).await,
+        Command::Kept(command) => command::kept::run(command, context).await,
         Command::Token(command) => command::token::run(command, context).await,
         Command::Version(command) => command::version::run(command, context).await,
         Command::Cluster(command) => command::cluster::run(command, context).await,

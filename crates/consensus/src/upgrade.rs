@@ -118,11 +118,19 @@ pub(crate) async fn check_command(inner: &Inner, command: &Command) -> Result<()
     if inner.replica.with_state(|state| state.can_log(command)) {
         return Ok(());
     }
+    require_format(inner, command.format()).await
+}
+
+/// Fails while the cluster has an older format.
+pub(crate) async fn require_format(inner: &Inner, needed: u32) -> Result<(), Error> {
+    if inner.replica.with_state(|state| state.format() >= needed) {
+        return Ok(());
+    }
     // This agent may not have applied the raise yet.
     read::barrier_round(inner).await?;
-    let (needed, reported) = (command.format(), reported_formats(inner));
+    let reported = reported_formats(inner);
     inner.replica.with_state(|state| {
-        if state.can_log(command) {
+        if state.format() >= needed {
             return Ok(());
         }
         let agents = state.agents_to_upgrade(|agent| reported.get(&agent).is_some_and(|format| *format >= needed));

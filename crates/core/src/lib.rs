@@ -28,6 +28,7 @@ pub mod gate;
 pub mod ids;
 pub mod in_flight;
 pub mod job;
+pub mod kept;
 mod large_schema;
 pub mod limits;
 pub mod message;

@@ -83,7 +83,9 @@ impl Action {
             Self::Resume => Command::ReleaseChange { change, hold: form.get("hold").to_owned() },
             Self::Retry => Command::RetryChange { change },
             Self::Cancel => Command::CancelChange { change, reason },
-            Self::Rollback => Command::RollbackChange { change, reason, force: false, drops_data: [].into() },
+            Self::Rollback => {
+                Command::RollbackChange { change, reason, force: false, drops_data: [].into(), keeps: [].into() }
+            }
             Self::Evict => {
                 let session = SessionId(subject.parse().map_err(|_| Refused::Unknown)?);
                 Command::EvictSession { session, reason, force: false }

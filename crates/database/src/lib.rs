@@ -28,6 +28,7 @@ mod guard;
 pub mod health;
 mod holders;
 pub mod job;
+pub mod kept;
 pub mod ledger;
 mod ledger_update;
 mod mysql;

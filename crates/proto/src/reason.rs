@@ -66,6 +66,10 @@ reasons! {
     PlanOutdated = "PLAN_OUTDATED",
     /// The plan has problems, or risks that the request does not allow. Nothing was submitted.
     PlanRefused = "PLAN_REFUSED",
+    /// The rollback would drop values that it cannot keep, and the request does not accept that. Nothing was changed.
+    LosesData = "LOSES_DATA",
+    /// An older command has made or judged the plan. Nothing was submitted; update the command.
+    OldCommand = "OLD_COMMAND",
     /// A tenant cannot be created, or its node has not become active. The message says which.
     NotCreated = "NOT_CREATED",
     /// The agent has failed. Its log has the cause.

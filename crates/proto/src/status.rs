@@ -144,6 +144,20 @@ pub fn plan_refused(message: &str) -> Status {
     plain(Code::FailedPrecondition, Reason::PlanRefused, message)
 }
 
+/// The rollback would drop values that it cannot keep.
+#[must_use]
+pub fn loses_data(message: &str) -> Status {
+    plain(Code::FailedPrecondition, Reason::LosesData, message)
+}
+
+/// An older command has made or judged the plan.
+#[must_use]
+pub fn old_command() -> Status {
+    let message =
+        "this `lockstep` is older than the agent, and would miss its checks against lost data; update the command";
+    plain(Code::FailedPrecondition, Reason::OldCommand, message)
+}
+
 /// The answer does not fit into a response.
 #[must_use]
 pub fn too_large(message: &str) -> Status {

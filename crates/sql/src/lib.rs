@@ -6,6 +6,7 @@ pub mod column_copy;
 pub mod conditional;
 pub mod generator;
 pub mod guard;
+pub mod kept;
 pub mod log_copy;
 pub mod mysql;
 pub mod name;

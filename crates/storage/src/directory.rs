@@ -21,7 +21,7 @@ use crate::private;
 use crate::sealed;
 
 /// The newest format of a data directory that this release opens. It covers the payloads too: see [`crate::Store::raise_format`].
-pub const FORMAT: u32 = 18;
+pub const FORMAT: u32 = 19;
 /// The format of a new directory, which every release opens.
 const FIRST_FORMAT: u32 = 1;
 const LOCK_FILE: &str = "LOCK";

@@ -38,6 +38,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "lockstep-proto",
             "lockstep-rehearsal",
             "lockstep-rollout",
+            "lockstep-sql",
             "lockstep-storage",
             "lockstep-consensus",
             "lockstep-tls",

@@ -20,11 +20,12 @@ use std::time::Duration;
 const USERS: u32 = 20;
 
 /// Their answers are kept, and that of `change show` for each change.
-const QUESTIONS: [&str; 9] = [
+const QUESTIONS: [&str; 10] = [
     "change list",
     "cluster audit",
     "cluster status",
     "connection list",
+    "kept list",
     "node list",
     "release list --all",
     "session list",
@@ -141,6 +142,7 @@ impl Story<'_> {
         self.wait_status("recount", "rolled_back").await;
 
         self.run("pipeline", &self.apply("withdrawn/fax.sql --urgent")).await;
+        self.on_all_databases("UPDATE users SET fax = '123' WHERE id = 1").await;
         self.run("pipeline", "change rollback fax --reason unused").await;
         self.wait_status("fax", "rolled_back").await;
 

@@ -153,9 +153,10 @@ async fn forward(stand: &mut Stand, steps: &[Step]) -> Result<()> {
 }
 
 async fn back(stand: &mut Stand, steps: &[Step]) -> Result<()> {
+    let rollback = stand.rollback(steps);
     for step in steps.iter().rev() {
-        let revert = step.revert.as_ref().context("a step without a revert")?;
-        stand.execute(&step.name, revert).await.with_context(|| format!("the revert of `{}`", step.name))?;
+        ensure!(step.revert.is_some(), "`{}` has no revert", step.name);
+        stand.revert(step, &rollback).await?;
     }
     Ok(())
 }

@@ -1,9 +1,10 @@
 //! Which changes are copied, and what happens to a copy between two steps.
 
 use super::scene::{PRIMARY, Scene, is_swap};
-use lockstep_core::Engine;
 use lockstep_core::change::Spec;
+use lockstep_core::{ChangeId, Engine, Step};
 use lockstep_database::{Error, Limits};
+use lockstep_planner::kept_data::Rollback;
 use lockstep_planner::{Catalog, Target};
 use lockstep_rehearsal::local_mysql::chosen;
 
@@ -249,4 +250,27 @@ async fn a_table_of_myisam_is_refused_by_its_engine_on_mariadb_or_mysql() {
             lockstep_planner::plan(target, "a.sql", "a", change, &mut catalog.clone()).expect_err(change);
         assert!(refusal.to_string().contains("is not an InnoDB table"), "{change}: {refusal}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_swap_back_keeps_the_new_column_on_mariadb_or_mysql() {
+    let mut scene = Scene::start().await;
+    scene.sql(&format!("{TABLE}; ALTER TABLE t ROW_FORMAT = COMPRESSED")).await;
+    let steps = scene.plan("ALTER TABLE t ADD n int").await;
+    let reversible = &steps[..steps.len() - 1];
+    scene.forward(reversible).await;
+    scene.sql("UPDATE t SET n = 7 WHERE id = 2").await;
+
+    let mut reverts = Rollback::of(chosen(), ChangeId(1), reversible).reverts;
+    let keeping = |step: &Step| Step {
+        revert: reverts.remove(&step.name).map(|one| one.action).or(step.revert.clone()),
+        ..step.clone()
+    };
+    scene.back(&Vec::from_iter(reversible.iter().map(keeping))).await;
+    let kept = scene.rows("SHOW TABLES LIKE 'lockstep_kept%'").await;
+    let kept = kept
+        .split(|letter: char| !letter.is_alphanumeric() && letter != '_')
+        .find(|word| word.starts_with("lockstep_kept"));
+    let expected = scene.rows("SELECT id, id + 5 FROM t WHERE id = 2").await;
+    assert_eq!(scene.rows(&format!("SELECT id, n + 0 FROM {}", kept.unwrap())).await, expected);
 }

@@ -77,6 +77,27 @@ async fn each_kind_of_change_and_its_rollback_reach_a_subscriber_under_traffic()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn kept_data_is_neither_published_nor_readable_and_stops_no_subscriber() {
+    let cluster = joined("ALL TABLES", "", &FULL).await;
+    let add = "ALTER TABLE items ADD nick text";
+    apply(&cluster, "1_add", add).await;
+    cluster.sql(PUBLISHER, "UPDATE items SET nick = 'x' WHERE id < 3; GRANT pg_read_all_data TO shop_app").await;
+    roll_back(&cluster, "1_add").await;
+    let list: serde_json::Value = serde_json::from_str(&run(&cluster, "kept list -o json", 0).await).unwrap();
+    let count = format!("SELECT count(*) FROM lockstep.{}", list["kept"][0]["table"].as_str().unwrap());
+    assert_eq!((cluster.count(PUBLISHER, &count).await, cluster.count(SUBSCRIBER, &count).await), (2, 0));
+    let application = connect(Engine::Postgres, &cluster.shards.application_dsn(PUBLISHER)).await.unwrap();
+    assert_eq!(application.query(&count, &[]).await.unwrap()[0][0].as_integer(), Some(0));
+
+    // A new table refreshes the subscription.
+    apply(&cluster, "2_again", &format!("{add}; CREATE TABLE tags (id int PRIMARY KEY)")).await;
+    run(&cluster, "kept restore 1_add", 0).await;
+    assert_equal(&cluster, "items", "items").await;
+    assert_eq!(cluster.count(SUBSCRIBER, "SELECT count(nick) FROM items").await, 2);
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_file_as_written_reaches_a_subscriber_or_is_refused() {
     let cluster = joined("ALL TABLES", "", &FULL).await;
     let folder = cluster.shards.directory().join("migrations");

@@ -71,7 +71,9 @@ impl ChangeService for Changes {
     ) -> Result<Response<v1::SubmitUpgradeResponse>, Status> {
         let _permit = self.context.admit_call()?;
         let caller = Caller::of(&request)?;
-        let v1::SubmitUpgradeRequest { request_id, spec, files, approves_preparation } = request.into_inner();
+        let v1::SubmitUpgradeRequest { request_id, spec, files, approves_preparation, command_format } =
+            request.into_inner();
+        super::check_command_format(command_format)?;
         let spec: Spec = convert::required("spec", spec).map_err(|error| status::invalid(&error))?;
         let files = convert::list("files", files).map_err(|error| status::invalid(&error))?;
         check_rehearsed(&self.context, &spec).await?.map_err(|reason| status::not_rehearsed(&reason))?;
@@ -254,18 +256,12 @@ impl ChangeService for Changes {
         &self,
         request: Request<v1::RollbackChangeRequest>,
     ) -> Result<Response<v1::RollbackChangeResponse>, Status> {
-        let command = |m: v1::RollbackChangeRequest| {
-            (
-                m.request_id,
-                Command::RollbackChange {
-                    change: m.name,
-                    reason: m.reason,
-                    force: m.force,
-                    drops_data: [].into(),
-                },
-            )
-        };
-        let (revision, unchanged) = self.order(request, command).await?;
+        let v1::RollbackChangeRequest { request_id, name, reason, force, accepts_loss } =
+            request.get_ref().clone();
+        let command =
+            Command::RollbackChange { change: name, reason, force, drops_data: [].into(), keeps: [].into() };
+        let command = super::rollback::complete(&self.context, command, accepts_loss).await?;
+        let (revision, unchanged) = self.order(request, |_| (request_id, command)).await?;
         Ok(Response::new(v1::RollbackChangeResponse { revision, unchanged }))
     }
 

@@ -17,6 +17,7 @@ mod history;
 mod host;
 mod hub;
 mod intake;
+mod kept;
 mod log_copy;
 mod pages;
 mod rails;
@@ -27,7 +28,7 @@ mod rehearsed;
 mod release;
 mod revocation;
 mod rights;
-mod rollback;
+pub(crate) mod rollback;
 mod schema_dump;
 pub(crate) mod server;
 mod session;
@@ -46,7 +47,7 @@ use crate::leases::Leases;
 use crate::node::Fleet;
 use crate::view::Surroundings;
 use lockstep_consensus::{Committed, Consensus, Proposal};
-use lockstep_core::command::PLAIN_SCHEMAS_FORMAT;
+use lockstep_core::command::KEPT_DATA_FORMAT;
 use lockstep_core::{ChangeId, Command, LogIndex, Reply, RequestId, State};
 use lockstep_database::{DataSource, Database};
 use lockstep_proto::{convert, limits, status};
@@ -288,13 +289,10 @@ impl Context {
     /// Proposes a command; when this returns, it took effect, which this agent's own state may not show yet.
     async fn commit(&self, request_id: String, caller: Caller, mut command: Command) -> Result<Committed, Status> {
         let request = Some(request(request_id)?);
-        if let Command::RollbackChange { change, drops_data, .. } = &mut command {
-            self.read().await?;
-            *drops_data = self.consensus.with_state(|state| rollback::steps_that_drop_data(state, change));
+        if let Command::SubmitChange { .. } | Command::SubmitUpgrade { .. } = command {
+            self.consensus.require_format(KEPT_DATA_FORMAT).await.map_err(|error| failure::status_of(&error))?;
         }
-        if let Command::SubmitUpgrade { spec, plain_schemas, .. } = &mut command
-            && self.consensus.with_state(State::format) >= PLAIN_SCHEMAS_FORMAT
-        {
+        if let Command::SubmitUpgrade { spec, plain_schemas, .. } = &mut command {
             *plain_schemas = self.rehearsed.plain_schemas(spec);
         }
         let proposed =
@@ -318,6 +316,11 @@ const STRANGERS_MAX: usize = 64;
 
 /// Each holds a folder of migrations and the schema in memory.
 const UPGRADES_MAX: usize = 4;
+
+/// An older command plans or judges by itself, and would get round the agent's checks.
+fn check_command_format(format: u32) -> Result<(), Status> {
+    if format < KEPT_DATA_FORMAT { Err(status::old_command()) } else { Ok(()) }
+}
 
 /// Refuses a secret that could be guessed.
 fn check_secret(secret: &str) -> Result<(), Status> {

@@ -1,7 +1,7 @@
 //! ReleaseService.
 
 use super::caller::Caller;
-use super::{Context, pages};
+use super::{Context, kept, pages};
 use crate::view::{self, Surroundings};
 use lockstep_core::release::{Release, ReleaseName};
 use lockstep_core::{Command, State};
@@ -146,5 +146,32 @@ impl ReleaseService for Releases {
                 Ok((request_id, Command::OverrideConnections { change, statements, reason }))
             });
         Ok(Response::new(v1::OverrideConnectionsResponse { revision: revision.await? }))
+    }
+
+    async fn list_kept_data(
+        &self,
+        _: Request<v1::ListKeptDataRequest>,
+    ) -> Result<Response<v1::ListKeptDataResponse>, Status> {
+        let _permit = self.context.admit_catalog()?;
+        self.context.read().await?;
+        Ok(Response::new(kept::list(&self.context).await?.into()))
+    }
+
+    async fn restore_kept_data(
+        &self,
+        request: Request<v1::RestoreKeptDataRequest>,
+    ) -> Result<Response<v1::RestoreKeptDataResponse>, Status> {
+        let _permit = self.context.admit_call()?;
+        let change_name = kept::restore(&self.context, Caller::of(&request)?, request.into_inner()).await?;
+        Ok(Response::new(v1::RestoreKeptDataResponse { change_name }))
+    }
+
+    async fn discard_kept_data(
+        &self,
+        request: Request<v1::DiscardKeptDataRequest>,
+    ) -> Result<Response<v1::DiscardKeptDataResponse>, Status> {
+        let _permit = self.context.admit_call()?;
+        let change_name = kept::discard(&self.context, Caller::of(&request)?, request.into_inner()).await?;
+        Ok(Response::new(v1::DiscardKeptDataResponse { change_name }))
     }
 }

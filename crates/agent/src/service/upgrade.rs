@@ -71,6 +71,7 @@ impl UpgradeService for Upgrades {
         let _permit = self.context.admit_catalog()?;
         let host = self.submitting_host(&request, &request.get_ref().request_id)?;
         let request = request.into_inner();
+        super::check_command_format(request.command_format)?;
         let plan = reviewed_plan(&request.plan_json).map_err(|error| status::invalid(&error))?;
         let seen = SeenChanges {
             newest: request.newest_change_id.map(ChangeId),

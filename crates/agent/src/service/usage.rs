@@ -1,6 +1,6 @@
 //! Asks every node how tables are used. Each agent looks at its own databases.
 
-use super::{Context, log_copy, survey};
+use super::{Context, kept, log_copy, survey};
 use futures_util::{StreamExt as _, future, stream};
 use lockstep_consensus::{Answerer, Asked};
 use lockstep_core::AgentId;
@@ -51,6 +51,7 @@ enum Request {
     Usage(Vec<Question>),
     LogCopy(log_copy::Question),
     Survey(survey::Question),
+    Kept(kept::Question),
 }
 
 /// For consensus, which hands the questions of other agents over.
@@ -69,6 +70,9 @@ pub(crate) fn answerer(context: &Arc<Context>) -> Answerer {
                 }
                 Some((context, Request::Survey(question))) => {
                     serde_json::to_value(survey::answer(&context, &question).await)
+                }
+                Some((context, Request::Kept(question))) => {
+                    serde_json::to_value(kept::answer(&context, &question).await)
                 }
                 None => return serde_json::Value::Null,
             };

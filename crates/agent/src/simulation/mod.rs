@@ -138,7 +138,9 @@ impl World {
             (0..2, _) if changes < CHANGES_MAX => commands::upgrade(some_change(&format!("c{changes}"))),
             (2..4, _) if changes < CHANGES_MAX => commands::submission(some_change(&format!("c{changes}"))),
             (4, _) => Command::CancelChange { change, reason },
-            (5, _) => Command::RollbackChange { change, reason, force: false, drops_data: [].into() },
+            (5, _) => {
+                Command::RollbackChange { change, reason, force: false, drops_data: [].into(), keeps: [].into() }
+            }
             (6, _) => Command::RetryChange { change },
             (7, Some(&session)) if chance(4) => Command::EvictSession { session, reason, force: false },
             (8, _) => Command::ParkNode { node: PARKED.to_owned(), reason, percent_max: None },

@@ -153,6 +153,7 @@ pub(crate) fn rolling_back() -> State {
             reason: "no".to_owned(),
             force: false,
             drops_data: [].into(),
+            keeps: [].into(),
         },
     );
     apply(

@@ -89,6 +89,7 @@ impl Caller for Admitted {
     }
 
     async fn propose(&self, request_id: String, command: Command) -> Result<Reply, Refused> {
+        let command = service::rollback::complete(&self.context, command, false).await?;
         let committed = self.context.propose(request_id, self.caller.clone(), command).await?;
         committed.result.map_err(|refusal| status::from_refusal(&refusal).into())
     }

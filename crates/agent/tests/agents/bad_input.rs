@@ -278,3 +278,17 @@ async fn a_clock_that_was_set_back_is_a_warning_and_stamps_go_on_evenly() {
     assert!(change.submitted_at_ms > clock.wall_ms() + 3_000_000, "the stamp went back with the clock");
     agent.shutdown().await;
 }
+
+#[tokio::test]
+async fn the_upgrade_of_an_older_command_is_refused() {
+    let node = Node::first();
+    let agent = node.start().await;
+    let request = v1::SubmitUpgradeRequest {
+        request_id: "old".to_owned(),
+        spec: Some(table_change("0001_users")),
+        ..Default::default()
+    };
+    let refused = changes(&agent).await.submit_upgrade(request).await.unwrap_err();
+    check(refused.message(), &["older than the agent", "update the command"]);
+    agent.shutdown().await;
+}

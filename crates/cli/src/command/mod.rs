@@ -7,6 +7,7 @@ pub(crate) mod completions;
 pub(crate) mod config;
 pub(crate) mod connection;
 pub(crate) mod init;
+pub(crate) mod kept;
 pub(crate) mod left_out;
 mod list;
 pub(crate) mod manual;

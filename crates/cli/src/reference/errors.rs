@@ -75,6 +75,8 @@ pub(super) fn failure(reason: Reason) -> Status {
         Reason::NotRehearsed => status::not_rehearsed(""),
         Reason::PlanOutdated => status::plan_outdated(""),
         Reason::PlanRefused => status::plan_refused(""),
+        Reason::LosesData => status::loses_data(""),
+        Reason::OldCommand => status::old_command(),
         Reason::NotCreated => status::not_created(""),
         Reason::Internal => status::internal(""),
     }

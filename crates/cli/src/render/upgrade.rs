@@ -183,6 +183,7 @@ pub(crate) fn rolled_back(rollback: &RolledBack, look: Look, now: Timestamp) -> 
         true => format!("the changes of {release} are rolled back"),
         false => format!("the rollback of {release} is not complete{}", gates(waiting, look, now)),
     }];
+    lines.extend((!rollback.kept.kept.is_empty()).then(|| super::kept(&rollback.kept, look)));
     let deployed = sentence!(MarkPreviousDeployed { previous });
     lines.push(match (previous_blockers.is_empty(), is_complete) {
         (true, true) => format!("{previous} can run"),
@@ -251,6 +252,7 @@ mod tests {
     fn a_rollback_does_not_ask_for_a_command_that_was_run() {
         for is_previous_deployed in [false, true] {
             let rollback = RolledBack {
+                kept: Default::default(),
                 release: shop("2"),
                 previous: shop("1"),
                 is_previous_deployed,

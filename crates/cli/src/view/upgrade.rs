@@ -3,7 +3,7 @@
 use lockstep_core::blocker::Blocker;
 use lockstep_core::connection::Login;
 use lockstep_core::release::ReleaseName;
-use lockstep_proto::view::Gate;
+use lockstep_proto::view::{Gate, KeptList};
 use lockstep_rollout::Upgrade;
 use serde::Serialize;
 
@@ -76,4 +76,7 @@ pub(crate) struct RolledBack {
     pub(crate) previous_blockers: Vec<Blocker>,
     /// What the unfinished rollbacks wait for.
     pub(crate) waiting: Vec<Gate>,
+    /// The values that the rollback has kept.
+    #[serde(flatten)]
+    pub(crate) kept: KeptList,
 }

@@ -56,6 +56,9 @@ const PRINTED: &[(&str, &[&str])] = &[
     // Only the demo of the same program reads its report.
     ("demo-app", NO_JSON),
     ("init", NO_JSON),
+    ("kept discard", &["lockstep_client::view::KeptList"]),
+    ("kept list", &["lockstep_client::view::KeptList"]),
+    ("kept restore", &["lockstep_client::view::KeptList"]),
     ("manual", NO_JSON),
     ("node accept", EFFECT),
     ("node create", &["command::node::create::Tenant"]),

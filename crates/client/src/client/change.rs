@@ -5,6 +5,7 @@ use crate::call::Call;
 use crate::watch::Watch;
 use crate::{Error, view};
 use lockstep_core::change::Spec;
+use lockstep_core::command::FORMAT;
 use lockstep_core::rehearsal;
 use lockstep_core::upgrade::UpgradeFile;
 use lockstep_core::{ChangeId, LogIndex, Version};
@@ -84,8 +85,13 @@ impl Client {
         let request_id = self.next_request_id();
         let call = self.writing("submit upgrade", &request_id);
         let files = files.into_iter().map(Into::into).collect();
-        let message =
-            v1::SubmitUpgradeRequest { request_id, spec: Some(spec.into()), files, approves_preparation };
+        let message = v1::SubmitUpgradeRequest {
+            request_id,
+            spec: Some(spec.into()),
+            files,
+            approves_preparation,
+            command_format: FORMAT,
+        };
         let answer = self.call(call, message, send!(changes, submit_upgrade)).await?.message;
         Ok(Submitted { change: ChangeId(answer.change_id), revision: LogIndex(answer.revision) })
     }
@@ -240,10 +246,25 @@ impl Client {
     ///
     /// [`crate::Kind::Denied`] without the role operator, or administrator with `force`; [`crate::Kind::NotNow`] if it cannot be rolled back.
     pub async fn rollback(&self, name: &str, reason: &str, force: bool) -> Result<Ordered, Error> {
+        self.rollback_accepting(name, reason, force, false).await
+    }
+
+    /// As [`Client::rollback`]. With `accepts_loss`, also if it drops values that it cannot keep.
+    ///
+    /// # Errors
+    ///
+    /// As [`Client::rollback`].
+    pub async fn rollback_accepting(
+        &self,
+        name: &str,
+        reason: &str,
+        force: bool,
+        accepts_loss: bool,
+    ) -> Result<Ordered, Error> {
         let request_id = self.next_request_id();
         let call = self.writing("roll back change", &request_id);
         let (name, reason) = (name.to_owned(), reason.to_owned());
-        let message = v1::RollbackChangeRequest { request_id, name, reason, force };
+        let message = v1::RollbackChangeRequest { request_id, name, reason, force, accepts_loss };
         let answer = self.call(call, message, send!(changes, rollback_change)).await?.message;
         Ok(ordered(answer.revision, answer.unchanged))
     }

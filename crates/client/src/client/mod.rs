@@ -4,6 +4,7 @@ mod access;
 mod change;
 mod cluster;
 mod fleet;
+mod kept;
 mod release;
 mod session;
 mod upgrade;

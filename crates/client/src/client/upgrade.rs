@@ -90,6 +90,7 @@ impl Client {
             newest_change_id: seen.newest.map(|id| id.0),
             own_change_ids: seen.own.iter().map(|id| id.0).collect(),
             approves_preparation,
+            command_format: lockstep_core::command::FORMAT,
         };
         let answer = self.call(call, message, send!(upgrades, submit_reviewed_plan)).await?.message;
         Ok(Submitted { change: ChangeId(answer.change_id), revision: LogIndex(answer.revision) })

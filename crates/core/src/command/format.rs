@@ -19,7 +19,7 @@ use crate::state::{Context, State};
 use std::collections::BTreeSet;
 
 /// The newest format that this program reads, and that of the clusters that it bootstraps.
-pub const FORMAT: u32 = 18;
+pub const FORMAT: u32 = 19;
 
 /// The first format that has parking, labels, waves, own indexes, tenants' schemas and batches of reports.
 pub const FLEETS_FORMAT: u32 = 14;
@@ -47,6 +47,12 @@ pub const PLAIN_SCHEMAS_FORMAT: u32 = 18;
 
 /// The first format that has [`crate::Step::ahead`].
 pub const AHEAD_FORMAT: u32 = 18;
+
+/// The first format whose rollbacks [keep data](crate::kept). Agents submit no change to a cluster with an older one.
+pub const KEPT_DATA_FORMAT: u32 = 19;
+
+/// The first format in which a step can run at the finish, without waiting for the retention.
+const SKIPPED_RETENTION_FORMAT: u32 = 19;
 
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
@@ -84,6 +90,12 @@ impl Command {
         match self {
             Self::Bootstrap { candidate, .. } => candidate.command_format.max(OLDEST_FORMAT),
             Self::RaiseFormat { format, .. } => (*format).max(11),
+            Self::RollbackChange { keeps, .. } if !keeps.is_empty() => KEPT_DATA_FORMAT,
+            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
+                if spec.steps.iter().any(|step| step.skips_retention) =>
+            {
+                SKIPPED_RETENTION_FORMAT
+            }
             Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. } if spec.has_file_as_written() => {
                 AS_WRITTEN_FORMAT
             }

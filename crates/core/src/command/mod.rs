@@ -29,7 +29,8 @@ pub(crate) use breach::judge_canary;
 pub(crate) use drift::{adopt_leftovers, adopt_where_allowed, note_repaired, review_drift};
 pub use format::{
     AHEAD_FORMAT, AS_WRITTEN_FORMAT, DEFERRED_INDEXES_FORMAT, FLEETS_FORMAT, FORMAT, FORWARD_ROLLBACKS_FORMAT,
-    LARGE_FLEETS_FORMAT, MERGED_STEPS_FORMAT, OLDEST_FORMAT, PLAIN_SCHEMAS_FORMAT, STAYING_STEPS_FORMAT,
+    KEPT_DATA_FORMAT, LARGE_FLEETS_FORMAT, MERGED_STEPS_FORMAT, OLDEST_FORMAT, PLAIN_SCHEMAS_FORMAT,
+    STAYING_STEPS_FORMAT,
 };
 pub(crate) use recover::note_proved;
 
@@ -39,6 +40,7 @@ use crate::connection::{Assignment, Login, Presence};
 use crate::drift::Drift;
 use crate::ids::{AgentId, ChangeId, LogIndex, NodeId, RequestId, SessionId, Timestamp, Version};
 use crate::in_flight::{Execution, Preparation};
+use crate::kept::KeepingRevert;
 use crate::limits::Breach;
 use crate::message::{Refusal, Situation};
 use crate::node::{Addresses, Candidate};
@@ -56,7 +58,7 @@ use crate::upgrade::UpgradeFile;
 pub use clock::CLOCKS_DISAGREE_MS;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A command with what the proposing leader added. A field that this program does not know is an error: to overlook it would
 /// let the state of this agent go apart from that of newer ones.
@@ -380,6 +382,9 @@ pub enum Command {
         /// bring the table or column back empty. The agent fills this in. Needs format 17.
         #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
         drops_data: BTreeSet<String>,
+        /// By the name of a step, what runs instead of its revert. It only goes forward too. The agent fills this in. Needs format 19.
+        #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+        keeps: BTreeMap<String, KeepingRevert>,
     },
     /// An operator says where a node goes on in a file that runs as written, and has stopped there. Needs format 18.
     RetryFrom {
@@ -683,8 +688,8 @@ impl Command {
             Self::ReleaseChange { change, hold } => hold::release(state, context, change, hold),
             Self::CancelChange { change, reason } => change::cancel(state, context, change, reason),
             Self::AcceptChange { change, reason } => accept_step::accept(state, context, change, reason),
-            Self::RollbackChange { change, reason, force, drops_data } => {
-                rollback::rollback(state, context, change, reason, *force, drops_data)
+            Self::RollbackChange { change, reason, force, drops_data, keeps } => {
+                rollback::rollback(state, context, change, reason, *force, drops_data, keeps)
             }
             Self::RetryChange { change } => retry::retry(state, context, change),
             Self::RetryFrom { change, node, statement } => {

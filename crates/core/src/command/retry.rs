@@ -78,10 +78,10 @@ fn steps_again(state: &State, id: ChangeId, name: &str) -> Result<Vec<StepRecord
     let left_to_undo: BTreeMap<_, _> =
         change.left_to_undo().map(|record| (record.rollback_of, &record.step)).collect();
     if !left_to_undo.is_empty() {
-        // A step that had no revert has none in its next try either.
-        let again = |mut record: StepRecord| {
-            record.step.revert.clone_from(&left_to_undo.get(&record.rollback_of)?.revert);
-            Some(record)
+        // The next try keeps the same data, and has no revert if the last one had none.
+        let again = |record: StepRecord| {
+            let Step { forward, revert, substeps, .. } = Step::clone(left_to_undo.get(&record.rollback_of)?);
+            Some(StepRecord { step: Step { forward, revert, substeps, ..record.step }, ..record })
         };
         return Ok(reverting_steps(state, id, false)?.steps.into_iter().filter_map(again).collect());
     }

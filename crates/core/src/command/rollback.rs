@@ -9,10 +9,11 @@ use crate::ahead::Ahead;
 use crate::change::{Change, Status, StepRecord, StepStatus};
 use crate::event::Event;
 use crate::ids::{ChangeId, Version};
+use crate::kept::KeepingRevert;
 use crate::message::{Action, Ending, Objection, Refusal, Situation, Verb};
 use crate::state::{Context, State, require_reason};
 use crate::step::{self, ClientRequirement, Phase, Step};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) fn rollback(
     state: &mut State,
@@ -21,6 +22,7 @@ pub(super) fn rollback(
     reason: &str,
     force: bool,
     drops_data: &BTreeSet<String>,
+    keeps: &BTreeMap<String, KeepingRevert>,
 ) -> Result<Reply, Refusal> {
     let action = Action::RollBack { change: name.to_owned(), force };
     context.require(if force { Role::Admin } else { Role::Operator }, &action)?;
@@ -35,6 +37,10 @@ pub(super) fn rollback(
         let undone = record.rollback_of.map(|index| &state.changes[&id].steps[index].step);
         if undone.is_some_and(|undone| drops_data.contains(&undone.name)) {
             record.step.revert = None;
+        }
+        if let Some(KeepingRevert { action, substeps }) = undone.and_then(|undone| keeps.get(&undone.name)) {
+            (record.step.forward, record.step.substeps, record.step.revert) =
+                (action.clone(), substeps.clone(), None);
         }
     }
     stop(state, context, id, reason)?;

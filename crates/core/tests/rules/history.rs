@@ -300,7 +300,7 @@ impl Numbers<'_> {
         let role = if force { Role::Admin } else { Role::Operator };
         let command = match which {
             0 => Command::ApproveStep { change, step: None, now: self.second.is_multiple_of(3).then_some(reason) },
-            1 => Command::RollbackChange { change, reason, force, drops_data: [].into() },
+            1 => Command::RollbackChange { change, reason, force, drops_data: [].into(), keeps: [].into() },
             2 => Command::HoldChange { change, hold, reason },
             3 => Command::ReleaseChange { change, hold },
             4 => Command::CancelChange { change, reason },

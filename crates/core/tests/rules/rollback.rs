@@ -1,6 +1,7 @@
 //! Undoing what had settled: reverting steps that are versions of their own.
 
-use crate::table::check;
+use crate::fleets::check_replay;
+use crate::table::{World, check};
 
 #[test]
 fn settled_steps_are_undone_in_reverse_as_ordinary_versions() {
@@ -192,6 +193,25 @@ fn a_rollback_that_drops_data_only_goes_forward_also_in_its_second_try() {
         status users                   | rolled_back: expand rolled_back v1, undo expand reverted v2, undo expand settled v3
         "#,
     );
+}
+
+#[test]
+fn the_second_try_of_a_rollback_keeps_data_like_the_first() {
+    let mut world = World::default();
+    for line in [
+        "cluster 1",
+        "submit users expand",
+        "pass v1",
+        "rollback users keeping expand",
+        "cancel users",
+        "retry users",
+    ] {
+        world.run(line);
+    }
+    let [planned, first, second] = &world.state.change_named("users").unwrap().steps[..] else { panic!() };
+    assert_ne!(Some(&first.step.forward), planned.step.revert.as_ref());
+    assert_eq!((&second.step.forward, &second.step.revert), (&first.step.forward, &None));
+    check_replay("kept-data-19.json", &world);
 }
 
 #[test]

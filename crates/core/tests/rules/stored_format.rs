@@ -62,7 +62,13 @@ fn commands_of_changes() -> Vec<Command> {
         Command::HoldChange { change: change(), hold: hold(), reason: reason() },
         Command::ReleaseChange { change: change(), hold: hold() },
         Command::CancelChange { change: change(), reason: reason() },
-        Command::RollbackChange { change: change(), reason: reason(), force: true, drops_data: [].into() },
+        Command::RollbackChange {
+            change: change(),
+            reason: reason(),
+            force: true,
+            drops_data: [].into(),
+            keeps: [].into(),
+        },
     ]
 }
 

@@ -14,6 +14,7 @@ use lockstep_core::canary::{Canary, Observation};
 use lockstep_core::change::StepStatus;
 use lockstep_core::command::{Command, Reply, Role, Stamped};
 use lockstep_core::in_flight::{Preparation, Stage};
+use lockstep_core::kept::KeepingRevert;
 use lockstep_core::limits::Kind;
 use lockstep_core::node::Status;
 use lockstep_core::objects::Delta;
@@ -509,7 +510,14 @@ impl World {
                 let force = words.flag("force");
                 let role = if force { Role::Admin } else { Role::Operator };
                 let drops_data = words.after("dropping").into_iter().map(str::to_owned).collect();
-                return (role, Command::RollbackChange { change, reason, force, drops_data });
+                let action = lockstep_core::step::Action::Statements {
+                    statements: vec!["keep".to_owned()],
+                    transactional: false,
+                };
+                let keeping =
+                    |step: &str| (step.to_owned(), KeepingRevert { action: action.clone(), substeps: Vec::new() });
+                let keeps = words.after("keeping").into_iter().map(keeping).collect();
+                return (role, Command::RollbackChange { change, reason, force, drops_data, keeps });
             }
             other => panic!("no event is called {other}"),
         };

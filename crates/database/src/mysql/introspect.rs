@@ -19,6 +19,7 @@ use lockstep_core::facts::{ColumnComment, Facts};
 use lockstep_core::footprint::Scope;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Schema, Table};
 use lockstep_core::{Engine, text};
+use lockstep_sql::kept;
 use mysql_async::prelude::Queryable as _;
 use mysql_async::{Conn, Row};
 use std::collections::BTreeMap;
@@ -525,13 +526,13 @@ fn full_name(charset: &str) -> String {
 
 /// True for tables that are nobody's but Lockstep's or the server's, as in [`not_ours`].
 pub(super) fn is_ours(table: &str) -> bool {
-    OBJECTS.contains(&table) || table.starts_with("#sql")
+    OBJECTS.contains(&table) || table.starts_with(kept::PREFIX) || table.starts_with("#sql")
 }
 
 fn not_ours(column: &str) -> String {
     let names = OBJECTS.map(|name| format!("'{name}'")).join(", ");
     // What a crash in the middle of an ALTER leaves behind is nobody's table.
-    format!("{column} NOT IN ({names}) AND {column} NOT LIKE '#sql%'")
+    format!("{column} NOT IN ({names}) AND {column} NOT LIKE '#sql%' AND INSTR({column}, '{}') <> 1", kept::PREFIX)
 }
 
 /// `DEFINER = user @ host`, as [`canonical`] spells it: whom an object belongs to is no part of a schema.

@@ -30,6 +30,7 @@ mod execute;
 mod gap;
 mod health;
 mod introspect;
+mod kept;
 mod key;
 mod ledger;
 mod liveness;
@@ -243,13 +244,7 @@ impl Database for Mysql {
         let mut connection = self.take_reader(&mut kept).await?;
         let rows = connection.query::<mysql_async::Row, _>(query).await;
         *kept = Some(connection);
-        // Without parameters, the server sends every value as text.
-        let text = |value| match value {
-            mysql_async::Value::Bytes(bytes) => Some(String::from_utf8_lossy(&bytes).into_owned()),
-            _ => None,
-        };
-        let rows = rows.map_err(|error| meaning(&self.server.place, query, &error))?;
-        Ok(rows.into_iter().map(|row| row.unwrap().into_iter().map(text).collect()).collect())
+        rows.map(texts).map_err(|error| meaning(&self.server.place, query, &error))
     }
 
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle> {
@@ -294,4 +289,13 @@ impl Database for Mysql {
     async fn replay_positions(&self) -> Result<Vec<ReplayPosition>, Error> {
         Ok(Vec::new())
     }
+}
+
+/// The rows of a query without parameters, for which the server sends every value as text.
+fn texts(rows: Vec<mysql_async::Row>) -> crate::kept::Rows {
+    let text = |value| match value {
+        mysql_async::Value::Bytes(bytes) => Some(String::from_utf8_lossy(&bytes).into_owned()),
+        _ => None,
+    };
+    rows.into_iter().map(|row| row.unwrap().into_iter().map(text).collect()).collect()
 }

@@ -13,6 +13,7 @@ use super::definer;
 use super::doubt;
 use super::gap::run_or_queue;
 use super::introspect;
+use super::kept;
 use super::ledger;
 use super::log_copy;
 use super::statement;
@@ -117,6 +118,12 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
             Box::pin(log_copy::run(run, &call, guards.last())).await?;
             continue;
         }
+        if let Some(call) = kept_call(sql) {
+            kept::run(run, &call).await?;
+            run.write(&Confirm { state: State::Claimed, reached: Cursor { done: next, before: None }.reached() })
+                .await?;
+            continue;
+        }
         if statement::is_transactional(sql) {
             run.write(&OneStatement { sql, position: next - 1, undoes_unfinished_work }).await?;
             continue;
@@ -124,9 +131,12 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
         let before = Some(fingerprint(run).await?);
         let claimed = Cursor { done: position, before };
         run.write(&Confirm { state: State::Claimed, reached: claimed.reached() }).await?;
+        // No schema shows a table whose rows are being kept, so none tells whether its drop is done.
+        let follows_call = statements[..position].last().and_then(|sql| kept_call(sql)).is_some();
+        let may_be_done = undoes_unfinished_work || (follows_call && interrupted_at == Some(position));
         let result = match &section {
             Some(section) => section.run(run, undoes_unfinished_work || interrupted_at == Some(position)).await,
-            None => run_one(run, sql, guards.last(), undoes_unfinished_work).await,
+            None => run_one(run, sql, guards.last(), may_be_done).await,
         };
         if let Err(error) = &result
             && section.is_none()
@@ -143,6 +153,10 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
     }
     run.write(&Confirm { state: run.job.kind.done(), reached: Reached::default() }).await?;
     Ok(run.measurement(0, 0))
+}
+
+fn kept_call(sql: &str) -> Option<lockstep_sql::kept::Call> {
+    lockstep_sql::kept::Call::parse(Engine::Mysql, sql)
 }
 
 /// Finds out whether a step that was interrupted at its first statement had any effect, and records it as reverted if not.

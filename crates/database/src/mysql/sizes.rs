@@ -2,7 +2,7 @@
 
 use super::connect::{Server, meaning};
 use super::digests::first_row_without_digest;
-use super::ledger::OBJECTS;
+use super::introspect::is_ours;
 use super::preflight::cluster::cluster;
 use super::sql::{literal, quote};
 use super::{log_copy, sessions};
@@ -51,7 +51,7 @@ pub(super) async fn read(server: &Server, tables: Option<&[String]>) -> Result<S
         always_copies: server.options.always_copies,
     };
     let mut sizes = Sizes { mysql, engine_version: release.version, ..Sizes::default() };
-    for (table, rows, bytes) in rows.into_iter().filter(|(table, ..)| !OBJECTS.contains(&table.as_str())) {
+    for (table, rows, bytes) in rows.into_iter().filter(|(table, ..)| !is_ours(table)) {
         let Some(mut rows) = rows else { continue };
         if rows == 0 && !is_empty(&mut connection, &table).await {
             rows = 1;

@@ -85,6 +85,7 @@ pub(super) fn check(step: &str, statements: &[String]) -> Result<(), Error> {
             unlock_at = Some(at + section.len() - 1);
         } else if unlock_at != Some(at)
             && Call::parse(statement).is_none()
+            && lockstep_sql::kept::Call::parse(lockstep_core::Engine::Mysql, statement).is_none()
             && let Some(reason) = problem(&tokens(statement))
         {
             let reason = format!("`{}` {reason}", beginning(statement));

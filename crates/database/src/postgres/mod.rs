@@ -21,6 +21,7 @@ mod health;
 mod here;
 mod index_name;
 mod introspect;
+mod kept;
 mod ledger;
 mod liveness;
 mod lock_mode;
@@ -258,14 +259,7 @@ impl Database for Postgres {
 
     async fn text_rows(&self, query: &str) -> Result<Vec<Vec<Option<String>>>, Error> {
         let messages = self.reader().await?.simple_query(query).await;
-        let messages = messages.map_err(|error| meaning(&self.server.place, query, &error))?;
-        let texts = |message: &SimpleQueryMessage| match message {
-            SimpleQueryMessage::Row(row) => {
-                Some((0..row.len()).map(|at| row.get(at).map(str::to_owned)).collect())
-            }
-            _ => None,
-        };
-        Ok(messages.iter().filter_map(texts).collect())
+        Ok(texts(&messages.map_err(|error| meaning(&self.server.place, query, &error))?))
     }
 
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle> {
@@ -326,4 +320,13 @@ impl Database for Postgres {
     async fn replay_positions(&self) -> Result<Vec<ReplayPosition>, Error> {
         standbys::positions(&self.server, &*self.reader().await?).await
     }
+}
+
+/// The rows of an answer.
+fn texts(messages: &[SimpleQueryMessage]) -> crate::kept::Rows {
+    let texts = |message: &SimpleQueryMessage| match message {
+        SimpleQueryMessage::Row(row) => Some((0..row.len()).map(|at| row.get(at).map(str::to_owned)).collect()),
+        _ => None,
+    };
+    messages.iter().filter_map(texts).collect()
 }

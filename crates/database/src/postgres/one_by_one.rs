@@ -10,6 +10,7 @@ use super::doubt::{self, ConcurrentIndex};
 use super::execute::{run_all, script};
 use super::here::Here;
 use super::index_name;
+use super::kept;
 use super::ledger;
 use super::lock_mode::LockMode;
 use super::logical::publisher::Publisher;
@@ -24,6 +25,7 @@ use crate::statement;
 use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
 use lockstep_sql::generator::is_generator;
+use lockstep_sql::kept::Call;
 use lockstep_sql::session::{is_concurrent, may_need_autocommit};
 use lockstep_sql::token::tokens;
 use tokio_postgres::error::SqlState;
@@ -55,7 +57,10 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
         run.attempts.next_transaction();
         let reached = Reached { cursor: Some((position + 1).to_string()), ..Reached::default() };
         let message = publisher.map(|publisher| publisher.message(statement, in_doubt)).unwrap_or_default();
-        if is_generator(statement) {
+        if let Some(call) = Call::parse(Engine::Postgres, statement) {
+            kept::run(run, &call, publisher).await?;
+            run.write(&Confirm { state: State::Claimed, reached }).await?;
+        } else if is_generator(statement) {
             for generated in partitions::generated(run, statement).await? {
                 run.attempts.next_transaction();
                 run_one(run, &generated, true).await?;

@@ -9,6 +9,7 @@ use super::connect::{Server, meaning};
 use crate::error::Error;
 use crate::statement::{literal, quote};
 use lockstep_sql::conditional::dollar_quoted;
+use lockstep_sql::kept;
 use tokio_postgres::GenericClient;
 
 const OWN_SCHEMA: &str = "lockstep";
@@ -33,7 +34,9 @@ pub(super) fn procedure() -> String {
 pub(super) fn after(server: &Server, statements: &[String]) -> impl Iterator<Item = String> {
     let has = |verb: &str, object: &str| statements.iter().any(|sql| sql.contains(verb) && sql.contains(object));
     let own = has("CREATE ", " lockstep.").then_some(OWN_SCHEMA);
-    let reaches_tenant = |_: &&str| has("CREATE ", "lockstep_copied_") || has("GRANT ", "ALL TABLES");
+    let reaches_tenant = |_: &&str| {
+        has("CREATE ", "lockstep_copied_") || has("CREATE ", kept::PREFIX) || has("GRANT ", "ALL TABLES")
+    };
     own.into_iter().chain(server.first_schema.as_deref().filter(reaches_tenant)).map(block)
 }
 

@@ -11,7 +11,7 @@ BEGIN
     FOR one IN
         WITH objects (kind, name, owner, rights) AS (
             SELECT 'TABLE', oid::regclass::text, relowner, relacl FROM pg_class
-            WHERE oid = ANY (members) AND ({is_own_schema} OR relname ~ '^lockstep_(meta$|ledger$|copied_)')
+            WHERE oid = ANY (members) AND ({is_own_schema} OR relname ~ '^lockstep_(meta$|ledger$|copied_|kept_)')
             UNION ALL SELECT 'ROUTINE', oid::regprocedure::text, proowner, coalesce(proacl, acldefault('f', proowner)) FROM pg_proc
             WHERE oid = ANY (members) AND {is_own_schema}
             UNION ALL SELECT 'SCHEMA', quote_ident(nspname), nspowner, nspacl FROM pg_namespace WHERE nspname = 'lockstep' AND {is_own_schema})

@@ -8,13 +8,15 @@ use super::logical::publisher::Publisher;
 use super::one_by_one::{self, Note};
 use super::schemas::shared_writes;
 use super::transaction::{Run, Work};
-use super::{analyze, commits, doubt, index_name, ledger, lookout, pipeline, small_index};
+use super::{analyze, commits, doubt, index_name, kept, ledger, lookout, pipeline, small_index};
 use crate::decision::Decision;
 use crate::error::Error;
 use crate::job::Job;
 use crate::ledger::{Reached, State};
 use crate::ledger_update::OpenLedger as _;
+use lockstep_core::Engine;
 use lockstep_core::in_flight::Measurement;
+use lockstep_sql::kept::Call;
 use lockstep_sql::session::is_concurrent;
 
 /// The step's last commit waits for the disk and for standbys, and so covers the earlier ones.
@@ -39,6 +41,10 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
             }
             Ok(Stop::Concurrent(position)) => {
                 run_concurrently(run, &substeps[position.done].statements[0], position, publisher).await?;
+            }
+            Ok(Stop::Call { at, call }) => {
+                kept::run(run, &call, publisher).await?;
+                run.write(&Note { message: Vec::new(), reached: Position::after(at + 1).reached() }).await?;
             }
             Err(Error::Busy { .. }) => run.pause().await?,
             Err(error) => return Err(error),
@@ -145,6 +151,7 @@ enum Stop {
     Done,
     TableInUse { at: usize },
     Concurrent(Position),
+    Call { at: usize, call: Call },
 }
 
 #[async_trait::async_trait]
@@ -177,6 +184,11 @@ impl Chain<'_> {
     async fn try_substep(&self, here: &Here<'_>, position: Position) -> Result<Option<Stop>, Error> {
         let (at, next) = (position.done, Position::after(position.done + 1).reached());
         let Substep { statements, targets } = &self.substeps[at];
+        if let [sql] = statements
+            && let Some(call) = Call::parse(Engine::Postgres, sql)
+        {
+            return Ok(Some(Stop::Call { at, call }));
+        }
         let note = ledger::write(here, State::Claimed, &next);
         let lazily = |statements: &[String]| [&[COMMIT_LAZILY.to_owned()], statements].concat();
 

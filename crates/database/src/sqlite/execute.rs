@@ -3,7 +3,7 @@
 use super::analyze::Unanalysed;
 use super::ledger;
 use super::session::{Here, Session};
-use super::{Sqlite, backfill, preflight, qualified_columns};
+use super::{Sqlite, backfill, kept, preflight, qualified_columns};
 use crate::as_written::File;
 use crate::control::Control;
 use crate::decision::{self, Begin, Decision, decide};
@@ -18,6 +18,7 @@ use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
 use lockstep_core::step::{Action, Assertion};
 use lockstep_sql::guard::Form;
+use lockstep_sql::kept::Call;
 use lockstep_sql::token::tokens;
 use rusqlite::OptionalExtension as _;
 use std::collections::BTreeSet;
@@ -186,6 +187,9 @@ pub(super) fn run_one(here: &Here<'_>, statement: &str) -> Result<u64, Error> {
         let row = here.connection.query_row(statement, (), |row| Ok((row.get(0)?, row.get(1)?))).optional();
         return guard::verdict(here.place, row.map_err(|error| here.meaning(statement, &error))?).map(|()| 0);
     }
+    if let Some(call) = Call::parse(Engine::Sqlite, statement) {
+        return kept::run_here(here, &call).map(|()| 0);
+    }
     let run = || -> rusqlite::Result<u64> {
         let changes_before = here.connection.total_changes();
         let mut prepared = here.connection.prepare(statement)?;
@@ -235,7 +239,10 @@ async fn one_by_one(run: &mut Run<'_>, statements: &[String]) -> Result<Measurem
         let reached = Reached { cursor: Some((position + 1).to_string()), ..Reached::default() };
         run.attempts.next_transaction();
         run.go_on().await?;
-        if refuses_transactions(statement) {
+        if let Some(call) = Call::parse(Engine::Sqlite, statement) {
+            Box::pin(crate::kept::run(run, &call)).await?;
+            confirm(run, None, reached, State::Claimed).await?;
+        } else if refuses_transactions(statement) {
             run_alone(run, statement.clone()).await?;
             confirm(run, None, reached, State::Claimed).await?;
         } else {

@@ -71,7 +71,7 @@ pub(super) fn blueprint(here: &Here<'_>) -> Result<Blueprint, Error> {
 
 /// True for Lockstep's own tables.
 pub(super) fn is_own(table: &str) -> bool {
-    ledger::OBJECTS.contains(&table)
+    ledger::OBJECTS.contains(&table) || table.starts_with(lockstep_sql::kept::PREFIX)
 }
 
 /// Adds an index, a trigger or a view to a schema that has its tables. `names`: of all objects and columns, in lower case.

@@ -13,6 +13,7 @@ pub(crate) mod connect;
 mod execute;
 mod health;
 mod introspect;
+mod kept;
 mod ledger;
 mod normalise;
 mod orphans;
@@ -146,21 +147,8 @@ impl Database for Sqlite {
     }
 
     async fn text_rows(&self, query: &str) -> Result<Vec<Vec<Option<String>>>, Error> {
-        let text = |value| match value {
-            Value::Null | Value::Blob(_) => None,
-            Value::Integer(number) => Some(number.to_string()),
-            Value::Real(number) => Some(number.to_string()),
-            Value::Text(text) => Some(text),
-        };
         let query = query.to_owned();
-        self.read(move |here| {
-            let rows = here.connection.prepare(&query).and_then(|mut statement| {
-                let columns = statement.column_count();
-                statement.query_map((), |row| (0..columns).map(|at| row.get(at).map(text)).collect())?.collect()
-            });
-            rows.map_err(|error| here.meaning(&query, &error))
-        })
-        .await
+        self.read(move |here| texts(here, &query)).await
     }
 
     async fn preflight(&self, step: &Step, limits: &Limits) -> Vec<Obstacle> {
@@ -196,4 +184,19 @@ impl Database for Sqlite {
     async fn replay_positions(&self) -> Result<Vec<ReplayPosition>, Error> {
         Ok(Vec::new())
     }
+}
+
+/// The rows of a query, with each value as text.
+fn texts(here: &session::Here<'_>, query: &str) -> Result<crate::kept::Rows, Error> {
+    let text = |value| match value {
+        Value::Null | Value::Blob(_) => None,
+        Value::Integer(number) => Some(number.to_string()),
+        Value::Real(number) => Some(number.to_string()),
+        Value::Text(text) => Some(text),
+    };
+    let rows = here.connection.prepare(query).and_then(|mut statement| {
+        let columns = statement.column_count();
+        statement.query_map((), |row| (0..columns).map(|at| row.get(at).map(text)).collect())?.collect()
+    });
+    rows.map_err(|error| here.meaning(query, &error))
 }

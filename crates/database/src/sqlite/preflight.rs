@@ -13,6 +13,7 @@ use lockstep_core::Engine;
 use lockstep_core::Step;
 use lockstep_core::in_flight::{Obstacle, ObstacleKind};
 use lockstep_core::step::{Action, Assertion};
+use lockstep_sql::kept::Call;
 use tokio_util::sync::CancellationToken;
 
 pub(super) async fn preflight(database: &Sqlite, step: &Step, limits: &Limits) -> Vec<Obstacle> {
@@ -35,7 +36,7 @@ async fn look(database: &Sqlite, step: &Step, limits: &Limits) -> Result<Vec<Obs
         obstacles.extend(checked.err().map(|error| failed_look(&error)));
     }
     if let Action::Statements { statements, .. } = &step.forward
-        && let Some(first) = statements.first().cloned()
+        && let Some(first) = statements.iter().find(|sql| Call::parse(Engine::Sqlite, sql).is_none()).cloned()
     {
         // Later statements may need what the first one makes; only the first can be judged before anything is run.
         let prepared = session.read(move |here| {

@@ -182,6 +182,7 @@ async fn half_a_step_of_a_rollback_is_finished_before_it_is_reverted() {
         reason: "no".into(),
         force: false,
         drops_data: [].into(),
+        keeps: [].into(),
     });
     cluster.swallowed().await;
     cluster.stop(0).await;
@@ -209,6 +210,7 @@ async fn a_cancelled_rollback_whose_first_statement_never_arrived_does_not_run()
         reason: "no".into(),
         force: false,
         drops_data: [].into(),
+        keeps: [].into(),
     });
     cluster.swallowed().await;
     cluster.stop(0).await;

@@ -28,6 +28,7 @@ async fn roll_back(cluster: &Cluster, name: &str) {
             reason: "test".into(),
             force: false,
             drops_data: [].into(),
+            keeps: [].into(),
         },
     )
     .await;

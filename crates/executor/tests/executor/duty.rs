@@ -254,6 +254,7 @@ impl Cluster {
                     reason: "test".into(),
                     force: false,
                     drops_data: [].into(),
+                    keeps: [].into(),
                 };
                 apply(&mut self.state, rollback).unwrap();
                 self.confirm(2, both);

@@ -87,6 +87,7 @@ async fn rollback_of_a_settled_change_restores_the_schema() {
         reason: "test".to_owned(),
         force: false,
         drops_data: [].into(),
+        keeps: [].into(),
     };
     cluster.log.change(|state| crate::commands::apply(state, rollback)).unwrap();
     cluster.settled(2).await;

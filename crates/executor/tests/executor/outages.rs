@@ -108,6 +108,7 @@ async fn a_rollback_outlasts_any_outage() {
         reason: "no".into(),
         force: false,
         drops_data: [].into(),
+        keeps: [].into(),
     };
     // Its deadline is whole afterwards.
     let then_busy = || wires(&cluster).fates.lock().unwrap().push_back(Fate::BusyAfter(Duration::ZERO));

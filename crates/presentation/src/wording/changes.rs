@@ -1,5 +1,6 @@
 //! What to do next with a change or a release.
 
+pub const LIST_KEPT_DATA: &str = "see what is kept: lockstep kept list";
 pub const BASELINE_UP_TO: &str =
     "--to CHANGE marks only those up to one; `lockstep change apply` then runs the others";
 pub const CHECK_NODES_FOR_REPAIR: &str = "lockstep node list shows whether a node has to be repaired";
@@ -36,8 +37,12 @@ sentences! {
     CheckRelease { release }: "to check whether it may start: lockstep release check {release}";
     ConfirmOldReleaseStopped { release }:
         "once it has stopped everywhere: lockstep release finish {release} --old-release-stopped";
-    ConfirmRollback { changes, previous, name }:
-        "roll back {changes} to return to {previous}, and lose any data that is only in the new tables and columns of {name}";
+    ConfirmRollback { changes, previous }: "roll back {changes} to return to {previous}";
+    RestoreOrDiscard { name }: "once the tables and columns exist again, restore the values: lockstep kept restore {name}\n\
+        or destroy them: lockstep kept discard {name} --reason ...";
+    RestoreWithTriggers { id }:
+        "the application's triggers would fire for each row; if that is harmless: lockstep kept restore {id} --fire-triggers";
+    RestoreOverValues { id }: "rows with the same key have other values; to replace them: lockstep kept restore {id} --overwrite";
     ReleaseFinished { release }: "{release} is finished";
     FinishWaits { release }: "{release} will finish in the background, once these blockers are gone:";
     FinishBlocked { release }: "{release} cannot finish, because of these blockers:";
@@ -97,5 +102,5 @@ sentences! {
     WatchApproved { step, left, name }: "that is for step {step}{left}; to follow its progress: lockstep change watch {name}";
     WatchChange { name }: "to follow its progress: lockstep change watch {name}";
     WatchDetached { name }: "hint: to follow its progress: lockstep change watch {name}";
-    WatchRollback { name }: "lockstep change watch {name} follows the steps that revert it";
+    WatchRollback { name }: "lockstep change watch {name} follows the steps that revert it; lockstep kept list then shows the data that they have kept";
 }

@@ -10,6 +10,7 @@ mod facts;
 mod gate;
 mod in_flight;
 mod job;
+mod kept;
 mod limits;
 mod progress;
 mod rehearsal;

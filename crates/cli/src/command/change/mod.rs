@@ -24,7 +24,7 @@ pub(super) mod probe;
 mod renumbering;
 mod resume;
 mod retry;
-mod rollback;
+pub(super) mod rollback;
 mod show;
 mod wait;
 mod watch;

@@ -5,6 +5,7 @@ use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::follow::{Follow, Shows, Target};
+use lockstep_core::kept::LOSES_DATA;
 use lockstep_core::message::Remedy;
 use lockstep_presentation::sentence;
 
@@ -25,10 +26,25 @@ pub(crate) struct Arguments {
     /// With `--cascade`: do not ask
     #[arg(short, long)]
     yes: bool,
+    #[command(flatten)]
+    loss: Loss,
+}
+
+#[derive(clap::Args, Debug)]
+pub(crate) struct Loss {
+    /// With `loses_data`: also if the rollback drops values that it cannot keep
+    #[arg(long, value_name = "CODE", value_delimiter = ',')]
+    allow: Vec<String>,
+}
+
+impl Loss {
+    pub(crate) fn is_accepted(&self) -> bool {
+        self.allow.iter().any(|code| code == LOSES_DATA)
+    }
 }
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
-    let Arguments { name, reason, force, cascade, yes } = arguments;
+    let Arguments { name, reason, force, cascade, yes, loss } = arguments;
     let client = context.client().await?;
     // The cluster refuses the name of an upgrade's file: nothing else may be rolled back for its sake.
     let found = if *cascade { Some(client.change(name).await?) } else { None };
@@ -42,7 +58,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     let last = name;
     for name in &dependents {
-        client.rollback(name, reason, false).await?;
+        client.rollback_accepting(name, reason, false, loss.is_accepted()).await?;
         let exit = Follow { name, target: Target::RolledBack, is_new: false, shows: Shows::Progress }
             .run(context)
             .await?;
@@ -51,7 +67,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             return Ok(exit);
         }
     }
-    let ordered = client.rollback(name, reason, *force).await?;
+    let ordered = client.rollback_accepting(name, reason, *force, loss.is_accepted()).await?;
     // The order stands even if this cannot be read.
     let holds = client.change(name).await.map(|view| view.change.holds).unwrap_or_default();
     let resume = holds.keys().map(|hold| Remedy::Resume { change: name, hold }.to_string());

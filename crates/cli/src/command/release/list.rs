@@ -1,5 +1,6 @@
 //! `lockstep release list`
 
+use crate::command::kept;
 use crate::context::{Context, collect, now};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -17,5 +18,11 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let mut releases = collect(usize::MAX, |page| async move { client.list_releases(&page).await }).await?;
     releases.retain(|release| arguments.all || release.liveness.is_some());
     context.output.print(&releases, |look| render::releases(&releases, look, now()))?;
+    if context.output.is_table() {
+        let kept = kept::list(client).await?;
+        if !kept.kept.is_empty() {
+            context.output.print(&kept, |look| format!("\n{}", render::kept(&kept, look)))?;
+        }
+    }
     Ok(Exit::Ok)
 }

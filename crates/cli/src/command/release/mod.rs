@@ -3,6 +3,7 @@
 mod add;
 mod check;
 mod finish;
+mod kept;
 mod late_writes;
 mod list;
 mod mark;

@@ -3,6 +3,7 @@
 //! The submission carries all approvals that the deployment waits for, so the upgrade goes on if this command is killed.
 
 use super::add::{DeclarationFlags, logins, share_users};
+use super::kept::{self, Offer};
 use super::retention::{Kept, giving_way, let_proceed};
 use super::{Name, check, refuse_request_id, releases, uncaptured};
 use crate::command::change::attempt::Attempt;
@@ -56,6 +57,10 @@ pub(crate) struct Arguments {
     /// rehearsal shows that the old release survives such a file, it also needs --with-pause
     #[arg(long)]
     as_written: bool,
+    /// What happens to values that a rollback has kept of the tables and columns that the release adds. Without a terminal or with --yes, such
+    /// values make the command exit with 8 unless this is given
+    #[arg(long, value_name = "ANSWER", value_enum, overrides_with = "kept_data")]
+    kept_data: Option<kept::Answer>,
     /// Also show the whole plan: what each step runs, its revert, and why. So does --verbose
     #[arg(long)]
     statements: bool,
@@ -99,6 +104,7 @@ struct Preparation<'a> {
     report: Prepared,
     /// The steps of the preliminary plans that this command has submitted.
     stages: &'a mut Vec<Vec<Step>>,
+    kept_data: &'a mut Offer,
 }
 
 pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit, Failure> {
@@ -125,11 +131,21 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     let options = &arguments.options(project)?;
     let mut stages = Vec::new();
+    let mut offer = Offer::new(arguments.kept_data, arguments.asks());
     loop {
         let stage_count = stages.len();
         let report = Prepared { release: release.clone(), can_start: false, blockers: Vec::new(), upgrade: None };
-        let mut preparation =
-            Preparation { arguments, context, client, files, options, project, report, stages: &mut stages };
+        let mut preparation = Preparation {
+            arguments,
+            context,
+            client,
+            files,
+            options,
+            project,
+            report,
+            stages: &mut stages,
+            kept_data: &mut offer,
+        };
         let mut attempt = Attempt::begin(context, client, &migrations, options, Shows::OnlyProgress).await?;
         let outcome = preparation.run(&mut attempt).await;
         let goes_on = preparation.stages.len() > stage_count && matches!(outcome, Ok(Exit::Ok));
@@ -249,7 +265,7 @@ impl Preparation<'_> {
         }
         // The way back of an earlier release goes only for a plan that has passed.
         if !kept.is_empty() {
-            accepted = Some(self.accept(plans, None)?);
+            accepted = Some(self.accept(plans, None).await?);
             for one in &kept {
                 one.end(self.context, self.client).await?;
             }
@@ -258,11 +274,11 @@ impl Preparation<'_> {
         if housekeeping::make_room(self.context, self.client, &plans, self.arguments.yes).await? {
             plans = self.plan(attempt, pending, &[]).await?;
         }
-        self.accept(plans, accepted.as_ref())
+        self.accept(plans, accepted.as_ref()).await
     }
 
     /// Shows the upgrade, and fails unless it has passed and is confirmed. Nobody is asked again about the steps that were `accepted`.
-    fn accept(&mut self, mut plans: Vec<Plan>, accepted: Option<&Plan>) -> Result<Plan, Failure> {
+    async fn accept(&mut self, mut plans: Vec<Plan>, accepted: Option<&Plan>) -> Result<Plan, Failure> {
         obstacles::refuse_unsubmittable(&plans, self.options)?;
         let plan = plans.remove(0);
         let upgrade = Upgrade::of(plan.clone());
@@ -278,6 +294,7 @@ impl Preparation<'_> {
         }
         self.report.upgrade = Some(upgrade);
         verdict?;
+        self.kept_data.decide(self.context, self.client, &plan.planned.change).await?;
         confirm(self.arguments.yes || is_accepted, &format!("prepare {}", self.report.release))?;
         Ok(plan)
     }
@@ -378,6 +395,9 @@ impl Preparation<'_> {
             }
             tokio::time::sleep(check::PAUSE).await;
         };
+        if start.blockers.is_empty() {
+            self.kept_data.carry_out(self.context, self.client, &self.report.release).await?;
+        }
         let awaits_pause = self.arguments.with_pause && !start.blockers.is_empty();
         if self.context.output.is_table() {
             let render = if awaits_pause { render::start_after_pause } else { render::start };

@@ -5,7 +5,8 @@
 
 use super::{Name, is_live, lineage, needed_changes, refuse_request_id};
 use crate::command::change::confirm;
-use crate::command::left_out;
+use crate::command::change::rollback::Loss;
+use crate::command::{kept, left_out};
 use crate::context::{Context, now};
 use crate::exit::Exit;
 use crate::failure::Failure;
@@ -19,7 +20,7 @@ use lockstep_presentation::{sentence, wording};
 use lockstep_rollout::rollback::{has_meeting_point, own_changes, refuse_if_needed_by, refuse_irreversible};
 
 /// While the release still runs, the command restores what the previous one needs, and exits with 4: deploy that one, and repeat the
-/// command. Once the release is gone, it is retired, and the tables and columns that it added are dropped with their data.
+/// command. Once the release is gone, it is retired, and the tables and columns that it added are dropped. Their values are kept: see `lockstep kept`.
 #[derive(clap::Args, Debug)]
 pub(crate) struct Arguments {
     #[command(flatten)]
@@ -27,6 +28,8 @@ pub(crate) struct Arguments {
     /// Reason, for the audit log
     #[arg(long, value_name = "TEXT")]
     reason: String,
+    #[command(flatten)]
+    loss: Loss,
     /// Do not ask
     #[arg(short, long)]
     yes: bool,
@@ -58,12 +61,12 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     if changes.iter().any(|found| found.status != Status::Reverting) {
         let (changes, previous) = (names.join(", "), &previous.name);
-        confirm(arguments.yes, &sentence!(ConfirmRollback { changes, previous, name }))?;
+        confirm(arguments.yes, &sentence!(ConfirmRollback { changes, previous }))?;
     }
     if !is_live(release) && release.mark != Some(Mark::Retired) {
         client.mark_release(&name, Mark::Retired, &arguments.reason).await?;
     }
-    let exit = roll_back(&client, names.clone(), &arguments.reason, context).await?;
+    let exit = roll_back(&client, names.clone(), arguments, context).await?;
     if exit != Exit::Ok {
         return Ok(exit);
     }
@@ -73,7 +76,10 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         left.push(client.change(name).await?);
     }
     left.retain(|found| found.change.is_in_effect() || !found.status.is_final());
+    let mut kept = kept::list(&client).await?;
+    kept.kept.retain(|one| names.contains(&one.change));
     let report = RolledBack {
+        kept,
         release: name,
         previous: previous.name.clone(),
         is_previous_deployed: previous.mark == Some(Mark::Deployed),
@@ -122,7 +128,7 @@ async fn previous<'a>(
 async fn roll_back(
     client: &Client,
     mut names: Vec<String>,
-    reason: &str,
+    Arguments { reason, loss, .. }: &Arguments,
     context: &Context,
 ) -> Result<Exit, Failure> {
     let mut index = 0;
@@ -133,7 +139,7 @@ async fn roll_back(
             continue;
         }
         if found.change.is_in_effect() {
-            client.rollback(name, reason, false).await?;
+            client.rollback_accepting(name, reason, false, loss.is_accepted()).await?;
         } else if !found.status.is_final() {
             client.cancel(name, reason).await?;
         }

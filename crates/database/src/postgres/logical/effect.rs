@@ -7,11 +7,11 @@ use crate::statement::begins;
 use lockstep_core::Engine;
 use lockstep_sql::conditional::{Conditional, unless};
 use lockstep_sql::generator::is_generator;
-use lockstep_sql::guard;
 use lockstep_sql::postgres::{
     AlterTable, ColumnChange, ConstraintRule, Persistence, QualifiedName, Statement, TableAction, parse,
 };
 use lockstep_sql::token::{Token, opened, tokens, verbatim};
+use lockstep_sql::{guard, kept};
 
 /// Beginnings of statements that only write rows, or concern one session or server.
 const LOCAL: [&[&str]; 22] = [
@@ -85,7 +85,8 @@ impl Effect {
         if let Some(block) = Conditional::parse(sql) {
             return Self::Conditional(block);
         }
-        if LOCAL.iter().any(|words| begins(&tokens, words)) || is_about("subscription") {
+        let keeps_data = kept::Call::parse(Engine::Postgres, sql).is_some();
+        if LOCAL.iter().any(|words| begins(&tokens, words)) || is_about("subscription") || keeps_data {
             return Self::Local;
         }
         if is_about("publication") {

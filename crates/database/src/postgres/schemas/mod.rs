@@ -100,7 +100,7 @@ impl Visible {
 
     /// More of a condition for the relation `c`. It leaves out the tables that a whole database has in the schema `lockstep`.
     pub(super) fn without_ledger(&self) -> &'static str {
-        if self.0.is_some() { " AND c.relname !~ '^lockstep_(meta$|ledger$|copied_)'" } else { "" }
+        if self.0.is_some() { " AND c.relname !~ '^lockstep_(meta$|ledger$|copied_|kept_)'" } else { "" }
     }
 }
 

@@ -1,0 +1,179 @@
+//! The statements that keep what clients wrote during a rolled-back release. The agent carries them out; no server has these procedures.
+//!
+//! As with a [guard](crate::guard), the SQL itself is the mark, and never changes. Tables are named as in any other statement, so that
+//! a tenant's schema replaces the template's.
+
+use crate::name::joined;
+use crate::token::{Reader, tokens};
+use crate::{quote, unquoted};
+use lockstep_core::{Engine, Source};
+
+/// Begins the name of each table of kept data. No such table is part of a schema.
+pub const PREFIX: &str = "lockstep_kept_";
+
+/// A table, or one of its columns.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Object {
+    /// As SQL, with quotes.
+    pub table: String,
+    /// Without quotes.
+    pub column: Option<String>,
+}
+
+/// Copies the values of an object into a table of their own. Repeating it adds only the rows that the table lacks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Keep {
+    /// The name of that table.
+    pub kept: String,
+    /// As the release knew it.
+    pub object: Object,
+    /// Where the values are now.
+    pub source: Object,
+    /// True: the migration has filled the column, so a default in it may be a client's own value.
+    pub keeps_defaults: bool,
+}
+
+/// Moves kept values back into their object.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Restore {
+    /// As [`Keep::kept`].
+    pub kept: String,
+    pub object: Object,
+    /// True: kept values replace other ones. False: they only replace a column's default.
+    pub overwrites: bool,
+    /// True: where the application's triggers cannot be turned off, they fire. False: the values then stay kept.
+    pub fires_triggers: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Call {
+    Keep(Keep),
+    /// Together, because their rows may refer to each other.
+    Restore(Vec<Restore>),
+    /// Drops these tables of kept data.
+    Discard(Vec<String>),
+}
+
+impl Keep {
+    /// The hash at the end of [`Keep::kept`], by which people name the data.
+    #[must_use]
+    pub fn id(&self) -> &str {
+        self.kept.rsplit('_').next().unwrap_or_default()
+    }
+
+    /// PostgreSQL: the triggers that reject inserts and updates of the source, from the call until the statements of [`Keep::unfence`].
+    #[must_use]
+    pub fn fences(&self) -> [String; 2] {
+        // A partition has its parent's triggers too. A tenant has another schema.
+        let table = tokens(Engine::Postgres, &self.source.table).pop().map(|name| name.value).unwrap_or_default();
+        let hash = &Source::of("", format!("{} {table}", self.kept).as_bytes()).sha256[..16];
+        // The first in the order of names: they must see the client's own values.
+        ["insert", "update"].map(|event| quote(Engine::Postgres, &format!("!lockstep_fence_{event}_{hash}")))
+    }
+
+    /// Drops the [`Keep::fences`].
+    #[must_use]
+    pub fn unfence(&self) -> [String; 2] {
+        self.fences().map(|fence| format!("DROP TRIGGER IF EXISTS {fence} ON {}", self.source.table))
+    }
+}
+
+impl Call {
+    #[must_use]
+    pub fn sql(&self, engine: Engine) -> String {
+        let name = |name: &str| quote(engine, name);
+        let object = |Object { table, column }: &Object| {
+            format!("{table}, {}", column.as_deref().map_or_else(|| "NULL".to_owned(), name))
+        };
+        let (verb, arguments) = match self {
+            Self::Keep(Keep { kept, object: known, source, keeps_defaults }) => {
+                ("keep", format!("{}, {}, {}, {keeps_defaults}", name(kept), object(known), object(source)))
+            }
+            Self::Restore(all) => {
+                let one = |Restore { kept, object: known, overwrites, fires_triggers }: &Restore| {
+                    format!("({}, {}, {overwrites}, {fires_triggers})", name(kept), object(known))
+                };
+                ("restore", joined(all, ", ", one))
+            }
+            Self::Discard(all) => ("discard", joined(all, ", ", |kept| name(kept))),
+        };
+        format!("CALL lockstep.{verb}_data({arguments})")
+    }
+
+    /// `None` for any other statement, also for one that names another table than one of kept data.
+    #[must_use]
+    pub fn parse(engine: Engine, sql: &str) -> Option<Self> {
+        let (verb, _) = sql.strip_prefix("CALL lockstep.")?.split_once("_data(")?;
+        let tokens = tokens(engine, sql);
+        let arguments = Reader::new(tokens.get(4..)?).group()?.items();
+        let call = match (verb, &arguments[..]) {
+            ("keep", [kept, table, column, source_table, source_column, keeps_defaults]) => Self::Keep(Keep {
+                kept: read_kept(*kept)?,
+                object: read_object(*table, *column)?,
+                source: read_object(*source_table, *source_column)?,
+                keeps_defaults: keeps_defaults.is_word("true"),
+            }),
+            ("restore", all) => Self::Restore(all.iter().copied().map(read_restore).collect::<Option<_>>()?),
+            ("discard", all) => Self::Discard(all.iter().copied().map(read_kept).collect::<Option<_>>()?),
+            _ => return None,
+        };
+        (call.sql(engine) == sql).then_some(call)
+    }
+}
+
+fn read_kept(argument: Reader<'_>) -> Option<String> {
+    Some(unquoted(&argument.text())).filter(|name| name.starts_with(PREFIX))
+}
+
+fn read_object(table: Reader<'_>, column: Reader<'_>) -> Option<Object> {
+    let is_name = table.rest.iter().all(|token| token.is_name() || token.is_symbol("."));
+    is_name.then(|| Object {
+        table: table.text(),
+        column: (!column.is_word("null")).then(|| unquoted(&column.text())),
+    })
+}
+
+fn read_restore(mut argument: Reader<'_>) -> Option<Restore> {
+    let [kept, table, column, overwrites, fires_triggers] = argument.group()?.items().try_into().ok()?;
+    Some(Restore {
+        kept: read_kept(kept)?,
+        object: read_object(table, column)?,
+        overwrites: overwrites.is_word("true"),
+        fires_triggers: fires_triggers.is_word("true"),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Call, Keep, Object};
+    use lockstep_core::Engine::{Mysql, Postgres};
+
+    #[test]
+    fn a_stored_call_stays_readable() {
+        let sql = r#"CALL lockstep.keep_data("lockstep_kept_7_a", app."T, (", "NULL", app.t, NULL, true)"#;
+        let object = |table: &str, column: Option<&str>| Object {
+            table: table.to_owned(),
+            column: column.map(str::to_owned),
+        };
+        let keep = Keep {
+            kept: "lockstep_kept_7_a".to_owned(),
+            object: object(r#"app."T, (""#, Some("NULL")),
+            source: object("app.t", None),
+            keeps_defaults: true,
+        };
+        assert_eq!(Call::parse(Postgres, sql), Some(Call::Keep(keep)));
+
+        for sql in [
+            "CALL lockstep.restore_data((`lockstep_kept_a`, `t`, `o``k`, true, false), (`lockstep_kept_b`, `u`, NULL, false, true))",
+            "CALL lockstep.discard_data(`lockstep_kept_a`, `lockstep_kept_b`)",
+        ] {
+            assert!(Call::parse(Mysql, sql).is_some(), "{sql}");
+            assert_eq!(Call::parse(Mysql, &format!("{sql}; DROP TABLE t")), None);
+        }
+    }
+
+    #[test]
+    fn only_kept_data_can_be_discarded() {
+        assert_eq!(Call::parse(Mysql, "CALL lockstep.discard_data(`users`)"), None);
+    }
+}

@@ -1,0 +1,210 @@
+//! Three agents ship a release, roll it back under traffic, and ship its correction.
+
+use super::{numbered, rows};
+use lockstep_core::Engine;
+use lockstep_database::plain;
+use lockstep_tests::cluster::{Cluster, node};
+use lockstep_tests::wait;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU32, Ordering::SeqCst};
+
+const RISKS: &str = "prepared_select_all,more_columns,approval";
+
+struct Scene {
+    cluster: Cluster,
+    folder: tempfile::TempDir,
+}
+
+impl Scene {
+    async fn start(engine: Engine, nodes: usize) -> Self {
+        let scene = Self {
+            cluster: Cluster::start_with(engine, nodes, 20, toml::Table::new()).await,
+            folder: tempfile::tempdir().unwrap(),
+        };
+        scene.run("release add shop 1", 0, "").await;
+        scene.run("release deployed shop 1", 0, "").await;
+        scene
+    }
+
+    async fn run(&self, line: &str, code: i32, expected: &str) -> String {
+        let output =
+            self.cluster.program_output(&Vec::from_iter(line.split(' ').chain(["--timeout", "100s"]))).await;
+        let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        assert!(
+            output.status.code() == Some(code) && said.contains(expected),
+            "{line}: {}\n{said}",
+            output.status
+        );
+        said
+    }
+
+    async fn prepare(&self, version: u32, sql: &str, flags: &str, code: i32, expected: &str) -> String {
+        std::fs::write(self.folder.path().join("0001_orders.sql"), sql).unwrap();
+        let folder = self.folder.path().display();
+        self.run(
+            &format!("release prepare shop {version} {folder} --no-rehearsal --yes --allow {RISKS}{flags}"),
+            code,
+            expected,
+        )
+        .await
+    }
+
+    async fn application(&self, number: usize) -> plain::Connection {
+        let shards = &self.cluster.shards;
+        plain::connect(shards.engine, &shards.application_dsn(&node(number))).await.unwrap()
+    }
+}
+
+fn migration(engine: Engine, note_length: u32) -> String {
+    format!(
+        "CREATE TABLE teams (id int PRIMARY KEY, title varchar(50) NOT NULL);
+         CREATE TABLE orders (id {}, user_id bigint NOT NULL, FOREIGN KEY (user_id) REFERENCES users (id) ON DELETE CASCADE);
+         INSERT INTO teams (id, title) VALUES (1, 'seed');
+         ALTER TABLE orders ADD note varchar({note_length});
+         ALTER TABLE users ADD nick varchar(20);
+         ALTER TABLE users ADD plan varchar(10) NOT NULL DEFAULT 'free';",
+        numbered(engine)
+    )
+}
+
+/// Runs `statement(1)`, `statement(2)`, ... until it is stopped, or one fails. Counts those that succeed.
+fn client(
+    connection: plain::Connection,
+    stop: &Arc<AtomicBool>,
+    statement: fn(u32) -> String,
+) -> (Arc<AtomicU32>, tokio::task::JoinHandle<Result<(), lockstep_database::Error>>) {
+    let (stop, done) = (Arc::clone(stop), Arc::new(AtomicU32::new(0)));
+    let counted = Arc::clone(&done);
+    let task = tokio::spawn(async move {
+        while !stop.load(SeqCst) {
+            match connection.batch(&statement(counted.load(SeqCst) + 1)).await {
+                Err(lockstep_database::Error::Busy { .. }) => {}
+                result => _ = result.map(|()| counted.fetch_add(1, SeqCst))?,
+            }
+            tokio::time::sleep(std::time::Duration::from_millis(2)).await;
+        }
+        Ok(())
+    });
+    (done, task)
+}
+
+async fn every_value_comes_back(engine: Engine) {
+    let mut scene = Scene::start(engine, 3).await;
+    scene.prepare(2, &migration(engine, 20), "", 0, "may start").await;
+    scene.run("release deployed shop 2", 0, "").await;
+    let writes =
+        "INSERT INTO teams VALUES (2, 'red'); INSERT INTO orders (user_id, note) VALUES (1, 'first'), (2, NULL);
+        UPDATE users SET nick = 'ann' WHERE id = 1";
+    scene.application(1).await.batch(writes).await.unwrap();
+
+    // Nobody has stopped two processes of the new release.
+    let stop = Arc::new(AtomicBool::new(false));
+    let order = |number| format!("INSERT INTO orders (user_id, note) VALUES (1, 'late {number}')");
+    let (orders, ordering) = client(scene.application(2).await, &stop, order);
+    let (nicks, naming) = client(scene.application(2).await, &stop, |number| {
+        format!("UPDATE users SET nick = 'n{number}' WHERE id = 3")
+    });
+    let old_request = |number| {
+        format!(
+            "INSERT INTO users (id, name) VALUES (100 + {number}, 'x'); DELETE FROM users WHERE id = 100 + {number}"
+        )
+    };
+    let (requests, old_release) = client(scene.application(2).await, &stop, old_request);
+    let have_begun =
+        async || [&orders, &nicks, &requests].iter().all(|done| done.load(SeqCst) > 0).ok_or("not yet");
+    wait::until("all clients write", have_begun).await;
+
+    scene.run("release deployed shop 1", 0, "").await;
+    scene.cluster.kill(&node(2));
+    scene.cluster.start_agent(&node(2), &[("LOCKSTEP_FAILPOINT", "after_execute_before_report")]);
+    scene.run("change rollback upgrade-0001_orders --reason slow", 0, "lockstep kept list").await;
+    scene.run("release retire shop 2 --reason slow", 0, "").await;
+    scene.cluster.wait_end(&node(2)).await;
+    scene.cluster.wait_back().await;
+    scene.run("release rollback shop 2 --reason slow", 0, "are rolled back").await;
+    assert!(ordering.await.unwrap().is_err() && naming.await.unwrap().is_err());
+    stop.store(true, SeqCst);
+    old_release.await.unwrap().unwrap();
+
+    let list = scene.run("release list", 0, "lockstep kept restore upgrade-0001_orders").await;
+    assert!(list.contains("users.nick") && list.contains("orders") && !list.contains("users.plan"), "{list}");
+    scene.cluster.join("shard-4").await;
+
+    let corrected = migration(engine, 40);
+    scene.prepare(3, &corrected, "", 8, "--kept-data restore").await;
+    scene.prepare(3, &corrected, " --kept-data restore", 0, "restored: ").await;
+    scene.run("kept list", 0, "no data is kept").await;
+
+    let (first, second) = (scene.application(1).await, scene.application(2).await);
+    first.batch("INSERT INTO orders (user_id, note) VALUES (3, 'next')").await.unwrap();
+    assert_eq!(rows(&first, "SELECT * FROM teams ORDER BY id").await, "1 seed, 2 red");
+    assert_eq!(
+        rows(&first, "SELECT id, user_id, note FROM orders ORDER BY id").await,
+        "1 1 first, 2 2 null, 3 3 next"
+    );
+    assert_eq!(rows(&first, "SELECT id, nick, plan FROM users WHERE nick IS NOT NULL").await, "1 ann free");
+    let (orders, nicks) = (orders.load(SeqCst), nicks.load(SeqCst));
+    assert_eq!(
+        rows(&second, "SELECT count(*), count(DISTINCT note) FROM orders").await,
+        format!("{orders} {orders}")
+    );
+    assert_eq!(rows(&second, "SELECT nick FROM users WHERE id = 3").await, format!("n{nicks}"));
+    scene.cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_value_comes_back_on_postgres() {
+    every_value_comes_back(Engine::Postgres).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_value_comes_back_on_mariadb_or_mysql() {
+    every_value_comes_back(lockstep_rehearsal::local_mysql::chosen()).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_value_comes_back_on_sqlite() {
+    every_value_comes_back(Engine::Sqlite).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_rollback_keeps_a_copy_until_a_person_ends_it() {
+    let (scene, sql) = (Scene::start(Engine::Sqlite, 1).await, &migration(Engine::Sqlite, 20));
+    let application = scene.application(1).await;
+    for (version, user) in [(2, 1), (3, 2)] {
+        scene.prepare(version, sql, " --kept-data leave", 0, "may start").await;
+        assert_eq!(rows(&application, "SELECT count(*) FROM orders").await, "0");
+        application
+            .batch(&format!("INSERT INTO orders (id, user_id) VALUES ({version}0, {user}), ({version}1, 5)"))
+            .await
+            .unwrap();
+        scene
+            .run(&format!("release rollback shop {version} --reason slow --yes"), 0, "lockstep kept discard")
+            .await;
+    }
+
+    application.batch("DELETE FROM users WHERE id = 5").await.unwrap();
+    let said = scene.prepare(4, sql, " --kept-data restore", 8, "--kept-data leave").await;
+    assert!(said.contains("a foreign key points at rows that are gone"), "{said}");
+    scene.prepare(4, sql, " --kept-data leave", 0, "may start").await;
+    scene.run("release deployed shop 4", 0, "").await;
+    scene.prepare(4, sql, "", 0, "may start").await;
+    assert_eq!(rows(&application, "SELECT id FROM orders").await, "30");
+
+    scene.run("kept restore upgrade-0001_orders", 4, "restored: orders (1 row)").await;
+    assert_eq!(rows(&application, "SELECT id FROM orders ORDER BY id").await, "20, 30");
+    scene.run("kept discard users --reason old", 1, "no node has kept data of users").await;
+    scene.run("kept discard upgrade-0001_orders upgrade-0001_orders-2 --reason old", 0, "discarded: ").await;
+    assert_eq!(rows(&application, "SELECT name FROM sqlite_schema WHERE name LIKE 'lockstep_kept%'").await, "");
+    scene.cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_rollback_that_cannot_keep_data_needs_a_decision() {
+    let scene = Scene::start(Engine::Postgres, 1).await;
+    let sql = "-- lockstep: opaque\n-- lockstep: revert DO $$ BEGIN DROP TABLE public.notes; END $$\nCREATE TABLE notes (id int);";
+    scene.prepare(2, sql, ",opaque,revert_by_hand", 0, "may start").await;
+    scene.run("release rollback shop 2 --reason slow --yes", 8, "drops notes in code").await;
+    assert_eq!(rows(&scene.application(1).await, "SELECT count(*) FROM notes").await, "0");
+    scene.run("release rollback shop 2 --reason slow --allow loses_data", 0, "are rolled back").await;
+}
