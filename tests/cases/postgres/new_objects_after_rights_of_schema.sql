@@ -1,5 +1,5 @@
 -- The rights of a new object do not overtake those of its whole schema.
--- hazard: even for objects that this file creates
+-- hazard: until the finish, clients keep EXECUTE
 
 -- change
 CREATE FUNCTION pay() RETURNS int LANGUAGE sql AS $$ SELECT 1 $$;

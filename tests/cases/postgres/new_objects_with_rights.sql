@@ -17,7 +17,9 @@ ALTER TABLE secrets ENABLE ROW LEVEL SECURITY;
 SELECT 1 / (NOT has_table_privilege(oid, 'DELETE'))::int FROM pg_class WHERE relname IN ('secrets', 'sizes');
 SELECT 1 / relrowsecurity::int FROM pg_class WHERE relname = 'secrets';
 SELECT 1 / (NOT has_function_privilege(oid, 'EXECUTE'))::int FROM pg_proc WHERE proname = 'wipe';
-SELECT 1 / has_table_privilege('notes', 'DELETE')::int WHERE to_regclass('outdated') IS NOT NULL;
+
+-- old release
+SELECT 1 / has_table_privilege('notes', 'DELETE')::int;
 
 -- nowhere
 SELECT 1 WHERE has_table_privilege('shop_app', 'notes', 'DELETE');
