@@ -1,0 +1,6 @@
+-- Written on Windows.
+CREATE TABLE orders (
+	id bigint PRIMARY KEY,  
+	total integer NOT NULL /* in cents */
+);
+
