@@ -59,10 +59,18 @@ pub(crate) async fn a_held_lock_is_named_and_outlasted(stand: Stand) {
 pub(crate) async fn the_statement_of_a_blocker_is_shown_without_its_values(stand: Stand) {
     let (holder, database) = (stand.users(1).await, stand.claimed().await);
     // MariaDB and MySQL show only a statement that still runs.
-    let (sleep, show) = if stand.ddl_commits() { ("sleep(4) = 0", "sleep(?) = ?") } else { ("1 = 1", "? = ?") };
+    let (wait, show) = if stand.ddl_commits() {
+        ("get_lock('Canary', 600) = 1", "get_lock(?, ?) = ?")
+    } else {
+        ("1 = 1", "? = ?")
+    };
+    let gate = stand.plain().await;
+    if stand.ddl_commits() {
+        gate.batch(&format!("DO {wait}")).await.unwrap();
+    }
     let hold = async {
         holder.batch("BEGIN; UPDATE users SET touched = 1").await.unwrap();
-        holder.batch(&format!("UPDATE users SET name = 'Canary' WHERE {sleep} /* Canary */")).await.unwrap();
+        holder.batch(&format!("UPDATE users SET name = 'Canary' WHERE {wait} /* Canary */")).await.unwrap();
     };
     let expected = format!("UPDATE users SET name = ? WHERE {show}");
     let look = async {
@@ -75,10 +83,23 @@ pub(crate) async fn the_statement_of_a_blocker_is_shown_without_its_values(stand
         };
         assert!(obstacle.message.ends_with(&expected), "{obstacle:?}");
 
-        let patience = Patience { deadline: Duration::from_millis(500), ..Patience::default() };
+        let patience = Patience {
+            lock_timeout: Duration::from_millis(20),
+            deadline: Duration::from_millis(200),
+            ..Patience::default()
+        };
         let job = Job { patience, ..forward(1, statements(&[ADD_EMAIL])) };
-        let error = execute(&database, &job).await.unwrap_err().to_string();
+        // The server's list of transactions may be too old to name the holder.
+        let error = loop {
+            let error = execute(&database, &job).await.unwrap_err().to_string();
+            if error.contains("SET name") {
+                break error;
+            }
+        };
         assert!(error.contains(&expected) && !error.contains("Canary"), "{error}");
+        if stand.ddl_commits() {
+            gate.batch("DO release_lock('Canary')").await.unwrap();
+        }
     };
     tokio::join!(hold, look);
 }
