@@ -233,13 +233,13 @@ impl Consensus {
         self.inner.propose(proposal).await
     }
 
-    /// Checks that the cluster has at least this format.
+    /// Checks that the cluster has at least this format. Waits a few seconds if no agent is known to be older.
     ///
     /// # Errors
     ///
     /// [`Error::Refused`] with the agents that do not read it; as [`Consensus::read_barrier`] otherwise.
     pub async fn require_format(&self, format: u32) -> Result<(), Error> {
-        upgrade::require_format(&self.inner, format).await
+        upgrade::wait_for_format(&self.inner, format).await
     }
 
     /// Proposes a command that may enter the log only in this term and only through this agent; it is never forwarded or repeated.

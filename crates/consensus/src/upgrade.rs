@@ -121,8 +121,20 @@ pub(crate) async fn check_command(inner: &Inner, command: &Command) -> Result<()
     require_format(inner, command.format()).await
 }
 
+/// Agents that have just been updated need a moment to report their format, and the leader another to raise it.
+pub(crate) async fn wait_for_format(inner: &Inner, needed: u32) -> Result<(), Error> {
+    let deadline = Instant::now() + inner.config.request_timeout;
+    while inner.replica.with_state(|state| state.format() < needed)
+        && reported_formats(inner).values().all(|format| *format >= needed)
+        && Instant::now() < deadline
+    {
+        tokio::time::sleep(LOOK_INTERVAL / 10).await;
+    }
+    require_format(inner, needed).await
+}
+
 /// Fails while the cluster has an older format.
-pub(crate) async fn require_format(inner: &Inner, needed: u32) -> Result<(), Error> {
+async fn require_format(inner: &Inner, needed: u32) -> Result<(), Error> {
     if inner.replica.with_state(|state| state.format() >= needed) {
         return Ok(());
     }

@@ -289,7 +289,8 @@ impl Context {
     /// Proposes a command; when this returns, it took effect, which this agent's own state may not show yet.
     async fn commit(&self, request_id: String, caller: Caller, mut command: Command) -> Result<Committed, Status> {
         let request = Some(request(request_id)?);
-        if let Command::SubmitChange { .. } | Command::SubmitUpgrade { .. } = command {
+        let submits = matches!(command, Command::SubmitChange { .. } | Command::SubmitUpgrade { .. });
+        if submits || command.format() == KEPT_DATA_FORMAT {
             self.consensus.require_format(KEPT_DATA_FORMAT).await.map_err(|error| failure::status_of(&error))?;
         }
         if let Command::SubmitUpgrade { spec, plain_schemas, .. } = &mut command {
