@@ -19,8 +19,9 @@ MIGRATIONS = sorted(Path("migrations").iterdir())
 GUIDE = Path("../../../docs/ship/rails.md")
 WARNING = "docs/ship/rails.md"
 DECISIONS = (
-    "approval,insert_of_both_names,old_name_is_view,prepared_result_type,prepared_select_all,sequence_keeps_type,"
-    "subscribers_need_columns,two_forms,two_forms_move_column,upserts_race,widens_later,wider_after_swap"
+    "approval,insert_of_both_names,neither_name,old_name_is_view,prepared_result_type,prepared_select_all,"
+    "sequence_keeps_type,subscribers_need_columns,two_forms,two_forms_move_column,upserts_race,widens_later,"
+    "wider_after_swap"
 )
 COLUMNS = """
     SELECT table_name || '.' || column_name FROM information_schema.columns
