@@ -10,7 +10,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
         &["init", "change capture", "release prepare", "release deployed", "release finish", "release rollback"],
     ),
     ("Watch and operate", &["top", "cluster", "node", "connection", "session"]),
-    ("Changes and releases in detail", &["change", "release", "version"]),
+    ("Changes and releases in detail", &["change", "release", "kept", "version"]),
     ("Agents", &["agent", "config", "token"]),
     ("Other", &["demo", "completions", "manual"]),
 ];

@@ -18,6 +18,17 @@ pub struct KeepingRevert {
     pub substeps: Vec<Substep>,
 }
 
+/// Which values a restore may replace. In each mode, it adds the missing rows of a table.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RestoreMode {
+    /// Only a column's default.
+    Defaults,
+    /// Any value of a column: before a release starts, it is the migration's.
+    Columns,
+    /// Any value of a row with the same key.
+    Overwrite,
+}
+
 /// Why a row was not restored.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -30,9 +41,9 @@ pub enum Cause {
     Triggers,
     /// The row that had the column's value is gone.
     RowGone,
-    /// The row that a foreign key points at is gone.
+    /// The row that a foreign key points at is gone, or stays kept.
     ParentGone,
-    /// A row with the same key has other values.
+    /// A row with the same key has other values, and may be another row.
     OtherValues,
     /// A unique key, a check or a type rejects it.
     Rejected,

@@ -16,6 +16,8 @@
 //! | changes that cannot be rehearsed | FAILED_PRECONDITION | `NOT_REHEARSED` |
 //! | a plan that is no longer the agent's | FAILED_PRECONDITION | `PLAN_OUTDATED` |
 //! | a plan that cannot be submitted | FAILED_PRECONDITION | `PLAN_REFUSED` |
+//! | a plan of a command that is too old | FAILED_PRECONDITION | `OLD_COMMAND` |
+//! | a rollback that cannot keep all data | FAILED_PRECONDITION | `LOSES_DATA` |
 //! | a tenant that cannot be created | FAILED_PRECONDITION | `NOT_CREATED` |
 //! | the agent cannot go on | INTERNAL | `INTERNAL` |
 

@@ -6,6 +6,7 @@
 use crate::name::joined;
 use crate::token::{Reader, tokens};
 use crate::{quote, unquoted};
+use lockstep_core::kept::RestoreMode;
 use lockstep_core::{Engine, Source};
 
 /// Begins the name of each table of kept data. No such table is part of a schema.
@@ -39,8 +40,8 @@ pub struct Restore {
     /// As [`Keep::kept`].
     pub kept: String,
     pub object: Object,
-    /// True: kept values replace other ones. False: they only replace a column's default.
-    pub overwrites: bool,
+    /// `None`: the values stay kept. They are named because others of the same rollback may depend on them.
+    pub mode: Option<RestoreMode>,
     /// True: where the application's triggers cannot be turned off, they fire. False: the values then stay kept.
     pub fires_triggers: bool,
 }
@@ -90,8 +91,8 @@ impl Call {
                 ("keep", format!("{}, {}, {}, {keeps_defaults}", name(kept), object(known), object(source)))
             }
             Self::Restore(all) => {
-                let one = |Restore { kept, object: known, overwrites, fires_triggers }: &Restore| {
-                    format!("({}, {}, {overwrites}, {fires_triggers})", name(kept), object(known))
+                let one = |Restore { kept, object: known, mode, fires_triggers }: &Restore| {
+                    format!("({}, {}, {}, {fires_triggers})", name(kept), object(known), word_of(*mode))
                 };
                 ("restore", joined(all, ", ", one))
             }
@@ -121,6 +122,15 @@ impl Call {
     }
 }
 
+fn word_of(mode: Option<RestoreMode>) -> &'static str {
+    match mode {
+        None => "stays",
+        Some(RestoreMode::Defaults) => "defaults",
+        Some(RestoreMode::Columns) => "columns",
+        Some(RestoreMode::Overwrite) => "overwrite",
+    }
+}
+
 fn read_kept(argument: Reader<'_>) -> Option<String> {
     Some(unquoted(&argument.text())).filter(|name| name.starts_with(PREFIX))
 }
@@ -134,11 +144,12 @@ fn read_object(table: Reader<'_>, column: Reader<'_>) -> Option<Object> {
 }
 
 fn read_restore(mut argument: Reader<'_>) -> Option<Restore> {
-    let [kept, table, column, overwrites, fires_triggers] = argument.group()?.items().try_into().ok()?;
+    let [kept, table, column, mode, fires_triggers] = argument.group()?.items().try_into().ok()?;
+    let mut modes = [RestoreMode::Defaults, RestoreMode::Columns, RestoreMode::Overwrite].into_iter();
     Some(Restore {
         kept: read_kept(kept)?,
         object: read_object(table, column)?,
-        overwrites: overwrites.is_word("true"),
+        mode: modes.find(|one| mode.is_word(word_of(Some(*one)))),
         fires_triggers: fires_triggers.is_word("true"),
     })
 }
@@ -164,7 +175,7 @@ mod tests {
         assert_eq!(Call::parse(Postgres, sql), Some(Call::Keep(keep)));
 
         for sql in [
-            "CALL lockstep.restore_data((`lockstep_kept_a`, `t`, `o``k`, true, false), (`lockstep_kept_b`, `u`, NULL, false, true))",
+            "CALL lockstep.restore_data((`lockstep_kept_a`, `t`, `o``k`, columns, false), (`lockstep_kept_b`, `u`, NULL, stays, true))",
             "CALL lockstep.discard_data(`lockstep_kept_a`, `lockstep_kept_b`)",
         ] {
             assert!(Call::parse(Mysql, sql).is_some(), "{sql}");

@@ -78,6 +78,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             // A benchmark renews leases without a client's own thread for each.
             "lockstep-proto",
             "lockstep-rehearsal",
+            "lockstep-sql",
         ],
     ),
     ("xtask", &[]),

@@ -204,7 +204,7 @@ async fn a_rollback_that_cannot_keep_data_needs_a_decision() {
     let scene = Scene::start(Engine::Postgres, 1).await;
     let sql = "-- lockstep: opaque\n-- lockstep: revert DO $$ BEGIN DROP TABLE public.notes; END $$\nCREATE TABLE notes (id int);";
     scene.prepare(2, sql, ",opaque,revert_by_hand", 0, "may start").await;
-    scene.run("release rollback shop 2 --reason slow --yes", 8, "drops notes in code").await;
+    scene.run("release rollback shop 2 --reason slow --yes", 8, "drops notes; to accept").await;
     assert_eq!(rows(&scene.application(1).await, "SELECT count(*) FROM notes").await, "0");
     scene.run("release rollback shop 2 --reason slow --allow loses_data", 0, "are rolled back").await;
 }

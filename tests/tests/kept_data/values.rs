@@ -1,6 +1,7 @@
 //! What one database keeps, and what comes back of it.
 
 use super::{numbered, rows};
+use lockstep_core::kept::RestoreMode;
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};
 use lockstep_database::kept;
@@ -25,6 +26,9 @@ struct Case<'a> {
     kept: &'a str,
     /// Plain SQL, with the old release's writes before it. Empty: the change itself.
     correction: &'a str,
+    mode: RestoreMode,
+    /// An object that is not restored.
+    stays: &'a str,
     /// As `kept`, with the causes.
     left: &'a str,
     query: &'a str,
@@ -48,7 +52,7 @@ fn keeps(engine: Engine, rollback: &Rollback) -> Vec<Keep> {
 async fn contents(stand: &Stand, keeps: &[Keep]) -> String {
     let database = stand.database();
     let found =
-        kept::contents(&*database, None, &keeps.iter().map(|keep| keep.kept.clone()).collect()).await.unwrap();
+        kept::contents(database, None, &keeps.iter().map(|keep| keep.kept.clone()).collect()).await.unwrap();
     let show = |keep: &Keep| {
         let kept::Content { rows, causes } = found.get(&keep.kept)?;
         let causes = String::from_iter(causes.iter().map(|cause| format!(" {}", cause.name())));
@@ -81,7 +85,7 @@ async fn roll_back(stand: &mut Stand, steps: &[Step], rollback: &Rollback, is_in
 }
 
 async fn check(ground: &Ground, name: &str, case: Case<'_>, is_interrupted: bool) {
-    let Case { schema, change, writes, kept, correction, left, query, rows: expected } = case;
+    let Case { schema, change, writes, kept, correction, mode, stays, left, query, rows: expected } = case;
     let (mut stand, plan) =
         Golden::of(name, &format!("{USERS}{schema}"), change).stand(ground, name).await.unwrap();
     let (engine, steps) = (stand.database().engine(), &plan.change.steps);
@@ -103,7 +107,7 @@ async fn check(ground: &Ground, name: &str, case: Case<'_>, is_interrupted: bool
     let restore = |Keep { kept, object, .. }: &Keep| Restore {
         kept: kept.clone(),
         object: object.clone(),
-        overwrites: object.column.is_some(),
+        mode: (shown(engine, object) != stays).then_some(mode),
         fires_triggers: false,
     };
     let statements = vec![Call::Restore(keeps.iter().map(restore).collect()).sql(engine)];
@@ -118,6 +122,8 @@ const NOTES: Case = Case {
     writes: "INSERT INTO notes VALUES (1, 'x'), (2, 'long title'), (3, 'x')",
     kept: "notes 3",
     correction: "",
+    mode: RestoreMode::Columns,
+    stays: "",
     left: "",
     query: "SELECT id, title FROM notes ORDER BY id",
     rows: "1 x, 2 long title, 3 x",
@@ -129,6 +135,21 @@ const NICK: Case = Case {
     kept: "users.nick 2",
     query: "SELECT id, nick FROM users ORDER BY id",
     rows: "1 NONE, 2 null, 3 none",
+    ..NOTES
+};
+
+/// The corrected release has given the first folder's key to another one.
+const OTHER_PARENT: Case = Case {
+    change: "CREATE TABLE folders (id int PRIMARY KEY, owner varchar(9));
+        CREATE TABLE notes (id int PRIMARY KEY, folder int, FOREIGN KEY (folder) REFERENCES folders (id))",
+    writes: "INSERT INTO folders VALUES (1, 'ann'), (2, 'eve'); INSERT INTO notes VALUES (1, 1), (2, 2), (3, NULL)",
+    kept: "folders 2, notes 3",
+    correction:
+        "CREATE TABLE folders (id int PRIMARY KEY, owner varchar(9)); INSERT INTO folders VALUES (1, 'bob');
+        CREATE TABLE notes (id int PRIMARY KEY, folder int, FOREIGN KEY (folder) REFERENCES folders (id))",
+    left: "folders 1 other_values, notes 1 parent_gone",
+    query: "SELECT notes.id, owner FROM notes LEFT JOIN folders ON folders.id = folder ORDER BY 1",
+    rows: "2 eve, 3 null",
     ..NOTES
 };
 
@@ -153,6 +174,32 @@ async fn on_all_engines(engine: Engine, own: &[(&str, Case<'_>)]) {
         ("table", NOTES),
         ("column", NICK),
         ("tree", tree),
+        ("other_parent", OTHER_PARENT),
+        ("parent_stays", Case { stays: "folders", left: "folders 2, notes 2 parent_gone", rows: "3 null", ..OTHER_PARENT }),
+        ("parent_overwritten", Case { mode: RestoreMode::Overwrite, left: "", rows: "1 ann, 2 eve, 3 null", ..OTHER_PARENT }),
+        (
+            "other_parent_in_own_table",
+            Case {
+                change: "CREATE TABLE notes (id int PRIMARY KEY, title varchar(9), up int, FOREIGN KEY (up) REFERENCES notes (id))",
+                writes: "INSERT INTO notes VALUES (1, 'x', NULL); INSERT INTO notes VALUES (2, 'y', 1), (3, 'z', NULL)",
+                correction: "CREATE TABLE notes (id int PRIMARY KEY, title varchar(9), up int, FOREIGN KEY (up) REFERENCES notes (id));
+                    INSERT INTO notes VALUES (1, 'other', NULL)",
+                left: "notes 2 parent_gone other_values",
+                rows: "1 other, 3 z",
+                ..NOTES
+            },
+        ),
+        (
+            "respelled",
+            Case {
+                writes: "UPDATE users SET nick = '007' WHERE id = 1; UPDATE users SET nick = '8' WHERE id = 2",
+                correction: "ALTER TABLE users ADD nick int",
+                left: "users.nick 1 definition_differs",
+                query: "SELECT id FROM users WHERE nick IS NOT NULL",
+                rows: "2",
+                ..NICK
+            },
+        ),
         ("empty", Case { writes: "DELETE FROM notes", kept: "", rows: "", ..NOTES }),
         (
             "only_defaults",
@@ -243,6 +290,17 @@ const TOO_SHORT: Case = Case {
     ..NOTES
 };
 
+const ROUNDED: Case = Case {
+    change: "ALTER TABLE users ADD price decimal(9, 3); ALTER TABLE users ADD seen time(3)",
+    writes: "UPDATE users SET price = 2.125, seen = '01:00:00' WHERE id = 1; UPDATE users SET price = 2.5, seen = '01:00:00.125' WHERE id = 2",
+    kept: "users.price 2, users.seen 2",
+    correction: "ALTER TABLE users ADD price decimal(9, 1); ALTER TABLE users ADD seen time(0)",
+    left: "users.price 1 definition_differs, users.seen 1 definition_differs",
+    query: "SELECT concat_ws('/', id, price, seen) FROM users ORDER BY id",
+    rows: "1/01:00:00, 2/2.5, 3",
+    ..NOTES
+};
+
 /// The application's trigger would change `name`.
 const TRIGGERS: Case = Case {
     left: "users.nick 2 triggers",
@@ -280,8 +338,16 @@ async fn postgres() {
         rows: "1 NONE, 2 null",
         ..NICK
     };
+    let identity = Case {
+        change: "CREATE TABLE notes (id int PRIMARY KEY, title varchar(20), n int GENERATED ALWAYS AS IDENTITY)",
+        correction: "CREATE TABLE notes (id int PRIMARY KEY, title varchar(20), n int GENERATED ALWAYS AS IDENTITY); INSERT INTO notes VALUES (1, 'y')",
+        mode: RestoreMode::Overwrite,
+        ..NOTES
+    };
     let cases = [
         ("too_short", TOO_SHORT),
+        ("rounded", ROUNDED),
+        ("identity", identity),
         ("own_types", own_types),
         ("partitions", partitions),
         ("partition", partition),
@@ -314,7 +380,13 @@ async fn mariadb_or_mysql() {
     };
     on_all_engines(
         chosen(),
-        &[("too_short", TOO_SHORT), ("own_types", own_types), ("touched", touched), ("triggers", triggers)],
+        &[
+            ("too_short", TOO_SHORT),
+            ("rounded", ROUNDED),
+            ("own_types", own_types),
+            ("touched", touched),
+            ("triggers", triggers),
+        ],
     )
     .await;
 }
@@ -340,6 +412,32 @@ async fn sqlite() {
         correction: "ALTER TABLE users ADD nick varchar(20) DEFAULT 'none'; CREATE TRIGGER touch AFTER UPDATE ON users BEGIN UPDATE users SET name = 'z'; END",
         ..TRIGGERS
     };
-    on_all_engines(Engine::Sqlite, &[("own_types", own_types), ("rebuilt", rebuilt), ("triggers", triggers)])
-        .await;
+    let reused_key = Case {
+        schema: "CREATE TABLE items (id integer PRIMARY KEY, owner text); INSERT INTO items (owner) VALUES ('a'), ('b'), ('ann');",
+        change: "ALTER TABLE items ADD secret text; ALTER TABLE items ADD size int",
+        writes: "UPDATE items SET secret = 'of ' || owner, size = 1",
+        kept: "items.secret 3, items.size 3",
+        correction: "UPDATE items SET owner = 'A' WHERE id = 1; DELETE FROM items WHERE id = 3; INSERT INTO items (owner) VALUES ('bob');
+            ALTER TABLE items ADD secret text; ALTER TABLE items ADD size int",
+        left: "items.secret 1 other_values, items.size 1 other_values",
+        query: "SELECT owner, secret FROM items ORDER BY id",
+        rows: "A of a, b of b, bob null",
+        ..NOTES
+    };
+    let real_number = Case {
+        change: "ALTER TABLE users ADD anything DEFAULT 1",
+        writes: "UPDATE users SET anything = 1.0 WHERE id = 1",
+        kept: "users.anything 1",
+        query: "SELECT typeof(anything) FROM users ORDER BY id",
+        rows: "real, integer, integer",
+        ..NOTES
+    };
+    let cases = [
+        ("own_types", own_types),
+        ("rebuilt", rebuilt),
+        ("triggers", triggers),
+        ("reused_key", reused_key),
+        ("real_number", real_number),
+    ];
+    on_all_engines(Engine::Sqlite, &cases).await;
 }

@@ -167,16 +167,20 @@ pub(super) async fn restore(
     caller: Caller,
     request: v1::RestoreKeptDataRequest,
 ) -> Result<String, Status> {
-    let v1::RestoreKeptDataRequest { request_id, ids, overwritten_ids, fires_triggers } = request;
+    let v1::RestoreKeptDataRequest { request_id, ids, mode, fires_triggers } = request;
+    let mode =
+        convert::enumeration::<v1::RestoreMode, _>("mode", mode).map_err(|error| status::invalid(&error))?;
     let (engine, chosen) = choose(context, &ids).await?;
+    let (_, mut relatives) = candidates(context)?;
+    relatives.retain(|one| chosen.iter().any(|chosen| chosen.change == one.change));
     let call = |keeps: &[&Keep]| {
-        let restore = |keep: &&Keep| Restore {
+        let restore = |Candidate { keep, .. }: &Candidate| Restore {
             kept: keep.kept.clone(),
             object: keep.object.clone(),
-            overwrites: overwritten_ids.iter().any(|id| id == keep.id()),
+            mode: keeps.contains(&keep).then_some(mode),
             fires_triggers,
         };
-        Call::Restore(keeps.iter().map(restore).collect())
+        Call::Restore(relatives.iter().map(restore).collect())
     };
     let mut spec = change(engine, "restore", &request_id, &chosen, call);
     spec.steps.iter_mut().for_each(|step| step.revert = Some(Action::Nothing));

@@ -7,6 +7,7 @@ use crate::follow::{Follow, Shows, Target};
 use crate::render;
 use lockstep_client::view::{KeptData, KeptList};
 use lockstep_client::{Client, Kind};
+use lockstep_core::kept::RestoreMode;
 use lockstep_presentation::{sentence, wording};
 
 /// What can be done with the data that rollbacks have kept.
@@ -46,11 +47,13 @@ pub(crate) struct Discard {
 /// Runs one of them.
 pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Failure> {
     let client = &context.client().await?;
+    let nothing = if matches!(command, Command::List) { "no data is kept" } else { "none of it is kept any more" };
     let (exit, left) = match command {
         Command::List => (Exit::Ok, list(client).await?),
         Command::Restore(Restore { names, overwrite, fire_triggers }) => {
             let chosen = choose(client, &names).await?;
-            let left = restore(context, client, &chosen, |_| overwrite, fire_triggers).await?;
+            let mode = if overwrite { RestoreMode::Overwrite } else { RestoreMode::Defaults };
+            let left = restore(context, client, &chosen, mode, fire_triggers).await?;
             (if left.kept.is_empty() { Exit::Ok } else { Exit::Blocked }, left)
         }
         Command::Discard(Discard { names, reason }) => {
@@ -61,7 +64,9 @@ pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Fai
             (Exit::Ok, left)
         }
     };
-    context.output.print(&left, |look| render::kept(&left, look))?;
+    context.output.print(&left, |look| {
+        if left == KeptList::default() { nothing.to_owned() } else { render::kept(&left, look) }
+    })?;
     Ok(exit)
 }
 
@@ -78,11 +83,10 @@ pub(super) async fn restore(
     context: &Context,
     client: &Client,
     chosen: &[KeptData],
-    overwrites: impl Fn(&KeptData) -> bool,
+    mode: RestoreMode,
     fires_triggers: bool,
 ) -> Result<KeptList, Failure> {
-    let overwritten = ids(chosen.iter().filter(|one| overwrites(one)));
-    let change = client.restore_kept_data(ids(chosen), overwritten, fires_triggers).await?;
+    let change = client.restore_kept_data(ids(chosen), mode, fires_triggers).await?;
     let left = left_after(context, client, &change, chosen).await?;
     let moved = |one: &KeptData| {
         let rows_left = left.kept.iter().find(|left| left.id == one.id).map_or(0, |left| left.rows);
@@ -107,8 +111,8 @@ async fn choose(client: &Client, names: &[String]) -> Result<Vec<KeptData>, Fail
     Ok(kept)
 }
 
-fn ids<'a>(kept: impl IntoIterator<Item = &'a KeptData>) -> Vec<String> {
-    kept.into_iter().map(|one| one.id.clone()).collect()
+fn ids(kept: &[KeptData]) -> Vec<String> {
+    kept.iter().map(|one| one.id.clone()).collect()
 }
 
 /// Waits for a change, and returns what the nodes still have of its data.

@@ -19,7 +19,7 @@ pub(crate) fn kept(KeptList { kept, silent_nodes }: &KeptList, look: Look) -> St
             cell(Tone::Plain, &one.change),
         ]);
     }
-    let mut lines = vec![if kept.is_empty() { "no data is kept".to_owned() } else { finish(table) }];
+    let mut lines = Vec::from_iter((!kept.is_empty()).then(|| finish(table)));
     for one in kept {
         lines.extend(
             one.causes.iter().map(|cause| hanging(&format!("{}: ", one.object), &why(*cause, one), look.width)),
@@ -44,12 +44,14 @@ pub(crate) fn kept_objects(kept: &[KeptData]) -> String {
 }
 
 fn why(cause: Cause, KeptData { id, table, .. }: &KeptData) -> String {
-    let by_hand = |problem: &str| format!("{problem}; see the table {table}");
+    let by_hand = |problem: &str| format!("{problem}; see the table {table}, beside the ledger");
     match cause {
-        Cause::DefinitionDiffers => by_hand("the definition differs, or the table or column does not exist"),
+        Cause::DefinitionDiffers => {
+            by_hand("at the last attempt, the table or column was missing, or its type would have changed values")
+        }
         Cause::NoKey => by_hand("the table has no primary key by which its rows can be found"),
         Cause::RowGone => by_hand("rows have been deleted since"),
-        Cause::ParentGone => by_hand("a foreign key points at rows that are gone"),
+        Cause::ParentGone => by_hand("a foreign key points at rows that are gone, or still kept"),
         Cause::Rejected => by_hand("a unique key, a check or a type rejects rows"),
         Cause::Triggers => sentence!(RestoreWithTriggers { id }),
         Cause::OtherValues => sentence!(RestoreOverValues { id }),

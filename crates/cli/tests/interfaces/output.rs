@@ -98,6 +98,7 @@ release deployed desk 2
 release finish desk 2
 release deployed desk 1
 release rollback desk 2 --reason slow
+kept list
 change plan rename.sql
 change apply rename.sql --yes --detach
 change pause rename --reason lunch

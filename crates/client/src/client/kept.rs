@@ -3,6 +3,7 @@
 use super::{Client, read, send};
 use crate::call::Call;
 use crate::{Error, view};
+use lockstep_core::kept::RestoreMode;
 use lockstep_proto::v1;
 use std::time::Duration;
 
@@ -22,8 +23,7 @@ impl Client {
         read(OPERATION, "answer", Some(answer.message))
     }
 
-    /// Submits a change that moves kept data back, and returns its name. The data of `overwritten_ids` replaces other values; all other
-    /// data only fills missing rows, and columns that have their default. Rows that cannot move stay kept.
+    /// Submits a change that moves kept data back, and returns its name. Rows that cannot move stay kept.
     ///
     /// # Errors
     ///
@@ -31,12 +31,13 @@ impl Client {
     pub async fn restore_kept_data(
         &self,
         ids: Vec<String>,
-        overwritten_ids: Vec<String>,
+        mode: RestoreMode,
         fires_triggers: bool,
     ) -> Result<String, Error> {
         let request_id = self.next_request_id();
         let call = self.writing("restore kept data", &request_id);
-        let message = v1::RestoreKeptDataRequest { request_id, ids, overwritten_ids, fires_triggers };
+        let mode = v1::RestoreMode::from(mode).into();
+        let message = v1::RestoreKeptDataRequest { request_id, ids, mode, fires_triggers };
         Ok(self.call(call, message, send!(releases, restore_kept_data)).await?.message.change_name)
     }
 

@@ -15,16 +15,20 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug)]
 pub(super) struct Column {
     pub(super) name: String,
+    /// On SQLite its affinity: `text`, `numeric`, `real`, or empty for none.
     pub(super) data_type: String,
     /// The type of its kept copy: text for a type that the rollback may drop, and none on SQLite.
     pub(super) kept_type: String,
     pub(super) default: Default,
     pub(super) is_key: bool,
+    /// True: equal values may print with more or fewer digits. So do MySQL's times.
     pub(super) is_number: bool,
     /// True: an INSERT without it fails.
     pub(super) is_required: bool,
     /// MySQL's `ON UPDATE CURRENT_TIMESTAMP`.
     pub(super) is_touched_by_updates: bool,
+    /// PostgreSQL's `GENERATED ALWAYS AS IDENTITY`, which no UPDATE can set.
+    pub(super) is_fixed: bool,
     /// PostgreSQL: the ascending sequence that numbers it.
     pub(super) sequence: Option<String>,
 }
@@ -40,6 +44,8 @@ pub(super) enum Default {
 pub(super) struct Definition {
     engine: Engine,
     pub(super) columns: Vec<Column>,
+    /// True: once its last rows are deleted, SQLite gives their keys to new ones.
+    pub(super) reuses_keys: bool,
 }
 
 pub(super) struct ForeignKey {
@@ -69,24 +75,34 @@ impl Definition {
     pub(super) async fn read(session: &mut impl Session, table: &str) -> Result<Option<Self>, Error> {
         let engine = session.engine();
         let mut rows = session.rows(&columns_query(engine, table)).await?;
+        let mut reuses_keys = false;
         if engine == Engine::Sqlite {
             let query =
                 format!("SELECT sql FROM sqlite_schema WHERE name = {} COLLATE NOCASE", name_of(engine, table));
             let sql = session.rows(&query).await?.concat().pop().flatten().unwrap_or_default();
+            // A primary key without an index is the row's number.
+            let name = name_of(engine, table);
+            let query = format!(
+                "SELECT 1 FROM pragma_table_info({name}) WHERE pk AND NOT EXISTS (SELECT 1 FROM pragma_index_list({name}) WHERE origin = 'pk')"
+            );
+            reuses_keys = !session.rows(&query).await?.is_empty()
+                && !tokens(engine, &sql).iter().any(|token| token.is_word("autoincrement"));
             match sqlite::parse(&sql) {
                 Some(Statement::CreateTable(CreateTable { body: TableBody::Virtual(Some(_)), .. })) => {
                     rows.clear()
                 }
                 Some(Statement::CreateTable(CreateTable { body: TableBody::Virtual(None), .. })) => {
                     rows.extend(
-                        session.rows("SELECT 'rowid', '', '', NULL, NULL, 'y', NULL, NULL, NULL, NULL").await?,
+                        session
+                            .rows("SELECT 'rowid', '', '', NULL, NULL, 'y', NULL, NULL, NULL, NULL, NULL")
+                            .await?,
                     );
                 }
                 _ => {}
             }
         }
         let columns = Vec::from_iter(rows.into_iter().filter_map(|row| Column::of(engine, row)));
-        Ok((!columns.is_empty()).then_some(Self { engine, columns }))
+        Ok((!columns.is_empty()).then_some(Self { engine, columns, reuses_keys }))
     }
 
     pub(super) fn column(&self, name: &str) -> Option<&Column> {
@@ -101,8 +117,19 @@ impl Definition {
 impl Column {
     /// From a row of [`columns_query`].
     fn of(engine: Engine, row: Vec<Option<String>>) -> Option<Self> {
-        let [name, data_type, kept_type, default, varies, is_key, is_number, is_required, is_touched, sequence] =
-            row.try_into().ok()?;
+        let [
+            name,
+            data_type,
+            kept_type,
+            default,
+            varies,
+            is_key,
+            is_number,
+            is_required,
+            is_touched,
+            is_fixed,
+            sequence,
+        ] = row.try_into().ok()?;
         let name = name?;
         let default = match (default, engine) {
             _ if varies.is_some() => Default::Varying,
@@ -124,6 +151,7 @@ impl Column {
             is_number: is_number.is_some(),
             is_required: is_required.is_some(),
             is_touched_by_updates: is_touched.is_some(),
+            is_fixed: is_fixed.is_some(),
             sequence,
         })
     }
@@ -164,7 +192,7 @@ fn columns_query(engine: Engine, table: &str) -> String {
                     JOIN pg_proc ON pg_proc.oid = ids[1]::oid WHERE provolatile = 'v'), false),
                 (SELECT true FROM pg_index WHERE indrelid = attrelid AND indisprimary AND attnum = ANY (indkey[0:indnkeyatts - 1])),
                 nullif(typcategory = 'N' AND typname <> 'money' AND typname !~ '^reg' AND typnamespace = 'pg_catalog'::regnamespace, false),
-                nullif(attnotnull AND NOT atthasdef AND typdefaultbin IS NULL AND attidentity = '', false), NULL,
+                nullif(attnotnull AND NOT atthasdef AND typdefaultbin IS NULL AND attidentity = '', false), NULL, nullif(attidentity = 'a', false),
                 (SELECT seqrelid::regclass FROM pg_sequence WHERE seqincrement > 0 AND typcategory = 'N' AND seqrelid IN (
                     SELECT refobjid FROM pg_depend WHERE classid = 'pg_attrdef'::regclass AND objid = d.oid
                     UNION SELECT objid FROM pg_depend WHERE refobjid = attrelid AND refobjsubid = attnum AND deptype = 'i') LIMIT 1)
@@ -173,13 +201,17 @@ fn columns_query(engine: Engine, table: &str) -> String {
         ),
         Engine::Mariadb | Engine::Mysql => format!(
             "SELECT COLUMN_NAME, COLUMN_TYPE, CONCAT(COLUMN_TYPE, COALESCE(CONCAT(' COLLATE ', COLLATION_NAME), ''), ' NULL'), COLUMN_DEFAULT,
-                NULLIF(EXTRA LIKE '%auto_increment%' OR EXTRA LIKE '%DEFAULT_GENERATED%', 0), NULLIF(COLUMN_KEY = 'PRI', 0), NUMERIC_PRECISION,
-                NULLIF(IS_NULLABLE = 'NO' AND COLUMN_DEFAULT IS NULL AND EXTRA = '' AND DATA_TYPE <> 'enum', 0), NULLIF(EXTRA LIKE '%on update%', 0), NULL
+                NULLIF(EXTRA LIKE '%auto_increment%' OR EXTRA LIKE '%DEFAULT_GENERATED%', 0), NULLIF(COLUMN_KEY = 'PRI', 0),
+                COALESCE(NUMERIC_PRECISION, DATETIME_PRECISION),
+                NULLIF(IS_NULLABLE = 'NO' AND COLUMN_DEFAULT IS NULL AND EXTRA = '' AND DATA_TYPE <> 'enum', 0), NULLIF(EXTRA LIKE '%on update%', 0), NULL, NULL
             FROM information_schema.COLUMNS
             WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME = {table} AND COALESCE(GENERATION_EXPRESSION, '') = '' ORDER BY ORDINAL_POSITION"
         ),
         Engine::Sqlite => format!(
-            "SELECT name, '', '', dflt_value, NULL, nullif(pk, 0), NULL, nullif(\"notnull\" AND dflt_value IS NULL AND NOT pk, 0), NULL, NULL
+            "SELECT name, CASE WHEN type LIKE '%int%' THEN 'numeric' WHEN type LIKE '%char%' OR type LIKE '%clob%' OR type LIKE '%text%' THEN 'text'
+                    WHEN type LIKE '%blob%' OR upper(type) IN ('', 'ANY') THEN ''
+                    WHEN type LIKE '%real%' OR type LIKE '%floa%' OR type LIKE '%doub%' THEN 'real' ELSE 'numeric' END,
+                '', dflt_value, NULL, nullif(pk, 0), NULL, nullif(\"notnull\" AND dflt_value IS NULL AND NOT pk, 0), NULL, NULL, NULL
             FROM pragma_table_xinfo({table}) WHERE NOT hidden ORDER BY cid"
         ),
     }

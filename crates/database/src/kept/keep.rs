@@ -62,10 +62,10 @@ pub(super) async fn run(session: &mut impl Session, keep: &Keep) -> Result<(), E
     session.write(&statements).await.map(|_| ())
 }
 
-/// All columns of a table. A column comes with the primary key, or without one with its whole row.
+/// All columns of a table. A column comes with the primary key, or with its whole row if no key tells rows apart for good.
 fn copied<'a>(keep: &'a Keep, source: &'a Definition, kept_column: Option<&Column>) -> Vec<Copied<'a>> {
     let is_kept = |column: &Column| kept_column.is_some_and(|kept| kept.name == column.name);
-    let is_whole = kept_column.is_none_or(|kept| kept.is_key) || source.key().is_empty();
+    let is_whole = kept_column.is_none_or(|kept| kept.is_key) || source.key().is_empty() || source.reuses_keys;
     let columns = source.columns.iter().filter(|column| is_whole || column.is_key || is_kept(column));
     let name =
         |column: &'a Column| keep.object.column.as_ref().filter(|_| is_kept(column)).unwrap_or(&column.name);

@@ -23,10 +23,38 @@ pub(super) fn is_same(engine: Engine, one: &str, other: &str) -> String {
     }
 }
 
+/// True when a column of `table` has this value.
+pub(super) fn has_value(engine: Engine, table: &str, column: &Column, value: &str) -> String {
+    let own = of(engine, table, &column.name);
+    let is_same = is_same(engine, &own, value);
+    // Without an affinity, SQLite stores both 1 and 1.0.
+    if column.data_type.is_empty() { format!("({is_same} AND typeof({own}) = typeof({value}))") } else { is_same }
+}
+
+/// What a column would make of a value. `None`: it takes the value as it is, or rejects it.
+pub(super) fn as_stored(engine: Engine, column: &Column, value: &str) -> Option<String> {
+    let data_type = &column.data_type;
+    let (name, rest) = data_type.split_at(data_type.find(['(', ' ']).unwrap_or(data_type.len()));
+    let size = rest.split(' ').next().unwrap_or_default();
+    let cast = |to: &str| format!("CAST({value} AS {to})");
+    Some(match (engine, name) {
+        (Engine::Postgres, _) => cast(data_type),
+        (Engine::Sqlite, "numeric" | "real") => format!("iif({0} = {value}, {0}, {value})", cast(name)),
+        (Engine::Sqlite, _) => return None,
+        (_, "tinyint" | "smallint" | "mediumint" | "int" | "bigint") => cast("decimal(65)"),
+        (_, "float" | "double") if !size.is_empty() => cast(&format!("decimal{size}")),
+        (_, "decimal" | "float" | "double" | "date" | "datetime" | "time" | "json") => {
+            cast(&format!("{name}{size}"))
+        }
+        (_, "timestamp") => cast(&format!("datetime{size}")),
+        _ => return None,
+    })
+}
+
 /// True when a column of `table` has its default.
 pub(super) fn is_default(engine: Engine, table: &str, column: &Column) -> String {
     match &column.default {
-        Default::Value(default) => is_same(engine, &of(engine, table, &column.name), default),
+        Default::Value(default) => has_value(engine, table, column, default),
         Default::Varying => "(1 = 0)".to_owned(),
     }
 }

@@ -38,11 +38,12 @@ sentences! {
     ConfirmOldReleaseStopped { release }:
         "once it has stopped everywhere: lockstep release finish {release} --old-release-stopped";
     ConfirmRollback { changes, previous }: "roll back {changes} to return to {previous}";
-    RestoreOrDiscard { name }: "once the tables and columns exist again, restore the values: lockstep kept restore {name}\n\
+    RestoreOrDiscard { name }: "where the tables and columns exist, restore the values: lockstep kept restore {name}\n\
         or destroy them: lockstep kept discard {name} --reason ...";
     RestoreWithTriggers { id }:
         "the application's triggers would fire for each row; if that is harmless: lockstep kept restore {id} --fire-triggers";
-    RestoreOverValues { id }: "rows with the same key have other values; to replace them: lockstep kept restore {id} --overwrite";
+    RestoreOverValues { id }: "rows with the same key have other values, and may be other rows. Compare them; to destroy \
+        their present values: lockstep kept restore {id} --overwrite";
     ReleaseFinished { release }: "{release} is finished";
     FinishWaits { release }: "{release} will finish in the background, once these blockers are gone:";
     FinishBlocked { release }: "{release} cannot finish, because of these blockers:";

@@ -2,7 +2,9 @@
 
 use super::{Error, enumeration, list, optional, same_variants};
 use crate::{v1, view};
-use lockstep_core::kept::Cause;
+use lockstep_core::kept::{Cause, RestoreMode};
+
+same_variants!(v1::RestoreMode, RestoreMode, Defaults, Columns, Overwrite);
 
 same_variants!(
     v1::KeptCause,

@@ -103,7 +103,11 @@ fn unmap<K: Ord, T, J: Ord, M: From<T>>(values: BTreeMap<K, T>, key: fn(K) -> J)
 }
 
 /// The value of an enum field: `M` is the message enum, `T` core's.
-fn enumeration<M, T>(field: &str, number: i32) -> Result<T, Error>
+///
+/// # Errors
+///
+/// If the value is unknown or not set.
+pub fn enumeration<M, T>(field: &str, number: i32) -> Result<T, Error>
 where
     M: TryFrom<i32>,
     T: TryFrom<M, Error = Error>,

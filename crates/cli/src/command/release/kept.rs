@@ -10,6 +10,7 @@ use crate::render;
 use lockstep_client::Client;
 use lockstep_client::view::{KeptData, KeptList};
 use lockstep_core::change::Spec;
+use lockstep_core::kept::RestoreMode;
 use lockstep_core::objects::listed;
 use lockstep_core::release::ReleaseName;
 use lockstep_planner::kept_data;
@@ -78,8 +79,7 @@ impl Offer {
         if !self.is_accepted(context, &kept)? {
             return Ok(());
         }
-        // No client has written the columns yet. A table's rows are the migration's, and a kept row may only share a generated key.
-        let left = kept::restore(context, client, &kept, |one| one.is_column, false).await?;
+        let left = kept::restore(context, client, &kept, RestoreMode::Columns, false).await?;
         if left.kept.is_empty() {
             return Ok(());
         }
