@@ -34,11 +34,9 @@ fn directives_only_grow() {
     released::check("directives", &facts);
 }
 
-/// A hazard goes once it is prevented: an unknown code in `--allow` is harmless.
 #[test]
-fn codes_other_than_hazards_only_grow() {
-    let codes = lockstep_planner::codes().filter(|(kind, _)| *kind != "hazard");
-    released::check("codes", &codes.map(|(kind, code)| format!("{kind} {code}")).collect());
+fn codes_of_refusals_and_hazards_only_grow() {
+    released::check("codes", &lockstep_planner::codes().map(|(kind, code)| format!("{kind} {code}")).collect());
 }
 
 #[test]
