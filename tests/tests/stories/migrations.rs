@@ -91,10 +91,9 @@ pub(crate) async fn a_folder_of_plain_sql_is_applied_in_order_and_once(engine: E
     cluster.finish().await;
 }
 
-/// MariaDB and MySQL: a renamed column loses its comment. The new name that `as` asks for is no difference, and excuses none.
+/// MariaDB and MySQL: the index of a renamed column loses its comment. The new name that `as` asks for is no difference, and excuses none.
 pub(crate) async fn another_schema_than_the_statements_give_is_not_submitted(engine: Engine) {
-    const TABLE: &str =
-        "CREATE TABLE notes (id int PRIMARY KEY, amount decimal(10,2), body text COMMENT 'as typed');";
+    const TABLE: &str = "CREATE TABLE notes (id int PRIMARY KEY, amount decimal(10,2), body varchar(50), KEY (body) COMMENT 'as typed');";
     const CENTS: &str =
         "-- lockstep: as cents using amount * 100 back cents / 100\nALTER TABLE notes MODIFY amount bigint;";
     let cluster = Cluster::start(engine, 1).await;
