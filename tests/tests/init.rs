@@ -183,7 +183,7 @@ async fn repeating_init_starts_the_agent_and_changes_nothing_else() {
     }
     let git = |line: &str| check(Command::new("git").current_dir(&shop.root).args(line.split(' ')), 0, "");
     git("init --quiet");
-    assert_eq!(git("status --porcelain"), "?? db/\n?? lockstep.toml\n");
+    assert_eq!(git("status --porcelain"), "?? .dockerignore\n?? db/\n?? lockstep.toml\n");
     release_with_only_a_version(&shop).await;
 
     let files = || ["lockstep.toml", ".lockstep/agent.toml", ".lockstep/agent.pid"].map(|path| shop.read(path));
