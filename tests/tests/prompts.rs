@@ -53,7 +53,7 @@ async fn a_release_follows_the_answers() {
     assert!(has_column("email").await, "{said}");
 
     shop.run("release deployed 2", 0, "");
-    let answers = [("only in the new tables and columns of shop 2? [y/N]", "n")];
+    let answers = [("to return to shop 1? [y/N]", "n")];
     let said = converse(&shop, "release rollback 2 --reason slow", &answers, 1).await;
     assert!(said.contains("nothing was submitted"), "{said}");
 
