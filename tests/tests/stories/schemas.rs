@@ -356,9 +356,9 @@ async fn blockers_name_an_old_snapshot_and_a_server_that_is_down_at_the_start() 
     // A tiny table would not wait.
     cluster.sql(&node(1), "INSERT INTO acme.users (id) SELECT generate_series(2, 5000)").await;
     let report = cluster.shards.connect(&node(1)).await;
-    report.batch("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 'yearly report'").await.unwrap();
+    report.batch("BEGIN ISOLATION LEVEL REPEATABLE READ; SELECT 1 AS yearly_report").await.unwrap();
     cluster.apply("1_index", "CREATE INDEX by_mail ON users (mail)", &["--detach"]).await;
-    wait_blocker(&cluster, "yearly report").await;
+    wait_blocker(&cluster, "SELECT ? AS yearly_report").await;
 
     cluster.kill(&node(1));
     cluster.shards.crash();
