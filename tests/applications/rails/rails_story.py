@@ -109,7 +109,7 @@ class RailsStory(Story):
         assert columns() == before, columns()
         self.boot("1")
 
-        self.prepare("3", "--retention", "1h")
+        self.prepare("3", "--retention", "1h", "--kept-data", "restore")
         self.boot("3")
         self.replace_with("3", "1")
         self.finish("3")
