@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 /// The code by which a caller accepts a rollback that cannot keep all data.
 pub const LOSES_DATA: &str = "loses_data";
 
-/// Takes the place of a step's revert in a rollback, and keeps the data that the revert would destroy.
+/// Replaces a step's revert in a rollback, and keeps the data that the revert would destroy.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeepingRevert {
     pub action: Action,
@@ -33,7 +33,7 @@ pub enum RestoreMode {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cause {
-    /// The table or column is missing, or cannot hold the value as it was.
+    /// The table or column is missing, or cannot hold the value unchanged.
     DefinitionDiffers,
     /// The table has no primary key by which the rows of a column could be found.
     NoKey,
