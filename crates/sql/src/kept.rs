@@ -32,6 +32,8 @@ pub struct Keep {
     pub source: Object,
     /// True: the migration has filled the column, so a default in it may be a client's own value.
     pub keeps_defaults: bool,
+    /// MariaDB, MySQL: only the rows of these partitions are kept. The call moves them, and drops the partitions.
+    pub partitions: Vec<String>,
 }
 
 /// Moves kept values back into their object.
@@ -87,8 +89,12 @@ impl Call {
             format!("{table}, {}", column.as_deref().map_or_else(|| "NULL".to_owned(), name))
         };
         let (verb, arguments) = match self {
-            Self::Keep(Keep { kept, object: known, source, keeps_defaults }) => {
-                ("keep", format!("{}, {}, {}, {keeps_defaults}", name(kept), object(known), object(source)))
+            Self::Keep(Keep { kept, object: known, source, keeps_defaults, partitions }) => {
+                let partitions = joined(partitions, "", |partition| format!(", {}", name(partition)));
+                (
+                    "keep",
+                    format!("{}, {}, {}, {keeps_defaults}{partitions}", name(kept), object(known), object(source)),
+                )
             }
             Self::Restore(all) => {
                 let one = |Restore { kept, object: known, mode, fires_triggers }: &Restore| {
@@ -108,12 +114,15 @@ impl Call {
         let tokens = tokens(engine, sql);
         let arguments = Reader::new(tokens.get(4..)?).group()?.items();
         let call = match (verb, &arguments[..]) {
-            ("keep", [kept, table, column, source_table, source_column, keeps_defaults]) => Self::Keep(Keep {
-                kept: read_kept(*kept)?,
-                object: read_object(*table, *column)?,
-                source: read_object(*source_table, *source_column)?,
-                keeps_defaults: keeps_defaults.is_word("true"),
-            }),
+            ("keep", [kept, table, column, source_table, source_column, keeps_defaults, partitions @ ..]) => {
+                Self::Keep(Keep {
+                    kept: read_kept(*kept)?,
+                    object: read_object(*table, *column)?,
+                    source: read_object(*source_table, *source_column)?,
+                    keeps_defaults: keeps_defaults.is_word("true"),
+                    partitions: partitions.iter().map(|partition| unquoted(&partition.text())).collect(),
+                })
+            }
             ("restore", all) => Self::Restore(all.iter().copied().map(read_restore).collect::<Option<_>>()?),
             ("discard", all) => Self::Discard(all.iter().copied().map(read_kept).collect::<Option<_>>()?),
             _ => return None,
@@ -171,10 +180,12 @@ mod tests {
             object: object(r#"app."T, (""#, Some("NULL")),
             source: object("app.t", None),
             keeps_defaults: true,
+            partitions: Vec::new(),
         };
         assert_eq!(Call::parse(Postgres, sql), Some(Call::Keep(keep)));
 
         for sql in [
+            "CALL lockstep.keep_data(`lockstep_kept_a`, `t`, NULL, `t`, NULL, false, `p1`, `p2`)",
             "CALL lockstep.restore_data((`lockstep_kept_a`, `t`, `o``k`, columns, false), (`lockstep_kept_b`, `u`, NULL, stays, true))",
             "CALL lockstep.discard_data(`lockstep_kept_a`, `lockstep_kept_b`)",
         ] {

@@ -1,5 +1,6 @@
 //! A rollback keeps what clients wrote.
 
+mod late_writes;
 mod story;
 mod values;
 

@@ -35,7 +35,7 @@ struct Case<'a> {
     rows: &'a str,
 }
 
-fn keeps(engine: Engine, rollback: &Rollback) -> Vec<Keep> {
+pub(super) fn keeps(engine: Engine, rollback: &Rollback) -> Vec<Keep> {
     let statements = rollback.reverts.values().flat_map(|revert| match &revert.action {
         Action::Statements { statements, .. } => statements.as_slice(),
         _ => &[],
@@ -49,7 +49,7 @@ fn keeps(engine: Engine, rollback: &Rollback) -> Vec<Keep> {
     keeps
 }
 
-async fn contents(stand: &Stand, keeps: &[Keep]) -> String {
+pub(super) async fn contents(stand: &Stand, keeps: &[Keep]) -> String {
     let database = stand.database();
     let found =
         kept::contents(database, None, &keeps.iter().map(|keep| keep.kept.clone()).collect()).await.unwrap();
@@ -61,7 +61,7 @@ async fn contents(stand: &Stand, keeps: &[Keep]) -> String {
     Vec::from_iter(keeps.iter().filter_map(show)).join(", ")
 }
 
-async fn execute(stand: &mut Stand, steps: &[Step]) {
+pub(super) async fn execute(stand: &mut Stand, steps: &[Step]) {
     for step in steps {
         stand.execute(&step.name, &step.forward).await.unwrap();
     }
@@ -356,6 +356,14 @@ async fn postgres() {
     on_all_engines(Engine::Postgres, &cases).await;
 }
 
+const PARTITIONS: Case = Case {
+    schema: "CREATE TABLE notes (id int PRIMARY KEY, title varchar(20)) PARTITION BY RANGE (id) (PARTITION old VALUES LESS THAN (2));",
+    change: "ALTER TABLE notes ADD PARTITION (PARTITION two VALUES LESS THAN (3));
+        ALTER TABLE notes ADD PARTITION (PARTITION three VALUES LESS THAN (4), PARTITION `the rest` VALUES LESS THAN (9))",
+    kept: "notes 2",
+    ..NOTES
+};
+
 #[tokio::test(flavor = "multi_thread")]
 async fn mariadb_or_mysql() {
     let own_types = Case {
@@ -378,9 +386,23 @@ async fn mariadb_or_mysql() {
         correction: "ALTER TABLE users ADD nick varchar(20) DEFAULT 'none'; CREATE TRIGGER touch BEFORE UPDATE ON users FOR EACH ROW SET NEW.name = 'z'",
         ..TRIGGERS
     };
+    let new_table = Case {
+        change: "CREATE TABLE notes (id int PRIMARY KEY, title varchar(20)) PARTITION BY RANGE (id) (PARTITION early VALUES LESS THAN (2));
+            ALTER TABLE notes ADD PARTITION (PARTITION late VALUES LESS THAN (9))",
+        ..NOTES
+    };
+    check(
+        &Ground::ready(Target { engine: chosen(), version: 0 }).await,
+        "interrupted_partitions",
+        PARTITIONS,
+        true,
+    )
+    .await;
     on_all_engines(
         chosen(),
         &[
+            ("partitions", PARTITIONS),
+            ("partition_of_new_table", new_table),
             ("too_short", TOO_SHORT),
             ("rounded", ROUNDED),
             ("own_types", own_types),

@@ -37,8 +37,8 @@ pub(super) struct Column {
 pub(super) enum Default {
     /// An expression, in which the table is called [`TARGET`].
     Value(String),
-    /// Another value for each row.
-    Varying,
+    /// Another value for each row. An identity has no expression.
+    Varying(Option<String>),
 }
 
 pub(super) struct Definition {
@@ -132,7 +132,7 @@ impl Column {
         ] = row.try_into().ok()?;
         let name = name?;
         let default = match (default, engine) {
-            _ if varies.is_some() => Default::Varying,
+            (default, _) if varies.is_some() => Default::Varying(default),
             (None, _) => Default::Value("NULL".to_owned()),
             (Some(default), Engine::Postgres) => {
                 Default::Value(format!("CAST({default} AS {})", data_type.as_ref()?))
@@ -248,7 +248,7 @@ pub(super) async fn foreign_keys(session: &mut impl Session, table: &str) -> Res
     Ok(keys.into_values().collect())
 }
 
-/// At least those for inserts and updates.
+/// On PostgreSQL, only those for inserts and updates.
 pub(super) async fn triggers(session: &mut impl Session, table: &str) -> Result<Vec<Trigger>, Error> {
     let engine = session.engine();
     let table = name_of(engine, table);

@@ -1,18 +1,25 @@
 //! Copies the values of a table or column into a table of kept data.
 
-use super::definition::{Column, Default, Definition};
-use super::spelling::{TARGET, is_among, is_default, is_same, of, unpublished};
-use super::{CAUSE, ROW, Session, has_rows, last_row, table};
+use super::definition::{self, Column, Definition, Write};
+use super::spelling::{TARGET, is_among, is_default, of, unpublished};
+use super::{CAUSE, ROW, Session, fence, has_rows, last_row, table};
 use crate::Error;
 use lockstep_core::Engine;
 use lockstep_sql::kept::Keep;
 use lockstep_sql::name::joined;
-use lockstep_sql::{literal, quote};
+use lockstep_sql::quote;
 
 /// A column of the source, and the name of its copy.
 struct Copied<'a> {
     column: &'a Column,
     name: &'a str,
+}
+
+/// The statements that keep the rows which are not kept yet.
+pub(crate) struct Copy {
+    /// Empty if the table of kept data exists.
+    pub(crate) creation: Vec<String>,
+    pub(crate) insert: String,
 }
 
 pub(super) async fn run(session: &mut impl Session, keep: &Keep) -> Result<(), Error> {
@@ -23,30 +30,65 @@ pub(super) async fn run(session: &mut impl Session, keep: &Keep) -> Result<(), E
         name => name.as_ref().and_then(|name| source.column(name)),
     };
     if engine == Engine::Postgres {
-        session.write(&fences(keep, column)).await?;
+        session.write(&fence::statements(keep, column)).await?;
     }
+    let Some(Copy { creation, insert }) = copy(session, keep, &source, column).await? else { return Ok(()) };
+    let kept = table(engine, session.tenant(), &keep.kept);
+    session.write(&[creation, unpublished(engine, &kept, vec![insert])].concat()).await.map(drop)
+}
 
-    let from = format!("{} AS {TARGET}", keep.source.table);
+/// The source's table, or its partitions, as after `FROM`.
+pub(crate) fn rows_of(engine: Engine, Keep { source, partitions, .. }: &Keep) -> String {
+    match partitions.is_empty() {
+        true => source.table.clone(),
+        false => format!("{} PARTITION ({})", source.table, joined(partitions, ", ", |name| quote(engine, name))),
+    }
+}
+
+/// `None` if the partitions are empty.
+pub(crate) async fn copy_of_partitions(session: &mut impl Session, keep: &Keep) -> Result<Option<Copy>, Error> {
+    let Some(source) = Definition::read(session, &keep.source.table).await? else { return Ok(None) };
+    copy(session, keep, &source, None).await
+}
+
+/// True when deleting a row of the source fires a trigger of the application.
+pub(crate) async fn has_delete_trigger(session: &mut impl Session, keep: &Keep) -> Result<bool, Error> {
+    let triggers = definition::triggers(session, &keep.source.table).await?;
+    Ok(triggers.iter().any(|trigger| trigger.event == Write::Delete))
+}
+
+/// `None` if there is nothing to keep.
+async fn copy(
+    session: &mut impl Session,
+    keep: &Keep,
+    source: &Definition,
+    column: Option<&Column>,
+) -> Result<Option<Copy>, Error> {
+    let engine = session.engine();
+    let from = format!("{} AS {TARGET}", rows_of(engine, keep));
     let is_written =
         column.map_or_else(|| "1 = 1".to_owned(), |column| format!("NOT {}", is_default(engine, TARGET, column)));
     if !has_rows(session, &format!("{from} WHERE {is_written}")).await? {
-        return Ok(());
+        return Ok(None);
     }
 
     let kept = table(engine, session.tenant(), &keep.kept);
-    let mut copied = copied(keep, &source, column);
+    let mut copied = copied(keep, source, column);
     let mut wanted = if keep.keeps_defaults { "1 = 1".to_owned() } else { is_written };
-    let (mut statements, mut rows_before) = (Vec::new(), 0);
+    let (mut creation, mut rows_before) = (Vec::new(), 0);
     match Definition::read(session, &kept).await? {
-        None => statements = creation(session, &kept, &copied),
+        None => creation = self::creation(session, &kept, &copied),
         Some(earlier) => {
             // Other columns have got another name since, so no client can have written them.
             copied.retain(|one| earlier.column(one.name).is_some());
             let here = Vec::from_iter(copied.iter().map(|one| of(engine, TARGET, &one.column.name)));
             let there = Vec::from_iter(copied.iter().map(|one| of(engine, &quote(engine, &keep.kept), one.name)));
-            wanted = format!("{wanted} AND NOT {}", is_among(engine, &here, &there, &kept));
+            // The rows of partitions are moved, so none of them is kept yet.
+            if keep.partitions.is_empty() {
+                wanted = format!("{wanted} AND NOT {}", is_among(engine, &here, &there, &kept));
+            }
             if copied.is_empty() || !has_rows(session, &format!("{from} WHERE {wanted}")).await? {
-                return Ok(());
+                return Ok(None);
             }
             rows_before = last_row(session, &kept).await?;
         }
@@ -58,8 +100,7 @@ pub(super) async fn run(session: &mut impl Session, keep: &Keep) -> Result<(), E
         joined(&copied, ", ", |one| quote(engine, one.name)),
         joined(&copied, ", ", |one| of(engine, TARGET, &one.column.name))
     );
-    statements.extend(unpublished(engine, &kept, vec![insert]));
-    session.write(&statements).await.map(|_| ())
+    Ok(Some(Copy { creation, insert }))
 }
 
 /// All columns of a table. A column comes with the primary key, or with its whole row if no key tells rows apart for good.
@@ -87,34 +128,4 @@ fn creation(session: &impl Session, kept: &str, copied: &[Copied<'_>]) -> Vec<St
         Engine::Mariadb | Engine::Mysql => vec![format!("{create} ENGINE=InnoDB")],
         Engine::Sqlite => vec![create],
     }
-}
-
-/// The triggers that reject a client's own writes. Cascades and the writes of triggers pass, because the old release causes them too.
-///
-/// The condition raises the error itself, so no function must be created and dropped.
-fn fences(keep: &Keep, column: Option<&Column>) -> Vec<String> {
-    const ENGINE: Engine = Engine::Postgres;
-    let conditions = match column {
-        None => ["true".to_owned(), "true".to_owned()],
-        Some(column) => {
-            let inserts = match column.default {
-                Default::Value(_) => format!("NOT {}", is_default(ENGINE, "NEW", column)),
-                Default::Varying => "false".to_owned(),
-            };
-            let [new, old] = ["NEW", "OLD"].map(|row| of(ENGINE, row, &column.name));
-            [inserts, format!("NOT {}", is_same(ENGINE, &new, &old))]
-        }
-    };
-    let object =
-        keep.object.column.iter().fold(keep.object.table.clone(), |table, column| format!("{table}.{column}"));
-    let error = format!("concat({})::boolean", literal(ENGINE, &format!("{object} is being rolled back")));
-    let create = |((name, event), condition): ((String, &str), String)| {
-        format!(
-            "CREATE TRIGGER {name} BEFORE {event} ON {} FOR EACH ROW \
-             WHEN (CASE WHEN pg_trigger_depth() = 0 AND {condition} THEN {error} END) EXECUTE FUNCTION suppress_redundant_updates_trigger()",
-            keep.source.table
-        )
-    };
-    let triggers = keep.fences().into_iter().zip(["INSERT", "UPDATE"]).zip(conditions).map(create);
-    keep.unfence().into_iter().chain(triggers).collect()
 }

@@ -4,7 +4,8 @@
 //! Each call finds out by itself what is left to do, so it may be interrupted and repeated.
 
 mod definition;
-mod keep;
+mod fence;
+pub(crate) mod keep;
 mod restore;
 mod spelling;
 

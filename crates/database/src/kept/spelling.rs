@@ -55,7 +55,7 @@ pub(super) fn as_stored(engine: Engine, column: &Column, value: &str) -> Option<
 pub(super) fn is_default(engine: Engine, table: &str, column: &Column) -> String {
     match &column.default {
         Default::Value(default) => has_value(engine, table, column, default),
-        Default::Varying => "(1 = 0)".to_owned(),
+        Default::Varying(_) => "(1 = 0)".to_owned(),
     }
 }
 

@@ -1,5 +1,6 @@
 //! A job's connection, for the calls about [kept data](crate::kept).
 
+use super::kept_partitions;
 use super::statement::is_transactional;
 use super::texts;
 use super::transaction::{Here, Run, Work};
@@ -15,7 +16,10 @@ pub(super) async fn run(run: &mut Run<'_>, call: &Call) -> Result<(), Error> {
     // A kept copy has the types of its source, but a restored value may not fit.
     let strictly = if matches!(call, Call::Restore(_)) { ",STRICT_ALL_TABLES" } else { "" };
     run.alone(&format!("SET @lockstep_mode = @@sql_mode, SESSION sql_mode = '{AS_THEY_ARE}{strictly}'")).await?;
-    Box::pin(kept::run(run, call)).await?;
+    match call {
+        Call::Keep(keep) if !keep.partitions.is_empty() => Box::pin(kept_partitions::run(run, keep)).await?,
+        _ => Box::pin(kept::run(run, call)).await?,
+    }
     run.alone("SET SESSION sql_mode = @lockstep_mode").await.map(drop)
 }
 

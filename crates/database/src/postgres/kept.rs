@@ -15,7 +15,7 @@ use lockstep_sql::kept::Call;
 
 pub(super) async fn run(run: &mut Run<'_>, call: &Call, publisher: Option<Publisher<'_>>) -> Result<(), Error> {
     if let Call::Keep(_) = call {
-        run.wait_for_holders(Some(LockMode::ShareRowExclusive)).await?;
+        run.wait_for_holders(Some(LockMode::AccessExclusive)).await?;
     }
     Box::pin(kept::run(&mut Job { run, publisher }, call)).await
 }

@@ -43,6 +43,8 @@ pub(super) async fn run(run: &mut Run<'_>, statements: &[String]) -> Result<Meas
                 run_concurrently(run, &substeps[position.done].statements[0], position, publisher).await?;
             }
             Ok(Stop::Call { at, call }) => {
+                // Without the claim, the triggers that an interrupted call leaves would count as drift.
+                run.write(&Note { message: Vec::new(), reached: Position::after(at).reached() }).await?;
                 kept::run(run, &call, publisher).await?;
                 run.write(&Note { message: Vec::new(), reached: Position::after(at + 1).reached() }).await?;
             }

@@ -23,6 +23,11 @@ pub(super) enum Effect {
         table: String,
         column: String,
     },
+    /// Of MariaDB or MySQL.
+    DropPartitions {
+        table: String,
+        names: Vec<String>,
+    },
     RenameTable {
         from: String,
         to: String,
@@ -152,7 +157,10 @@ fn on_mysql(engine: Engine, sql: &str) -> Option<Vec<Effect>> {
                 Some(Effect::RenameColumn { table, from, to: new.name })
             }
             Clause::Change { .. } => Some(Effect::Convert(table)),
-            Clause::Partition(PartitionClause { action: PartitionAction::DeleteRows, .. }) => {
+            Clause::Partition(PartitionClause { action: PartitionAction::Drop(names), .. }) => {
+                Some(Effect::DropPartitions { table, names })
+            }
+            Clause::Partition(PartitionClause { action: PartitionAction::Truncate, .. }) => {
                 Some(Effect::Hidden(format!("rows of {table}")))
             }
             Clause::RenameTable { to } => Some(Effect::RenameTable { from: table, to: backquote(&to) }),

@@ -38,6 +38,7 @@ pub struct Rollback {
 pub fn revert_drops_data(engine: Engine, step: &Step) -> bool {
     effect::of_revert(engine, step).iter().flatten().any(|effect| match effect {
         Effect::DropTable(name) | Effect::DropOther(name) | Effect::Hidden(name) => !is_own(name),
+        Effect::DropPartitions { table, .. } => !is_own(table),
         Effect::DropColumn { table, column } => !is_own(table) && !is_own(column),
         _ => false,
     })
@@ -92,7 +93,7 @@ impl Rollback {
             let transaction = &mut reverts[step][transaction];
             let (mut known, step) = (names.known(table).to_owned(), steps[step]);
             let object = match (&effect, column) {
-                (Effect::Empty(_), _) if is_new.contains(&table) => {
+                (Effect::Empty(_) | Effect::DropPartitions { .. }, _) if is_new.contains(&table) => {
                     // The rows go with the table, after they are kept.
                     transaction.omit(&effect);
                     continue;
@@ -122,13 +123,20 @@ impl Rollback {
                     }
                     Object { table: known, column: Some(column) }
                 }
+                (Effect::DropPartitions { .. }, _) if !names.is_helper(table) => {
+                    Object { table: known, column: None }
+                }
                 _ => continue,
+            };
+            let partitions = match &effect {
+                Effect::DropPartitions { names, .. } => names.clone(),
+                _ => Vec::new(),
             };
             let keeps_defaults =
                 object.column.as_ref().is_some_and(|column| may_be_filled(engine, &steps, column));
             let kept = table_name(change, &shown(engine, &object));
             rollback.kept.entry(step.name.clone()).or_default().insert(shown(engine, &object));
-            transaction.keep(effect, Keep { kept, object, source, keeps_defaults });
+            transaction.keep(effect, Keep { kept, object, source, keeps_defaults, partitions });
         }
         for (step, transactions) in steps.iter().zip(reverts) {
             let hidden = transactions.iter().flat_map(Transaction::effects).filter_map(|effect| match effect {
@@ -174,6 +182,7 @@ fn endangered(effect: &Effect) -> Option<(&str, Option<&str>)> {
     match effect {
         Effect::DropColumn { table, column } | Effect::Retire { table, column, .. } => Some((table, Some(column))),
         Effect::DropTable(table)
+        | Effect::DropPartitions { table, .. }
         | Effect::Convert(table)
         | Effect::Empty(table)
         | Effect::RenameColumn { table, .. } => Some((table, None)),

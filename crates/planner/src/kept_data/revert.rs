@@ -3,7 +3,7 @@
 //! | engine | between the two |
 //! |---|---|
 //! | PostgreSQL | triggers reject a client's writes. A rename would stop subscribers |
-//! | MariaDB, MySQL | the table or column has another name |
+//! | MariaDB, MySQL | the table or column has another name. Partitions are dropped by the call, once they are empty |
 //! | SQLite | both are one transaction |
 
 use super::effect::{self, Effect};
@@ -128,6 +128,7 @@ fn under_other_names(engine: Engine, transaction: &Transaction) -> Vec<String> {
         let Object { table, column } = keep.source.clone();
         let hidden = format!("{PREFIX}from_{}", keep.id());
         match (effect, column) {
+            (Effect::DropPartitions { .. }, column) => return vec![call(Object { table, column })],
             (Effect::Retire { retired, .. }, column) => {
                 after.push(call(Object { table: retired.clone(), column }))
             }

@@ -69,7 +69,7 @@ fn what_cannot_be_kept_is_named() {
         (Engine::Postgres, "DO $$ BEGIN DROP TABLE app.lockstep_copy; END $$", false),
         (Engine::Postgres, "COMMENT ON TABLE users IS 'drop table teams first'", false),
         (Engine::Postgres, "ALTER TYPE address DROP ATTRIBUTE floor", true),
-        (Engine::Mysql, "ALTER TABLE events DROP PARTITION p2028", true),
+        (Engine::Mysql, "ALTER TABLE events TRUNCATE PARTITION p2028", true),
         (Engine::Mariadb, "BEGIN NOT ATOMIC DROP TABLE teams; END", true),
         (Engine::Mysql, "PREPARE s FROM 'ALTER TABLE users DROP team'", true),
     ] {

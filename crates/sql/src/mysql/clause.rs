@@ -103,8 +103,10 @@ pub struct PartitionClause {
 pub enum PartitionAction {
     /// `ADD PARTITION`, with the names that it lists.
     Add(Vec<String>),
-    /// `DROP PARTITION`, `TRUNCATE PARTITION`
-    DeleteRows,
+    /// `DROP PARTITION`, with the names that it lists.
+    Drop(Vec<String>),
+    /// `TRUNCATE PARTITION`
+    Truncate,
     /// `ANALYZE PARTITION`, `REPAIR PARTITION`, ...
     Maintain,
     /// `PARTITION BY`, `REORGANIZE PARTITION`, ...
@@ -190,7 +192,11 @@ impl PartitionClause {
                 let definitions = rest.group().into_iter().flat_map(Reader::items);
                 PartitionAction::Add(definitions.filter_map(|one| one.after("partition")?.name()).collect())
             }
-            "drop" | "truncate" => PartitionAction::DeleteRows,
+            "drop" => {
+                rest.word("if exists");
+                PartitionAction::Drop(rest.items().into_iter().filter_map(|mut one| one.name()).collect())
+            }
+            "truncate" => PartitionAction::Truncate,
             "analyze" | "check" | "optimize" | "rebuild" | "repair" => PartitionAction::Maintain,
             "coalesce" | "convert" | "exchange" | "reorganize" => PartitionAction::MoveRows,
             _ => return None,

@@ -10,7 +10,7 @@ use crate::render;
 use lockstep_client::Client;
 use lockstep_client::view::{KeptData, KeptList};
 use lockstep_core::change::Spec;
-use lockstep_core::kept::RestoreMode;
+use lockstep_core::kept::{Cause, RestoreMode};
 use lockstep_core::objects::listed;
 use lockstep_core::release::ReleaseName;
 use lockstep_planner::kept_data;
@@ -56,7 +56,7 @@ impl Offer {
         self.is_accepted(context, &newest(kept)).map(drop)
     }
 
-    /// Restores the data once the release's steps have run. Fails if rows stay kept.
+    /// Restores the data once the release's steps have run. Fails if values of existing rows stay kept.
     pub(super) async fn carry_out(
         &mut self,
         context: &Context,
@@ -84,6 +84,10 @@ impl Offer {
             return Ok(());
         }
         context.output.say(&render::kept(&left, stderr_look()));
+        // The old release has deleted these rows, so the new one misses nothing.
+        if left.kept.iter().all(|one| one.causes.iter().eq([&Cause::RowGone])) {
+            return Ok(());
+        }
         let problem = format!("{release} is prepared, but some rows could not be restored, and stay kept");
         Err(Failure::new(Exit::NeedsDecision, problem).hint("to start without them, add: --kept-data leave"))
     }

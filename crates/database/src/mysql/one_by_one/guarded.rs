@@ -5,11 +5,11 @@
 //! may be slow, and clients would wait for it.
 
 use crate::error::Error;
-use crate::mysql::gap::run_or_queue;
 use crate::mysql::sql::tokens;
 use crate::mysql::statement;
+use crate::mysql::table_lock::{self, busy};
 use crate::mysql::transaction::Run;
-use crate::mysql::under_lock::{self, AFTER_BACKUP};
+use crate::mysql::under_lock;
 use lockstep_sql::{Kind, Piece};
 use mysql_async::Row;
 
@@ -55,18 +55,14 @@ impl<'a> Snapshot<'a> {
     /// Runs the statement under the table's lock. A table that has changed gives [`Error::Busy`], so that the guard runs again.
     pub(super) async fn alter_if_unchanged(&self, run: &mut Run<'_>, sql: &str) -> Result<u64, Error> {
         let result = self.lock_and_alter(run, sql).await;
-        // The statement's own answer counts. If this fails, the lock ends with the connection or with the ledger's next transaction.
-        let _ = under_lock::release(run, "UNLOCK TABLES; SET SESSION wait_timeout = 31536000").await;
+        table_lock::release(run).await;
         result
     }
 
     async fn lock_and_alter(&self, run: &mut Run<'_>, sql: &str) -> Result<u64, Error> {
-        run.alone(AFTER_BACKUP).await?;
-        // The server ends the session of an agent that hangs with the lock.
-        run_or_queue(run, &format!("LOCK TABLES {} WRITE; SET SESSION wait_timeout = 3", self.table)).await?;
+        table_lock::take(run, self.table).await?;
         if Self::take(run, self.table).await? != *self {
-            let (database, what) = (run.server.place.clone(), run.job.step_name.clone());
-            return Err(Error::Busy { database, what, attempts: 1, waited_ms: 0 });
+            return Err(busy(&run.server.place, run.job));
         }
         run.alone(sql).await
     }

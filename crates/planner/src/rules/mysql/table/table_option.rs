@@ -6,7 +6,7 @@ use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{Algorithm, ONLINE};
 use crate::rules::mysql::revert_clause;
 use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{Hazard, hazard, notice, refusal};
+use crate::wording::{hazard, notice, refusal};
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::mysql::clause::{PartitionAction, PartitionClause};
 use lockstep_sql::mysql::table_option::{OptionKind, TableOption};
@@ -69,7 +69,9 @@ pub(crate) fn partition(
         PartitionAction::Add(_) | PartitionAction::MoveRows => {
             return Err(refusal!(PartitionMovesRows { clause: keywords }));
         }
-        PartitionAction::DeleteRows => return Err(refusal!(PartitionLosesRows { clause: keywords })),
+        PartitionAction::Drop(_) | PartitionAction::Truncate => {
+            return Err(refusal!(PartitionLosesRows { clause: keywords }));
+        }
         PartitionAction::Maintain => return Err(refusal!(PartitionMaintenance { clause: keywords })),
     };
     if names.is_empty() {
@@ -80,5 +82,5 @@ pub(crate) fn partition(
     let added =
         found.ddl(format!("add partition {} to {found}", names.join(", ")), Phase::Expand, forward, revert);
     let added = added.why("A new partition is empty: no row is moved.");
-    Ok(on(found, vec![added]).with_hazard(Hazard::RollbackDropsPartitions))
+    Ok(on(found, vec![added]))
 }
