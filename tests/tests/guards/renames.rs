@@ -37,14 +37,27 @@ async fn a_write_that_bypasses_the_trigger_fails_on_postgres() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_type_change_rejects_such_a_write_too_on_postgres() {
+    const RETYPE: &str = "ALTER TABLE users ALTER points TYPE bigint";
+    let converted =
+        &format!("-- lockstep: as cents using points * 100 back cents / 100\n{RETYPE} USING points * 100");
     let ground = ground(Engine::Postgres).await;
-    let before = "CREATE TABLE users (id int PRIMARY KEY, points int); INSERT INTO users VALUES (1, 1);";
-    let golden = Golden::of("retyped", before, "ALTER TABLE users ALTER points TYPE bigint");
-    let (mut stand, plan) = golden.stand(&ground, "retyped").await.unwrap();
-    execute(&mut stand, &plan.change.steps[..position(&plan.change.steps, "swap")]).await;
-    let load = "ALTER TABLE users DISABLE TRIGGER USER; UPDATE users SET points = 2";
-    let error = stand.agent().await.unwrap().batch(load).await.unwrap_err().to_string();
-    assert!(error.contains("lockstep_equal_"), "{error}");
+    for (name, column, change, last_step, check) in [
+        ("retyped", "int", RETYPE, "swap", "lockstep_equal_"),
+        ("deferred", "int UNIQUE DEFERRABLE", RETYPE, "swap", "lockstep_equal_"),
+        ("converted", "int", converted, "hide", "lockstep_enabled_"),
+        ("jsonb", "json", "ALTER TABLE users ALTER points TYPE jsonb", "swap", "lockstep_enabled_"),
+    ] {
+        let before = format!(
+            "CREATE TABLE users (id int PRIMARY KEY, points {column}); INSERT INTO users VALUES (1, '1');"
+        );
+        let (mut stand, plan) = Golden::of(name, &before, change).stand(&ground, name).await.unwrap();
+        let steps = &plan.change.steps;
+        execute(&mut stand, &steps[..position(steps, last_step)]).await;
+        stand.application().await.unwrap().batch("UPDATE users SET points = '2'").await.unwrap();
+        let load = "ALTER TABLE users DISABLE TRIGGER USER; UPDATE users SET points = '3'";
+        let error = stand.agent().await.unwrap().batch(load).await.unwrap_err().to_string();
+        assert!(error.contains(check), "{name}: {error}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -61,6 +61,24 @@ impl Trigger {
         [vec![trigger, format!("DROP FUNCTION {}()", self.function.sql())], self.of_first(Self::drop)].concat()
     }
 
+    /// The statements that add and drop a check that rejects each write while the trigger is disabled.
+    pub(crate) fn enabled_check(&self) -> [Vec<String>; 2] {
+        let check = self.table.own("enabled", &self.function.name);
+        let function = self.table.beside(&check).sql();
+        let body = dollar_quoted(&format!(
+            "BEGIN RETURN NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid OPERATOR(pg_catalog.=) $1 \
+             AND tgname OPERATOR(pg_catalog.=) {} AND tgenabled OPERATOR(pg_catalog.=) 'D'); END",
+            literal(&name::own_last(&self.function.name))
+        ));
+        let add = vec![
+            format!("CREATE FUNCTION {function}(oid) RETURNS boolean LANGUAGE plpgsql STABLE AS {body}"),
+            // Each writer calls it, whatever the default privileges say.
+            do_block(&format!("BEGIN GRANT EXECUTE ON FUNCTION {function}(oid) TO PUBLIC; END")),
+            self.table.add_constraint(&check, format!("CHECK ({function}(tableoid)) NOT VALID")),
+        ];
+        [add, vec![self.table.drop_constraint(&check), format!("DROP FUNCTION {function}(oid)")]]
+    }
+
     /// Names mean what they mean to the agent. With its own search path, or temporary types, a client could have its code run in the trigger.
     fn function_sql(&self, verb: &str) -> Vec<String> {
         let (function, body) = (self.function.sql(), dollar_quoted(&self.body));

@@ -15,14 +15,20 @@ pub(crate) const ERRORS: &str = "data_exception OR integrity_constraint_violatio
 pub(crate) struct Search {
     /// Asserts that there is none.
     pub(crate) check: Assertion,
-    /// Creates the function.
-    pub(crate) create: String,
-    pub(crate) drop: String,
+    /// Creates the function, and a check that no write bypasses the trigger. Converted values cannot be compared instead.
+    pub(crate) create: Vec<String>,
+    pub(crate) drop: Vec<String>,
 }
 
 impl Search {
     /// `using` converts a value. `is_suspect` is false for a row whose NULL in the new column is known to be meant.
-    pub(crate) fn new(found: &TableInfo, [old, new]: [&Column; 2], using: &str, is_suspect: &str) -> Self {
+    pub(crate) fn new(
+        found: &TableInfo,
+        [old, new]: [&Column; 2],
+        trigger: &Trigger,
+        using: &str,
+        is_suspect: &str,
+    ) -> Self {
         let function = found.name.beside(&found.name.own("has_value", &old.name)).sql();
         let body = sync::dollar_quoted(&format!(
             "\n#variable_conflict use_column\nDECLARE\n  lockstep_made {};\nBEGIN\n  lockstep_made := {};\n  \
@@ -32,13 +38,12 @@ impl Search {
         ));
         let (column, row) = (quote(&new.name), quote(&found.name.name));
         let is_misfit = format!("CASE WHEN {column} IS NULL AND {is_suspect} THEN {function}({row}.*) END");
-        Self {
-            check: misfits::none(found, [old, new], &is_misfit),
-            create: format!(
-                "CREATE FUNCTION {function}(lockstep_row record) RETURNS boolean LANGUAGE plpgsql AS {body}"
-            ),
-            drop: format!("DROP FUNCTION {function}(record)"),
-        }
+        let [mut create, mut drop] = trigger.enabled_check();
+        create.push(format!(
+            "CREATE FUNCTION {function}(lockstep_row record) RETURNS boolean LANGUAGE plpgsql AS {body}"
+        ));
+        drop.push(format!("DROP FUNCTION {function}(record)"));
+        Self { check: misfits::none(found, [old, new], &is_misfit), create, drop }
     }
 
     /// Makes three transactions of the step that renames the old `column` to `hidden`: the seal, the search, and the original step. Each
@@ -51,13 +56,13 @@ impl Search {
         [lenient, sealed]: [&Trigger; 2],
     ) -> Draft {
         let is_hidden = sync::has_column(&found.name, hidden);
-        let rename = [statements_of(&hide.step.forward), &[self.drop]].concat();
+        let rename = [statements_of(&hide.step.forward), &self.drop].concat();
         let forward = vec![
             sync::unless(&is_hidden, &seal(found, sealed)),
             guard::statement::<Postgres>(&self.check),
             sync::unless(&is_hidden, &rename),
         ];
-        let show = [found.name.rename_column(hidden, column), self.create];
+        let show = [vec![found.name.rename_column(hidden, column)], self.create].concat();
         let revert = [vec![sync::unless(&format!("NOT {is_hidden}"), &show)], lenient.replace()].concat();
         let mut hide = hide.with_precondition(self.check).reverted_by(together(revert));
         hide.step.forward = one_by_one(forward);
