@@ -3,6 +3,7 @@
 use super::outer_names::{AbsentColumn, absent_columns};
 use crate::catalog::Catalog;
 use crate::draft::{Drafts, EVERYTHING};
+use crate::fold::mysql::schema::has_index_for;
 use crate::footprint::{self, Created};
 use crate::name;
 use crate::rules::outline::{Outline, Rights};
@@ -11,9 +12,11 @@ use lockstep_core::Engine;
 use lockstep_core::footprint::{Claim, Footprint, Object};
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_sql::Write;
+use lockstep_sql::is_mysql;
 use lockstep_sql::sqlite::{self, table::Alteration};
 use lockstep_sql::token::plain_words;
 use std::collections::BTreeSet;
+use std::slice;
 
 /// What a statement reads and writes.
 #[derive(Clone, Debug, Default)]
@@ -26,6 +29,8 @@ pub(super) struct Access {
     pub(super) edits: Vec<ColumnEdit>,
     /// The columns of the indexes, constraints and triggers that it drops or changes. The footprint reads them.
     pub(super) constrained: Vec<Object>,
+    /// MariaDB, MySQL: the columns that it leaves without an index that begins with them.
+    pub(super) unindexed: Vec<Object>,
     pub(super) absent: Vec<AbsentColumn>,
     /// The table of SQLite that it replaces by a copy of the same name.
     pub(super) rebuilt: Option<String>,
@@ -112,6 +117,11 @@ impl Access {
             let columns =
                 constrained_columns(engine, old, new).chain(columns_of_dropped_triggers(engine, before, old, new));
             access.constrained.extend(columns.map(|column| Object::part("column", name, &column.name)));
+            if is_mysql(engine) {
+                let is_first = |table, column: &Column| has_index_for(table, slice::from_ref(&column.name), None);
+                let columns = new.columns.iter().filter(|column| is_first(old, column) && !is_first(new, column));
+                access.unindexed.extend(columns.map(|column| Object::part("column", name, &column.name)));
+            }
         }
         // No schema has the names of NOT NULL constraints.
         let named = after.not_null_names.iter().filter(|(name, _)| !before.not_null_names.contains_key(name));
@@ -156,6 +166,7 @@ impl Access {
         });
         self.edits.extend(other.edits.iter().cloned());
         self.constrained.extend(other.constrained.iter().cloned());
+        self.unindexed.extend(other.unindexed.iter().cloned());
         self.absent.extend(other.absent.iter().cloned());
         self.changes_primary_key |= other.changes_primary_key;
         self.says_default |= other.says_default;

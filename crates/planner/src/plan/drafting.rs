@@ -3,8 +3,8 @@
 use super::narrowed_view::OldViews;
 use super::own_objects::NamesInUse;
 use super::{
-    Target, compatible, data_hazards, ended_access, new_keys, precision, recreate_table, replace_index,
-    replace_object, retention,
+    Target, compatible, data_hazards, ended_access, new_keys, parent_keys, precision, recreate_table,
+    replace_index, replace_object, retention,
 };
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Drafts};
@@ -107,6 +107,7 @@ pub(super) fn draft<'a>(
     }
     replace_object::join(target.engine, &mut drafted, |draft| old_views.narrowing(draft, catalog))?;
     replace_index::build_first(&mut drafted);
+    parent_keys::build_first(&mut drafted);
     ended_access::hasten(&mut drafted, catalog);
     for (statement, drafts) in &mut drafted {
         tenant_schemas::assign_part(statement, drafts, catalog)

@@ -21,6 +21,7 @@ mod operation;
 mod outer_names;
 mod overlap;
 mod own_objects;
+mod parent_keys;
 mod precision;
 mod recreate_table;
 mod replace_index;

@@ -333,7 +333,8 @@ impl<'a> Operation<'a> {
             || earlier.late.iter().any(|placed| placed.draft.index.as_ref().is_some_and(|work| work.is_unique));
         let columns = &earlier.access.constrained;
         let is_used = |column: &Object| self.access.claims().iter().any(|own| own.object == *column);
-        self.access.adds_foreign_key && drops_key && !columns.is_empty() && columns.iter().all(is_used)
+        let has_all = !columns.is_empty() && columns.iter().all(is_used);
+        self.access.adds_foreign_key && drops_key && (has_all || earlier.access.unindexed.iter().any(is_used))
     }
 
     /// Keys, triggers and constraints that `earlier` has yet to remove would act on these rows.

@@ -1,7 +1,7 @@
 //! The `REFERENCES` clause of a foreign key.
 
 use super::text::names_of;
-use crate::token::Reader;
+use crate::token::{Reader, Token};
 use lockstep_core::schema::Constraint;
 
 /// What a foreign key points at.
@@ -16,6 +16,11 @@ pub struct References {
 }
 
 impl References {
+    /// Each clause REFERENCES of a statement.
+    pub fn all_in(tokens: &[Token]) -> impl Iterator<Item = Self> {
+        (0..tokens.len()).filter_map(|at| Self::read(&mut Reader::new(&tokens[at..])))
+    }
+
     /// Reads the clause REFERENCES.
     pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
         reader.word("references").then_some(())?;
