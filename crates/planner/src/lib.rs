@@ -19,6 +19,7 @@ mod plain_schema;
 pub mod plan;
 pub mod plan_file;
 mod replay;
+mod rollback_risk;
 mod rules;
 pub mod script;
 pub mod source;
@@ -31,6 +32,7 @@ pub use code::Code;
 pub use plain_schema::plain_schemas;
 pub use plan::{Plan, Target, plan};
 pub use replay::{replay, replay_all};
+pub use rollback_risk::steps_at_risk;
 pub use rules::repair::repair_statements;
 pub use wording::{
     ALREADY_MIGRATED, APPROVAL, Condition, DATA_COUNTS_AS_DONE, ENDS_RETENTION, Hazard, Notice, Onset,

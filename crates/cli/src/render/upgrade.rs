@@ -139,7 +139,7 @@ fn warnings(plan: &Plan) -> Vec<(String, String)> {
 
 /// Whether a release is finished, and its blockers.
 pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> String {
-    let Finished { release, retired, unconfirmed, unknown, missed, waiting, .. } = finished;
+    let Finished { release, retired, unconfirmed, unknown, missed, at_risk, waiting, .. } = finished;
     let state = match (waiting.is_empty(), unconfirmed.is_empty() && unknown.is_empty()) {
         (true, _) => sentence!(ReleaseFinished { release }),
         (false, true) => sentence!(FinishWaits { release }),
@@ -148,6 +148,10 @@ pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> Strin
     let mut lines = Vec::from_iter(retired.iter().map(|older| format!("{older} is retired")));
     lines.push(state + &gates(waiting, look, now));
     lines.extend(self::missed(missed, look));
+    if !at_risk.is_empty() {
+        lines.push(wording::WRITES_CAN_BLOCK_ROLLBACK.to_owned());
+        lines.extend(at_risk.iter().map(|one| format!("  {}", one.step)));
+    }
     if !unknown.is_empty() {
         let warning = sentence!(UnknownBlockFinish { logins: listed(unknown) });
         lines.push(look.paint(Tone::Care, &warning));

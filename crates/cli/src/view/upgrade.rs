@@ -33,6 +33,8 @@ pub(crate) struct Finished {
     pub(crate) unknown: Vec<Login>,
     #[serde(flatten)]
     pub(crate) missed: Missed,
+    /// The steps whose revert a later write can block.
+    pub(crate) at_risk: Vec<StepName>,
     /// What its unfinished changes wait for. Empty: all have settled.
     pub(crate) waiting: Vec<Gate>,
 }

@@ -6,6 +6,8 @@ pub const BASELINE_UP_TO: &str =
 pub const CHECK_NODES_FOR_REPAIR: &str = "lockstep node list shows whether a node has to be repaired";
 pub const JOBS_MISSED_WRITES: &str = "these jobs missed the rows that the old release wrote later. A rerun also processes converted rows and those of the new release, and can damage them. If a job is safe to repeat, rerun it once the old release has stopped:";
 pub const UPDATES_MISSED_WRITES: &str = "the old release may have written rows after these statements ran. If such rows need the same update, repeat the statement in a new migration:";
+pub const WRITES_CAN_BLOCK_ROLLBACK: &str =
+    "a later write, such as a duplicate or a value beyond the old type, can block a rollback at these steps:";
 pub const RETIRED_MAY_STILL_BLOCK: &str = "steps still wait until this release has disconnected";
 pub const PLANNED_HERE: &str = "note: planned by this program, not by an agent";
 pub const COMMENT_INCOMPLETE: &str = "\n\n**This comment does not show all of the SQL.** Before you approve, read the files, or the output \

@@ -11,10 +11,11 @@ use crate::follow::{Follow, Shows, Target};
 use crate::render;
 use crate::view::{Finished, StepName};
 use lockstep_client::Client;
-use lockstep_core::change::Status;
+use lockstep_core::change::{Change, Status};
 use lockstep_core::in_flight::{ObstacleKind, Preparation, Stage};
 use lockstep_core::objects::listed;
 use lockstep_core::release::{Declaration, Liveness, Mark};
+use lockstep_planner::steps_at_risk;
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{ChangeSummary, Connections, Release};
 use std::time::Duration;
@@ -92,7 +93,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             .await?;
     }
 
-    let (mut waiting, mut needs_repair) = (Vec::new(), false);
+    let (mut waiting, mut at_risk, mut needs_repair) = (Vec::new(), Vec::new(), false);
     for ChangeSummary { name, .. } in &changes {
         await_recheck(&client, name).await?;
         let exit = Follow { name, target: Target::Parked, is_new: false, shows: Shows::OnlyProgress }
@@ -104,14 +105,26 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         let change = client.change(name).await?;
         needs_repair |= change.in_flight.is_some_and(|flight| has_violations(&flight.stage));
         waiting.extend(change.gate);
+        at_risk.extend(at_risk_in(&change.change));
     }
     refuse_overtaken(&client, release, &changes).await?;
     let connections = if waiting.is_empty() { Vec::new() } else { client.connections().await?.connections };
     let unknown = connections.into_iter().filter(Connections::are_unknown).map(|unknown| unknown.login).collect();
-    let finished = Finished { release: name, approved, retired, unconfirmed, unknown, missed, waiting };
+    let finished = Finished { release: name, approved, retired, unconfirmed, unknown, missed, at_risk, waiting };
     context.output.print(&finished, |look| render::finished(&finished, look, now()))?;
     left_out::warn(context, &client).await;
     Ok(if needs_repair { Exit::Blocked } else { Exit::Ok })
+}
+
+/// None if the change cannot be rolled back any more.
+fn at_risk_in(change: &Change) -> Vec<StepName> {
+    let step = |index: usize| &change.steps[index].step;
+    let mut settled = change.planned().filter(|index| change.settled_version(*index).is_some()).map(step);
+    if settled.any(|step| step.blocks_rollback() || step.is_point_of_no_return) {
+        return Vec::new();
+    }
+    let steps = steps_at_risk(change.planned().map(step));
+    steps.map(|step| StepName { change: change.name.clone(), step: step.name.clone() }).collect()
 }
 
 /// The `older` releases that somebody confirms as stopped, and those that block until somebody does.
