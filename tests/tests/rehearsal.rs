@@ -378,6 +378,16 @@ async fn a_row_that_refers_to_existing_rows_is_no_failure() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_update_is_tried_although_the_copy_has_no_rows_on_mariadb_or_mysql() {
+    let ground = Ground::ready(Target { engine: chosen(), version: 0 }).await;
+    let before = "CREATE TABLE users (id int PRIMARY KEY, points int); INSERT INTO users VALUES (1, 1);";
+    let golden = Golden::of("change", before, "UPDATE users SET points = misspelled(points)");
+    let (stand, plan) = golden.stand(&ground, "shop").await.unwrap();
+    let problems = findings(&stand, change(plan.change.steps, &[])).await;
+    assert_matches!(&problems[..], [Problem::StepFails { reason, .. }] if reason.contains("misspelled"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_schema_in_another_encoding_keeps_its_letters() {
     let ground = Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
     let create = "CREATE DATABASE latin ENCODING 'LATIN1' LOCALE 'C' TEMPLATE template0";

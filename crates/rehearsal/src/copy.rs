@@ -5,7 +5,7 @@ use crate::stage::{CLUSTER_ID, Sample, Stage};
 use crate::{Impossible, is_interruption};
 use lockstep_core::progress::Progress;
 use lockstep_core::rehearsal::Problem;
-use lockstep_core::step::{Action, Step};
+use lockstep_core::step::{Action, Backfill, RowWrite, Step};
 use lockstep_core::{Engine, Fence, Schema, Version};
 use lockstep_database::plain::{self, Connection};
 use lockstep_database::{
@@ -194,6 +194,14 @@ impl Copy {
         match self.database.execute(&job, &progress, &Control::default()).await {
             Ok(measurement) => {
                 self.base = job.version;
+                // Without rows there may be no batch, and the server would never read the statement.
+                if let Action::Backfill(backfill @ Backfill { write: RowWrite::Set(_) | RowWrite::Delete, .. }) =
+                    action
+                    && measurement.batches == 0
+                    && let Err(error) = self.connection.batch(&backfill.statement(Some("1 = 0"))).await
+                {
+                    return Ok(Err(error.to_string()));
+                }
                 Ok(Ok(measurement.rows))
             }
             Err(Error::NoPermission { reason, .. }) => {
