@@ -152,7 +152,7 @@ pub(super) async fn reuse(local: &LocalAgent, arguments: &Arguments) -> Result<C
 
 /// A flag differs from a key in a file that is not rewritten.
 pub(super) fn contradiction(file: &Path, key: &str) -> Failure {
-    Failure::new(Exit::Conflict, format!("{} already has another value for `{key}`", file.display()))
+    Failure::new(Exit::Conflict, format!("{} has no value or another value for `{key}`", file.display()))
         .hint("edit that file, or repeat the command without the value")
 }
 
