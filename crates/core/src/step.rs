@@ -98,8 +98,8 @@ pub struct Step {
     /// True: once it has settled, the reverts of earlier steps no longer work, so that not even force rolls the change back.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub is_point_of_no_return: bool,
-    /// True for a step without a revert whose effect harms no release, such as a new enum label: a rollback passes it and leaves the
-    /// effect. Running it again changes nothing. Needs format 17.
+    /// True when its effect harms no release, such as a new enum label: a rollback passes it and leaves the effect. Without a revert,
+    /// running it again changes nothing; that needs format 17. With one, it [stays with others](Self::stays_with_others).
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub stays_after_rollback: bool,
     /// True: it reads or writes a large table, as a backfill or an index build does. Few such steps run at once.
@@ -175,6 +175,13 @@ impl Step {
     #[must_use]
     pub fn blocks_rollback(&self) -> bool {
         self.revert.is_none() && !self.stays_after_rollback
+    }
+
+    /// True for one of several steps that have a harmless effect together, such as a copy of a column with more precision. A rollback
+    /// leaves them once all such steps of the change have settled, and reverts them before that. Needs format 19.
+    #[must_use]
+    pub fn stays_with_others(&self) -> bool {
+        self.stays_after_rollback && self.revert.is_some()
     }
 
     /// Lower-case hex SHA-256 of the step's serialised content.

@@ -247,7 +247,7 @@ pub(crate) struct Draft {
     pub(crate) index: Option<IndexWork>,
     /// What it does after older releases have left, if later statements may run before it.
     pub(crate) finish: Option<Finish>,
-    /// Set on each step up to the one from which a column holds the values of its wider type.
+    /// Set on each step by which a copy of a column gives it a wider type.
     pub(crate) widens: Option<Widening>,
     /// Set when it takes access away from clients.
     pub(crate) ends_access: Option<EndedAccess>,
@@ -292,6 +292,8 @@ pub(crate) struct Widening {
     pub(crate) column: String,
     pub(crate) from: String,
     pub(crate) to: String,
+    /// True: no revert of the upgrade needs the old type.
+    pub(crate) may_stay: bool,
 }
 
 /// Rights or rows that some roles lose.

@@ -292,7 +292,7 @@ async fn one(
     let turn = change.steps.iter().position(Step::blocks_rollback).unwrap_or(change.steps.len());
     let (there_and_back, _) = change.steps.split_at(turn);
     // What a rollback leaves on purpose is no trace. Such a step fails here if it needs an earlier one, and then goes with that.
-    for step in there_and_back.iter().filter(|step| step.stays_after_rollback) {
+    for step in there_and_back.iter().filter(|step| step.stays_after_rollback && step.revert.is_none()) {
         drop(copy.execute(step, &step.forward).await?);
     }
     let before = copy.look().await?;
@@ -300,11 +300,11 @@ async fn one(
     if let Some(failure) = forward(copy, there_and_back).await? {
         return Ok(vec![failure]);
     }
-    for step in there_and_back.iter().rev() {
-        let revert = step.revert.as_ref().unwrap_or(&Action::Nothing);
-        if let Err(reason) = copy.execute(step, revert).await? {
-            return Ok(vec![Problem::RevertFails { step: step.name.clone(), reason }]);
-        }
+    if let Some(failure) = around_staying_steps(copy, there_and_back).await? {
+        return Ok(vec![failure]);
+    }
+    if let Some(failure) = back(copy, there_and_back).await? {
+        return Ok(vec![failure]);
     }
     let stays = copy.look().await?.differences(&before);
     if !stays.is_empty() {
@@ -330,6 +330,32 @@ async fn one(
         }
     }
     Ok(problems)
+}
+
+/// Reverts steps that have run, the last one first.
+async fn back(copy: &mut Copy, steps: &[Step]) -> Result<Option<Problem>, Impossible> {
+    for step in steps.iter().rev() {
+        if let Err(reason) = copy.execute(step, step.revert.as_ref().unwrap_or(&Action::Nothing)).await? {
+            return Ok(Some(Problem::RevertFails { step: step.name.clone(), reason }));
+        }
+    }
+    Ok(None)
+}
+
+/// A rollback and a retry that pass the steps which [stay with others](Step::stays_with_others) must end where they began.
+async fn around_staying_steps(copy: &mut Copy, steps: &[Step]) -> Result<Option<Problem>, Impossible> {
+    let others = Vec::from_iter(steps.iter().filter(|step| !step.stays_with_others()).cloned());
+    if others.len() == steps.len() {
+        return Ok(None);
+    }
+    let before = copy.look().await?;
+    if let Some(failure) = back(copy, &others).await? {
+        return Ok(Some(failure));
+    }
+    if let Some(failure) = forward(copy, &others).await? {
+        return Ok(Some(failure));
+    }
+    Ok(copy.look().await?.problem(&before))
 }
 
 /// Without the objects that are the same in both.

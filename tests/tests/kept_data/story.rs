@@ -208,3 +208,44 @@ async fn a_rollback_that_cannot_keep_data_needs_a_decision() {
     assert_eq!(rows(&scene.application(1).await, "SELECT count(*) FROM notes").await, "0");
     scene.run("release rollback shop 2 --reason slow --allow loses_data", 0, "are rolled back").await;
 }
+
+async fn more_precision_stays(engine: Engine, retype: &str) {
+    const PRICE: &str = "SELECT concat(price, '') FROM items WHERE id = 1";
+    let scene = Scene::start(engine, 2).await;
+    let create = "CREATE TABLE items (id int PRIMARY KEY, price decimal(10, 2) NOT NULL, CONSTRAINT positive CHECK (id > 0));";
+    std::fs::write(scene.folder.path().join("0000_items.sql"), create).unwrap();
+    let folder = scene.folder.path().display();
+    scene.run(&format!("change apply {folder} --no-rehearsal --yes"), 0, "").await;
+    scene.run(&format!("release add shop 1 --migrations {folder}"), 0, "").await;
+
+    let sql = &format!(
+        "ALTER TABLE items DROP CONSTRAINT positive; ALTER TABLE items ADD a int; ALTER TABLE items {retype};
+        CREATE INDEX by_price ON items (price); ALTER TABLE items ADD b int;"
+    );
+    let risks = ",widens_early,prepared_result_type,two_forms_move_column,violations_block_rollback";
+    std::fs::write(scene.folder.path().join("0001_orders.sql"), sql).unwrap();
+    scene
+        .run(&format!("release prepare shop 2 {folder} --yes -v --allow {RISKS}{risks}"), 0, "a rollback leaves")
+        .await;
+    let application = scene.application(1).await;
+    application.batch("INSERT INTO items (id, price, a) VALUES (1, 0.0049, 1), (2, 1, 2)").await.unwrap();
+    scene.run("release rollback shop 2 --reason slow --yes", 0, "are rolled back").await;
+    assert_eq!(rows(&application, PRICE).await, "0.0049");
+    application.batch("SELECT a FROM items").await.expect_err("the column is rolled back");
+
+    application.batch("DELETE FROM items WHERE id = 2").await.unwrap();
+    scene.prepare(3, sql, &format!("{risks} --kept-data restore"), 0, "rows have been deleted since").await;
+    assert_eq!(rows(&application, "SELECT a FROM items").await, "1");
+    assert_eq!(rows(&application, PRICE).await, "0.0049");
+    scene.cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn more_precision_stays_on_postgres() {
+    more_precision_stays(Engine::Postgres, "ALTER price TYPE decimal(12, 4)").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn more_precision_stays_on_mariadb_or_mysql() {
+    more_precision_stays(lockstep_rehearsal::local_mysql::chosen(), "MODIFY price decimal(12, 4) NOT NULL").await;
+}

@@ -119,7 +119,9 @@ fn work(view: &Change, record: &StepRecord) -> String {
     let is_idle = step.forward == Action::Nothing && step.job.is_none() && step.preconditions.is_empty();
     match record.rollback_of.map(|index| &view.change.steps[index].step) {
         Some(Step { job: Some(job), .. }) => format!("job {job} is not reverted: its changes stay"),
-        Some(undone) if undone.stays_after_rollback => format!("keep the result of `{}`", undone.name),
+        Some(undone) if step.stays_after_rollback || undone.revert.is_none() => {
+            format!("keep the result of `{}`", undone.name)
+        }
         Some(undone) if is_idle => format!("nothing to revert for `{}`", undone.name),
         Some(undone) => format!("revert `{}`", undone.name),
         None if is_idle && step.revert != Some(Action::Nothing) => {

@@ -24,7 +24,7 @@ pub(crate) fn forward(step: &Step) -> String {
 /// What undoes the step.
 pub(crate) fn revert(step: &Step) -> (Tone, String) {
     match &step.revert {
-        None if step.stays_after_rollback => (Tone::Faint, "it stays after a rollback".to_owned()),
+        _ if step.stays_after_rollback => (Tone::Faint, "it stays after a rollback".to_owned()),
         None => (Tone::Bad, "IRREVERSIBLE: it has no revert".to_owned()),
         Some(Action::Nothing) => (Tone::Faint, "nothing to revert".to_owned()),
         Some(revert) => (Tone::Plain, action(step, revert).join("\n")),

@@ -54,6 +54,9 @@ pub const KEPT_DATA_FORMAT: u32 = 19;
 /// The first format in which a step can run at the finish, without waiting for the retention.
 const SKIPPED_RETENTION_FORMAT: u32 = 19;
 
+/// The first format that has [`crate::Step::stays_with_others`].
+const STAYING_TOGETHER_FORMAT: u32 = 19;
+
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
 
@@ -95,6 +98,11 @@ impl Command {
                 if spec.steps.iter().any(|step| step.skips_retention) =>
             {
                 SKIPPED_RETENTION_FORMAT
+            }
+            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
+                if spec.steps.iter().any(crate::Step::stays_with_others) =>
+            {
+                STAYING_TOGETHER_FORMAT
             }
             Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. } if spec.has_file_as_written() => {
                 AS_WRITTEN_FORMAT

@@ -97,7 +97,9 @@ fn expected_effect(state: &State, flight: &InFlight, changed: &Delta) -> Delta {
         return patch.after.clone();
     }
     let change = &state.changes[&flight.change];
-    let undone = change.undone_step(flight.step).filter(|(index, _)| change.steps[*index].step.revert.is_some());
+    let keeps = state.step_of(flight).stays_after_rollback;
+    let undone =
+        change.undone_step(flight.step).filter(|(index, _)| !keeps && change.steps[*index].step.revert.is_some());
     let undone = undone.and_then(|(_, version)| state.patch(version));
     let restored = undone.map(|patch| state.objects.undoing(patch)).unwrap_or_default();
     changed.clone().into_iter().chain(restored).collect()

@@ -120,7 +120,12 @@ fn steps_forward(state: &State, id: ChangeId, name: &str) -> Result<Vec<StepReco
         return Err(Action::Retry { change: name.to_owned() }.refused(Situation::BuiltUpon { by: other }));
     }
     let again = |index: usize| {
-        let step = change.steps[index].step.clone();
+        let mut step = change.steps[index].step.clone();
+        if step.stays_with_others() && change.has_kept(index) {
+            // Its effect is still there.
+            (step.forward, step.revert, step.is_heavy) = (step::Action::Nothing, None, false);
+            step.preconditions.clear();
+        }
         StepRecord { retry_of: Some(index), ..StepRecord::queued(step) }
     };
     Ok(left().map(again).collect())

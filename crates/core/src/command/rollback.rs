@@ -33,7 +33,7 @@ pub(super) fn rollback(
         return Ok(done);
     }
     let Undoing { mut steps, overridden } = reverting_steps(state, id, force)?;
-    for record in &mut steps {
+    for record in steps.iter_mut().filter(|record| !record.step.stays_after_rollback) {
         let undone = record.rollback_of.map(|index| &state.changes[&id].steps[index].step);
         if undone.is_some_and(|undone| drops_data.contains(&undone.name)) {
             record.step.revert = None;
@@ -78,8 +78,7 @@ impl State {
     /// Undoes the scaffolding of a change that failed or was cancelled, unless clients have been told to use it.
     pub(crate) fn remove_scaffolding(&mut self, id: ChangeId) {
         let change = &self.changes[&id];
-        let steps: Vec<StepRecord> =
-            change.unused_scaffolding().filter_map(|index| change.undoing(index)).collect();
+        let steps: Vec<StepRecord> = change.unused_scaffolding().filter_map(change.undoing()).collect();
         if !change.is_being_undone() && self.doubt().is_none() && !steps.is_empty() {
             self.add_steps(id, steps);
         }
@@ -136,10 +135,10 @@ pub(super) fn reverting_steps(state: &State, id: ChangeId, force: bool) -> Resul
         changes if force => overridden.push(Objection::Dependents { changes }),
         dependents => return Err(refuse(name, Situation::HasDependents { change: name.clone(), dependents })),
     }
-    let mut steps = Vec::new();
+    let (mut steps, undoing) = (Vec::new(), change.undoing());
     for (index, _) in settled.into_iter().rev() {
         let step = change.steps[index].step.name.clone();
-        match change.undoing(index) {
+        match undoing(index) {
             Some(undoing) => steps.push(undoing),
             None if force => overridden.push(Objection::NoRevert { step }),
             None => return Err(refuse(name, Situation::StepLacksRevert { change: name.clone(), step })),
@@ -183,20 +182,32 @@ impl Change {
         unused.filter(move |index| step(index).is_scaffolding)
     }
 
-    /// The step that undoes step `index`; `None` if that blocks a rollback.
-    fn undoing(&self, index: usize) -> Option<StepRecord> {
-        Some(StepRecord { rollback_of: Some(index), ..StepRecord::queued(self.steps[index].step.undo()?) })
+    /// Gives the step that undoes the one at a position; `None` if that blocks a rollback.
+    fn undoing(&self) -> impl Fn(usize) -> Option<StepRecord> {
+        let mut together = self.planned().filter(|index| self.steps[*index].step.stays_with_others());
+        let is_complete = together.all(|index| self.settled_version(index).is_some() || self.has_kept(index));
+        move |index| {
+            let undo = self.steps[index].step.undo(is_complete)?;
+            Some(StepRecord { rollback_of: Some(index), ..StepRecord::queued(undo) })
+        }
+    }
+
+    /// True when a rollback has passed step `index`, which [stays with others](Step::stays_with_others).
+    pub(super) fn has_kept(&self, index: usize) -> bool {
+        self.steps.iter().any(|record| record.rollback_of == Some(index) && record.step.stays_after_rollback)
     }
 }
 
 impl Step {
-    /// The step of a rollback for this one; `None` if it blocks a rollback.
-    fn undo(&self) -> Option<Self> {
+    /// The step of a rollback for this one; `None` if it blocks a rollback. `is_complete`: all steps that stay together have run.
+    fn undo(&self, is_complete: bool) -> Option<Self> {
+        let stays_with_others = is_complete && self.stays_with_others();
         let (verb, forward, revert) = match &self.revert {
-            Some(revert) => ("undo", revert.clone(), self.forward.clone()),
-            None if self.stays_after_rollback => ("keep", step::Action::Nothing, step::Action::Nothing),
-            None => return None,
+            Some(revert) if !stays_with_others => ("undo", revert.clone(), self.forward.clone()),
+            _ if self.stays_after_rollback => ("keep", step::Action::Nothing, step::Action::Nothing),
+            _ => return None,
         };
+        let is_heavy = matches!(forward, step::Action::Backfill(_));
         Some(Self {
             name: format!("{verb} {}", self.name),
             phase: self.phase,
@@ -211,7 +222,7 @@ impl Step {
             restores_at_once: false,
             skips_retention: false,
             is_point_of_no_return: false,
-            stays_after_rollback: false,
+            stays_after_rollback: stays_with_others,
             part: self.part.clone(),
             substeps: self.substeps_of_revert(),
             is_as_written: false,
@@ -219,7 +230,7 @@ impl Step {
             job: None,
             can_follow_release: false,
             is_housekeeping: false,
-            is_heavy: matches!(self.revert, Some(step::Action::Backfill(_))),
+            is_heavy,
             prediction: None,
         })
     }

@@ -85,9 +85,11 @@ pub(crate) fn footprint(objects: &[&str]) -> Footprint {
 /// A step as `[name=]phase` with marks behind: `!` cannot be undone, `?` needs approval, `~` too, for a reason of its own, `+` clients must understand it,
 /// `>` waits for older releases and breaks none, `<` can follow the new release, `^` is scaffolding, `*` comes back at once, `.` skips the retention,
 /// `%` is housekeeping,
-/// `$` is a point of no return, `@` is a job, `&` runs in tenants' schemas, `#` stays after a rollback, `/` runs as written.
+/// `$` is a point of no return, `@` is a job, `&` runs in tenants' schemas, `#` stays after a rollback, `:` too, with others,
+/// `/` runs as written.
 pub(crate) fn step(text: &str) -> Step {
-    let plain = text.trim_end_matches(['!', '?', '~', '+', '^', '*', '%', '>', '<', '$', '@', '&', '#', '/', '.']);
+    let plain =
+        text.trim_end_matches(['!', '?', '~', '+', '^', '*', '%', '>', '<', '$', '@', '&', '#', ':', '/', '.']);
     let (name, phase) = plain.split_once('=').unwrap_or((plain, plain));
     let phase = Phase::ALL.into_iter().find(|known| known.name() == phase).expect("a phase");
     let marks = &text[plain.len()..];
@@ -112,7 +114,7 @@ pub(crate) fn step(text: &str) -> Step {
         skips_retention: marks.contains('.'),
         is_point_of_no_return: marks.contains('$'),
         substeps: Vec::new(),
-        stays_after_rollback: marks.contains('#'),
+        stays_after_rollback: marks.contains(['#', ':']),
         is_as_written: marks.contains('/'),
         part: marks.contains('&').then(|| Part::Tenants { template: "tpl".to_owned() }),
         job: marks.contains('@').then(|| name.to_owned()),

@@ -416,3 +416,38 @@ fn a_rollback_passes_a_step_that_stays() {
         "#,
     );
 }
+
+#[test]
+fn steps_that_stay_together_are_passed_by_a_rollback() {
+    check(
+        r#"
+        cluster 1                             | shard-1 v0
+        submit users add=expand: swap=expand: | ok; v1 -> preparing
+        pass v1                               | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
+        pass v2                               | ok; v2 -> settling; clients are told v2; v2 -> settled
+        rollback users                        | ok; v3 -> preparing
+        all ready v3                          | ok; v3 -> executing
+        executed shard-1 v3 schema s2         | ok; v3 -> settling; clients are told v3; v3 -> settled; v4 -> preparing
+        all ready v4                          | ok; v4 -> executing
+        executed shard-1 v4 schema s2         | ok; v4 -> settling; clients are told v4; v4 -> settled
+        status users                          | rolled_back: add rolled_back v1, swap rolled_back v2, keep swap settled v3, keep add settled v4
+        # The next attempt runs neither again, so it must not change the schema.
+        retry users                           | ok; v5 -> preparing
+        all ready v5                          | ok; v5 -> executing
+        executed shard-1 v5 schema s9         | ok; shard-1 drifted
+        "#,
+    );
+}
+
+#[test]
+fn steps_that_stay_together_are_reverted_until_all_have_settled() {
+    check(
+        r#"
+        cluster 1                             | shard-1 v0
+        submit users add=expand: swap=expand: | ok; v1 -> preparing
+        pass v1                               | ok; v1 -> settling; clients are told v1; v1 -> settled; v2 -> preparing
+        rollback users                        | ok; v2 -> reverting; v2 -> reverted; v3 -> preparing
+        status users                          | reverting: add settled v1, swap reverted v2, undo add in_flight v3
+        "#,
+    );
+}

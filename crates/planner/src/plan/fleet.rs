@@ -66,6 +66,7 @@ fn is_brief_ddl(step: &Step) -> bool {
     let writes_no_rows = |sql: &String| postgres::parse(sql).is_ok_and(|parsed| parsed.writes().is_empty());
     matches!(step.phase, Phase::Expand | Phase::Validate)
         && !has_own_gate
+        && !step.stays_after_rollback
         && statements_of(&step.forward).iter().all(writes_no_rows)
 }
 

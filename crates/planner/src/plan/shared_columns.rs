@@ -2,12 +2,13 @@
 //! shows the defaults, precisions, collations and triggers that one release gets from the other.
 
 use super::operation::waits_for_clients;
-use super::{Redefinition, arrange, precision};
+use super::{Redefinition, arrange};
 use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
 use crate::draft::{Draft, Drafted, Drafts, Finish};
 use crate::name::{bare, first_word, has_word, is_same};
 use crate::rules::placeholder;
+use crate::rules::precision;
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
 use crate::rules::sqlite;
 use crate::script::ScriptStatement;

@@ -10,6 +10,7 @@ mod mysql;
 pub(crate) mod outline;
 mod pasted;
 mod postgres;
+pub(crate) mod precision;
 mod refill;
 pub(crate) mod repair;
 pub(crate) mod rewrite;

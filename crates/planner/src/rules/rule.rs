@@ -73,22 +73,27 @@ impl<D: Dialect> RuleContext<'_, D> {
     /// True when a rollback can leave a column with a wider type. It must not have to restore anything on that column: an index may no
     /// longer fit, and a view would get the new type.
     pub(crate) fn may_stay_wider(&self, found: &TableInfo<D>, column: &Column) -> bool {
-        fn keeps<T: PartialEq>(before: &BTreeMap<String, T>, now: &BTreeMap<String, T>) -> bool {
-            before.iter().all(|(name, part)| now.get(name) == Some(part))
+        fn keeps<T: PartialEq>(
+            before: &BTreeMap<String, T>,
+            now: &BTreeMap<String, T>,
+            counts: impl Fn(&T) -> bool,
+        ) -> bool {
+            before.iter().filter(|(_, part)| counts(part)).all(|(name, part)| now.get(name) == Some(part))
         }
+        let names_it = |definition: &String| has_word(definition, &column.name);
         let Some(observed) = self.catalog.observed.as_deref() else { return false };
         let Some(before) = observed.tables.get(&found.to_string()) else { return false };
         let keeps_objects = observed.objects.iter().all(|(kind, objects)| {
-            let mut users = objects.iter().filter(|(_, definition)| has_word(definition, &column.name));
+            let mut users = objects.iter().filter(|(_, definition)| names_it(definition));
             users.all(|(name, definition)| self.catalog.object(kind, name) == Some(definition))
         });
         self.statement.is_of_upgrade()
             && !self.catalog.rollback_needs_reverts
             && before.columns.contains(column)
-            && keeps(&before.constraints, &found.table.constraints)
-            && keeps(&before.indexes, &found.table.indexes)
-            && keeps(&before.triggers, &found.table.triggers)
-            && keeps(&before.options, &found.table.options)
+            && keeps(&before.constraints, &found.table.constraints, |key| names_it(&key.definition))
+            && keeps(&before.indexes, &found.table.indexes, |index| names_it(&index.definition))
+            && keeps(&before.triggers, &found.table.triggers, names_it)
+            && keeps(&before.options, &found.table.options, |_| true)
             && keeps_objects
     }
 

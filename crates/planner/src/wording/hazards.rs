@@ -93,8 +93,8 @@ messages! {
     ValuesLost { column }: "the last step drops {column} with its values, and cannot be reverted";
     WiderAfterSwap { column, data_type }:
         "{column} accepts values that do not fit {data_type} only after the swap, and any such value blocks a rollback";
-    WidensEarly { column, from, to }: "{column} becomes {to} before the deployment, so that no value of the new release is \
-         rounded. The running release must work with that type, and a rollback waits until every value fits {from}";
+    WidensEarly { column, from, to, rollback }: "{column} becomes {to} before the deployment, so that no value of the new \
+         release is rounded to {from}. The running release must work with the new type{rollback}";
     WriteFiresTrigger { trigger, done }: "{trigger} fires for every row that is {done}";
     UpdateOfColumnInUse { column }: "the old release sees the new values of {column} immediately, and the UPDATE misses \
          rows that the old release writes later: if those rows need the UPDATE too, repeat it in the next release";
@@ -292,7 +292,6 @@ messages! {
         "a rollback blocks writes while it copies {table}, because the table has no primary key";
     RollbackCopiesNarrower { table, data_type }:
         "a rollback blocks writes while it copies {table}, and fails if a value no longer fits {data_type}";
-    RollbackDropsPartitions: "a rollback drops the new partitions, with any rows in them";
     RollbackKeepsOption { name, table }: "a rollback does not restore the {name} of {table}";
     RollbackNeedsDefiner { name }: "a rollback restores the DEFINER of trigger {name}: if that is another user, the agent \
          needs the privilege to set definers (docs/operate/grants.md)";

@@ -103,7 +103,6 @@ impl Hazard {
             | Self::ReplaceActsAsUpdate { .. }
             | Self::RequiredLater { .. }
             | Self::RollbackDropsAttribute { .. }
-            | Self::RollbackDropsPartitions
             | Self::RollbackKeepsSequence { .. }
             | Self::RoundedUntilFinish { .. }
             | Self::RowsDeletedEarly { .. }
@@ -454,9 +453,9 @@ impl Hazard {
                 "the type changes only after the old release has stopped. If the new release cannot work with both types, give the column a new name with `-- lockstep: as`:",
                 &format!("{column} from {from} to {to}"),
             ),
-            Self::WidensEarly { column, from, to } => of(
-                "the running release must work with the new type, which keeps more digits. A rollback waits until every value fits the old type:",
-                &format!("{column} from {from} to {to}"),
+            Self::WidensEarly { column, from, to, rollback } => of(
+                "the running release must work with the new type, which keeps more digits:",
+                &format!("{column} from {from} to {to}{rollback}"),
             ),
             Self::WidensLater { column, from, to } => of(
                 "the old type stays until the finish. The new release's queries must work with both types:",

@@ -4,7 +4,6 @@
 use crate::catalog::column::Attributes;
 use crate::fold::mysql::column::{change_column, set_default, set_visibility};
 use crate::fold::mysql::schema;
-use crate::name::has_word;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::column::{self, change_type, charset_of, conversion, fill, rename_column, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
@@ -13,11 +12,9 @@ use crate::rules::mysql::table::charset;
 use crate::rules::mysql::{index, revert_clause};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::backfill;
-use crate::script::ScriptStatement;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{ClientRequirement, Phase};
-use lockstep_sql::mysql;
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::key::Key;
 use lockstep_sql::mysql::text::{quote, same};
@@ -200,10 +197,9 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
         .of_columns(&[&there.name]))
 }
 
-/// A rollback leaves new labels and a greater length, if the upgrade changes nothing else about the column. Another MODIFY, or its
-/// revert, would restate the old type.
+/// A rollback leaves new labels and a greater length.
 fn stays_wider(change: &Redefinition<'_>) -> Option<Hazard> {
-    let Redefinition { rule, found, there, new, made, shown } = change;
+    let Redefinition { there, made, shown, .. } = change;
     let hazard = match [*there, made].map(|column| types::parts(&column.data_type)) {
         [("enum", old, _), ("enum", new, _)] => {
             hazard!(LabelStays { name: shown, value: new.strip_prefix(old)?.strip_prefix(',')? })
@@ -213,15 +209,8 @@ fn stays_wider(change: &Redefinition<'_>) -> Option<Hazard> {
         }
         _ => return None,
     };
-    let alters_again = |later: &ScriptStatement| {
-        matches!(later.mysql(), Some(mysql::Statement::AlterTable(alter)) if alter.name == found.name)
-            && has_word(&later.sql, &there.name)
-    };
-    let stays = rule.may_stay_wider(found, there)
-        && new.position.is_none()
-        && *made == Column { data_type: made.data_type.clone(), ..(*there).clone() }
-        && !rule.later.iter().any(alters_again);
-    stays.then_some(hazard)
+    let only_has_other_type = *made == Column { data_type: made.data_type.clone(), ..(*there).clone() };
+    (only_has_other_type && change.may_stay()).then_some(hazard)
 }
 
 /// ALTER COLUMN SET DEFAULT, DROP DEFAULT.

@@ -142,11 +142,6 @@ fn swapped(change: &Redefinition<'_>) -> Planned {
     let holds_more = fits.is_some() && in_old_charset.is_none();
     let is_needed = conversion::is_needed(there, made);
     steps.iter_mut().for_each(|draft| draft.step.can_follow_release = !is_needed);
-    if is_hidden && holds_more && !is_needed && change.only_changes_type() {
-        let widening =
-            Widening { column: shown.clone(), from: there.data_type.clone(), to: made.data_type.clone() };
-        steps.iter_mut().for_each(|draft| draft.widens = Some(widening.clone()));
-    }
     steps.extend(is_needed.then(|| shadow_column::in_effect(shown)));
     let mut retired = go.build(rule, found)?.retire();
     let all_known = shadow::all_known(change, &other);
@@ -156,6 +151,11 @@ fn swapped(change: &Redefinition<'_>) -> Planned {
     let last = retired.steps(named).chain(fits);
     // Otherwise applications notice the old column: it is visible, or limits their values.
     steps.extend(last.map(|draft| if is_hidden && holds_more { draft.housekeeping() } else { draft }));
+    if is_hidden && holds_more && !is_needed && change.only_changes_type() {
+        let (from, to) = (there.data_type.clone(), made.data_type.clone());
+        let widening = Widening { column: shown.clone(), from, to, may_stay: change.may_stay() };
+        steps.iter_mut().for_each(|draft| draft.widens = Some(widening.clone()));
+    }
     let from = in_old_charset.as_ref().unwrap_or(&there.data_type);
     let wider = if holds_more {
         hazard!(WiderAfterSwap { column: shown, data_type: from })

@@ -3,11 +3,14 @@
 use crate::catalog::table::Options;
 use crate::fold::mysql::column::in_catalog;
 use crate::fold::mysql::schema;
+use crate::name::has_word;
 use crate::plan::normalized;
 use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
+use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
+use lockstep_sql::mysql;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::key::KeyKind;
@@ -61,6 +64,19 @@ impl<'a> Redefinition<'a> {
     pub(crate) fn in_old_charset(&self) -> Option<String> {
         let ([before, after], old) = (self.collations().map(column::charset_of), &self.there.data_type);
         (types::is_text(old) && before != after).then(|| format!("{old} in {before}"))
+    }
+
+    /// True when a rollback can leave a wider type. Another MODIFY of the column, or its revert, would restate the old one.
+    pub(crate) fn may_stay(&self) -> bool {
+        let Self { rule, found, there, new, .. } = self;
+        let only_indexes = |clause: &Clause| matches!(clause, Clause::AddKey(_) | Clause::DropIndex { .. });
+        let alters_again = |later: &ScriptStatement| match later.mysql() {
+            Some(mysql::Statement::AlterTable(alter)) if alter.name == found.name => {
+                has_word(&later.sql, &there.name) && !alter.clauses.iter().all(only_indexes)
+            }
+            _ => false,
+        };
+        rule.may_stay_wider(found, there) && new.position.is_none() && !rule.later.iter().any(alters_again)
     }
 }
 

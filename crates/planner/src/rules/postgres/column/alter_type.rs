@@ -14,6 +14,7 @@ use crate::rules::postgres::column::{altered, move_sequence, shadow, time_zone};
 use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, TableInfo};
+use crate::rules::precision;
 use crate::rules::rule::{nothing, on};
 use crate::script::{Directive, ScriptStatement};
 use crate::wording::{Hazard, Refused, hazard, notice, refusal};
@@ -269,7 +270,9 @@ fn at_once(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
 fn widened(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
     let Retyping { found, existing, to, .. } = change;
     let shown = found.display_name(&existing.name);
-    let stays = conversion::is_text(&existing.data_type) && rule.may_stay_wider(found, existing);
+    let is_more_precise = precision::grows(rule.target.engine, &existing.data_type, to);
+    let stays =
+        (conversion::is_text(&existing.data_type) || is_more_precise) && rule.may_stay_wider(found, existing);
     let revert = [Some(change.alter(format!("TYPE {}", existing.data_type))), change.old_default()];
     let step = change
         .step(rule, &[Some(change.forward())], &revert)

@@ -93,7 +93,7 @@ fn renamed(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     let sealed = shadow::trigger(found, [there, &new], [using, back], from, Flow::Sealed);
     // A client may have written NULL into the new column: then the old one has what `back` makes of it.
     let is_suspect = sync::differs(&quote(from), &format!("({back})::{}", there.data_type));
-    let search = Search::new(found, [there, &new], using, &is_suspect);
+    let search = Search::new(found, [there, &new], &both_ways, using, &is_suspect);
     let (back, forth) = (with_column(back, from, hidden), with_column(using, from, hidden));
     let following = shadow::trigger(found, [&old, &new], [&forth, &back], from, Flow::Back(Misfit::Fails));
     let [carried, kept] = shadow::both(rule, found, [from, to, hidden])?;
@@ -103,7 +103,7 @@ fn renamed(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     let (own_indexes, onward) = (OwnIndexes { rule, found, column: from }, Columns { indexed: from, other: to });
     built.attach.splice(0..0, own_indexes.build(onward, &shown));
     built.add.require([dependents::no_trigger_uses(found, from)]);
-    built.add.append(search.create.clone(), search.drop.clone());
+    built.add.extend(&search.create, &search.drop);
     await_decision(found, change, &mut built);
     let differs = sync::differs(&quote(to), &format!("({using})::{}", new.data_type));
     let mut steps = accepting_misfits(built, shadow::proof(found, &shown, [to, from], &differs), &shown);
@@ -207,14 +207,19 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     let compare = shadow::proof(found, &new_form, [coming, name], &differs);
     // No client writes the new column, so each NULL in it beside a value is suspect.
     let search = matches!(at_first, Misfit::BecomesNull).then(|| {
-        Search::new(found, [there, &new], &ways.using, &format!("pg_catalog.num_nonnulls({}) = 1", quote(name)))
+        Search::new(
+            found,
+            [there, &new],
+            &first,
+            &ways.using,
+            &format!("pg_catalog.num_nonnulls({}) = 1", quote(name)),
+        )
     });
     if let Some(search) = &search {
-        built.add.append(search.create.clone(), search.drop.clone());
+        built.add.extend(&search.create, &search.drop);
     }
-    let is_one_transaction = matches!(built.add.step.forward, Action::Statements { transactional: true, .. });
-    let check = (search.is_none() && is_one_transaction)
-        .then(|| shadow::equality_check(found, name, coming, &format!("({})::{to}", ways.using)));
+    let check =
+        search.is_none().then(|| shadow::equality_check(found, name, coming, &format!("({})::{to}", ways.using)));
     if let Some([add_check, _]) = &check {
         built.add.extend(std::slice::from_ref(add_check), &[]);
     }
@@ -243,7 +248,7 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
                 .why("From this step on, writes of other values fail, so that the swap loses no value."),
         );
         swap.require([search.check]);
-        swap.append(search.drop, search.create);
+        swap.extend(&search.drop, &search.create);
         swap.step.needs_approval = false;
     }
     if rule.target.version >= not_null::NAMED_SINCE && !there.nullable {
@@ -288,8 +293,6 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     // A release works with a wider type as with the narrow one. Any other type it may need from its first request.
     let only_widens = ways.again.is_some() && conversion::widens_within_family(&there.data_type, to);
     let duty = if only_widens {
-        let widening = Widening { column: shown.clone(), from: there.data_type.clone(), to: to.to_owned() };
-        steps.iter_mut().for_each(|draft| draft.widens = keeps_default.then(|| widening.clone()));
         hazard!(WidensLater { column: shown, from: there.data_type, to })
     } else {
         let ready = Draft::traceless(
@@ -303,6 +306,11 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
     steps.extend(
         retired.steps(shadow::renamed(rule, found, &carried, &kept)).chain([fits]).map(Draft::housekeeping),
     );
+    if only_widens && keeps_default {
+        let (from, may_stay) = (there.data_type.clone(), rule.may_stay_wider(found, there));
+        let widening = Widening { column: shown.clone(), from, to: to.to_owned(), may_stay };
+        steps.iter_mut().for_each(|draft| draft.widens = Some(widening.clone()));
+    }
 
     fold::alter_column::edit(rule.catalog, &found.name, NOTED_REACH, name, |own| {
         own.default.clone_from(&in_the_end.default)
