@@ -222,7 +222,7 @@ async fn more_precision_stays(engine: Engine, retype: &str) {
         "ALTER TABLE items DROP CONSTRAINT positive; ALTER TABLE items ADD a int; ALTER TABLE items {retype};
         CREATE INDEX by_price ON items (price); ALTER TABLE items ADD b int;"
     );
-    let risks = ",widens_early,prepared_result_type,two_forms_move_column,violations_block_rollback";
+    let risks = ",widens_early,prepared_result_type,two_forms_move_column,violations_block_rollback,rollback_copies_checked";
     std::fs::write(scene.folder.path().join("0001_orders.sql"), sql).unwrap();
     scene
         .run(&format!("release prepare shop 2 {folder} --yes -v --allow {RISKS}{risks}"), 0, "a rollback leaves")
