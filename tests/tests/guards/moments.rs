@@ -66,6 +66,7 @@ async fn the_finish_waits_only_with_names(engine: Engine, drop_key: &str) {
     let shop = shop(engine, schema).await;
     shop.write("migrations/0001_drops.sql", &format!("ALTER TABLE users DROP COLUMN mail;\n{drop_key};"));
     let said = shop.run("release prepare 2", 8, "unique_until_dropped");
+    assert!(said.contains("`-- lockstep: as-written`"), "{said}");
     assert!(said.contains("-- lockstep: compatible"), "{said}");
     shop.run("release prepare 2 --allow unique_until_dropped", 0, "may start");
     shop.run("release deployed 2", 0, "");

@@ -22,8 +22,9 @@ use lockstep_client::Client;
 use lockstep_core::Step;
 use lockstep_core::release::ReleaseName;
 use lockstep_core::upgrade::steps_before_deployment;
-use lockstep_planner::ENDS_RETENTION;
+use lockstep_core::usage::HazardKind;
 use lockstep_planner::source::SourceChange;
+use lockstep_planner::{ENDS_RETENTION, Onset};
 use lockstep_presentation::{sentence, wording};
 use lockstep_proto::view::{Migrations, PlanOptions, RehearsalMode};
 use lockstep_rollout::risks::Assessed;
@@ -331,8 +332,18 @@ impl Preparation<'_> {
             if self.stages.is_empty() { "" } else { "more " },
             undecided.join(",")
         );
-        let failure = Failure::new(Exit::NeedsDecision, problem)
+        let mut failure = Failure::new(Exit::NeedsDecision, problem)
             .hint("or accept it in the migration: write `-- lockstep: allow CODE` above the statement");
+        let differs_from_file = |hazard: &Assessed| {
+            hazard.kind == HazardKind::Effect
+                && matches!(hazard.onset, Onset::Deployment | Onset::AnyStep)
+                && undecided.contains(&hazard.code.as_str())
+        };
+        if !self.arguments.with_pause && upgrade.plan.hazards().any(differs_from_file) {
+            failure = failure.hint(
+                "if it would harm your application, run the plain file in a pause: write `-- lockstep: as-written` at its top, and add --with-pause",
+            );
+        }
         let depends_on_driver =
             |hazard: &Assessed| hazard.depends_on_driver && undecided.contains(&hazard.code.as_str());
         Err(match self.options.driver.names_columns.is_none() && upgrade.plan.hazards().any(depends_on_driver) {
