@@ -74,7 +74,7 @@ class Upgrade:
 
     def prepare(self):
         prepare = ["release", "prepare", self.new.version, "--user", self.new.user, "--yes", "--allow", ",".join(self.application.hazards)]
-        self.lockstep(*prepare)
+        self.lockstep(*prepare, "--kept-data", "leave")
         self.lockstep("release", "check", self.old.version, "--strict", exit_codes=(BLOCKED if self.application.checks_schema_version else 0,))
 
     def replace(self, release, by):
