@@ -18,6 +18,8 @@ class Application(ABC):
     checks_schema_version = False
     #: Further flags of `init`.
     init_options: tuple[str, ...] = ()
+    #: Further lines under `[project]` in lockstep.toml.
+    project_keys: str = ""
 
     def __init__(self, folder, postgres):
         self.folder, self.postgres = folder, postgres

@@ -29,6 +29,8 @@ class Mlflow(Application):
     bookkeeping = ("SELECT version_num FROM alembic_version",)
     checks_schema_version = True
     init_options = ("--migrate-is-safe",)
+    # Its migrations lie in its package, and its command cannot list them.
+    project_keys = 'allow = ["sources_checked_elsewhere"]\n'
 
     def install(self, version):
         install_from_pypi(f"mlflow-{version}")

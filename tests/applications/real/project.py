@@ -36,6 +36,8 @@ class Project:
         options = ["--app", application.name, "--release", application.old, "--migrations", self.migrations.name]
         listeners = [f"--listen-{name}=127.0.0.1:{next(ports)}" for name in ("client", "peer", "management")]
         self.lockstep("init", *options, *application.init_options, *listeners, *urls, "--", *application.migrate_command(application.new, "{url}"))
+        file = self.folder / "lockstep.toml"
+        file.write_text(file.read_text().replace("[project]\n", f"[project]\n{application.project_keys}"))
 
         self.stop_agent()
         with (self.folder / ".lockstep" / "agent.toml").open("a") as settings:

@@ -1,5 +1,6 @@
 """Takes an application to its new release, back, and forward again, as docs/ship/releases.md does."""
 
+import re
 from difflib import unified_diff
 
 from postgres import NODES, TWIN
@@ -7,6 +8,11 @@ from processes import run, say, wait
 from traffic import Release
 
 BLOCKED = 4
+
+
+def without_lengths(lines):
+    """A longer `varchar` stays after a rollback."""
+    return [re.sub(r"character varying\(\d+\)", "text", line) for line in lines]
 
 
 class Upgrade:
@@ -29,7 +35,7 @@ class Upgrade:
         self.prepare()
         self.replace(self.old, by=self.new)
         self.roll_back()
-        self.compare(before, application.bookkeeping)
+        self.compare(before, application.bookkeeping, without_lengths)
 
         self.prepare()
         self.replace(self.old, by=self.new)
@@ -102,7 +108,7 @@ class Upgrade:
     def state(self, database, queries):
         return self.postgres.schema(database) + [row for query in queries for row in sorted(self.postgres.sql(database, query))]
 
-    def compare(self, expected, queries):
+    def compare(self, expected, queries, normalize=list):
         for node in NODES:
-            difference = "\n".join(unified_diff(expected, self.state(node, queries), TWIN, node, lineterm=""))
+            difference = "\n".join(unified_diff(normalize(expected), normalize(self.state(node, queries)), TWIN, node, lineterm=""))
             assert not difference, f"{node} differs from the twin\n{difference}"
