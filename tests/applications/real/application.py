@@ -20,6 +20,8 @@ class Application(ABC):
     init_options: tuple[str, ...] = ()
     #: Further lines under `[project]` in lockstep.toml.
     project_keys: str = ""
+    #: The lines of a diff by which a rollback leaves another schema than before.
+    stays_after_rollback: tuple[str, ...] = ()
 
     def __init__(self, folder, postgres):
         self.folder, self.postgres = folder, postgres

@@ -31,6 +31,12 @@ class Mlflow(Application):
     init_options = ("--migrate-is-safe",)
     # Its migrations lie in its package, and its command cannot list them.
     project_keys = 'allow = ["sources_checked_elsewhere"]\n'
+    stays_after_rollback = (
+        "-    value character varying(5000)",
+        "+    value text",
+        "-    value character varying(5000)",
+        "+    value character varying(8000)",
+    )
 
     def install(self, version):
         install_from_pypi(f"mlflow-{version}")

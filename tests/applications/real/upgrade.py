@@ -1,6 +1,5 @@
 """Takes an application to its new release, back, and forward again, as docs/ship/releases.md does."""
 
-import re
 from difflib import unified_diff
 
 from postgres import NODES, TWIN
@@ -8,11 +7,6 @@ from processes import run, say, wait
 from traffic import Release
 
 BLOCKED = 4
-
-
-def without_lengths(lines):
-    """A longer `varchar` stays after a rollback."""
-    return [re.sub(r"character varying\(\d+\)", "text", line) for line in lines]
 
 
 class Upgrade:
@@ -35,7 +29,7 @@ class Upgrade:
         self.prepare()
         self.replace(self.old, by=self.new)
         self.roll_back()
-        self.compare(before, application.bookkeeping, without_lengths)
+        self.compare(before, application.bookkeeping, application.stays_after_rollback)
 
         self.prepare()
         self.replace(self.old, by=self.new)
@@ -108,7 +102,8 @@ class Upgrade:
     def state(self, database, queries):
         return self.postgres.schema(database) + [row for query in queries for row in sorted(self.postgres.sql(database, query))]
 
-    def compare(self, expected, queries, normalize=list):
+    def compare(self, expected, queries, differing=()):
         for node in NODES:
-            difference = "\n".join(unified_diff(normalize(expected), normalize(self.state(node, queries)), TWIN, node, lineterm=""))
-            assert not difference, f"{node} differs from the twin\n{difference}"
+            lines = list(unified_diff(expected, self.state(node, queries), TWIN, node, lineterm=""))
+            found, difference = tuple(line for line in lines[2:] if line.startswith(("-", "+"))), "\n".join(lines)
+            assert found == differing, f"{node} differs from the twin\n{difference}"
