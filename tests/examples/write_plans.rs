@@ -1,6 +1,6 @@
 //! Runs goldens and upgrade cases on a real server, and writes the snapshot of each that passes. `cargo xtask plans` calls it.
 //!
-//! `write_plans ENGINE SINCE_MIN SINCE_MAX [NAME]` takes the cases whose `-- since:` is in that range: those whose names contain `NAME`, or
+//! `write_plans ENGINE SINCE_MIN SINCE_MAX [NAME...]` takes the cases whose `-- since:` is in that range: those whose names contain a `NAME`, or
 //! else those whose snapshots are outdated.
 
 use anyhow::{Result, bail, ensure};
@@ -14,7 +14,7 @@ use lockstep_tests::suite;
 async fn main() -> Result<()> {
     let arguments = Vec::from_iter(std::env::args().skip(1));
     let [engine, since_min, since_max, name @ ..] = arguments.as_slice() else {
-        bail!("usage: write_plans ENGINE SINCE_MIN SINCE_MAX [NAME]")
+        bail!("usage: write_plans ENGINE SINCE_MIN SINCE_MAX [NAME...]")
     };
     let Some(engine) = ENGINES.into_iter().find(|known| known.name() == engine) else {
         bail!("no engine {engine}")
@@ -26,9 +26,9 @@ async fn main() -> Result<()> {
         cases.extend(Case::in_folder(kind, engine)?);
         snapshot::orphans(kind, engine)?.into_iter().try_for_each(std::fs::remove_file)?;
     }
-    let is_wanted = |case: &Case| match name.first() {
-        Some(name) => case.name.contains(name),
-        None => Snapshot::of(case).and_then(|snapshot| snapshot.check(case)).is_err(),
+    let is_wanted = |case: &Case| match name {
+        [] => Snapshot::of(case).and_then(|snapshot| snapshot.check(case)).is_err(),
+        names => names.iter().any(|name| case.name.contains(name)),
     };
     cases.retain(|case| versions.contains(&case.since) && is_wanted(case));
     println!("{engine}: {} to run", cases.len());

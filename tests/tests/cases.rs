@@ -28,7 +28,7 @@ mod upgrades {
     use lockstep_planner::Target;
     use lockstep_rehearsal::local_mysql::chosen;
     use lockstep_tests::suite::check_all;
-    use lockstep_tests::whole_upgrade::{bookkeeping, random, rehearsed};
+    use lockstep_tests::whole_upgrade::{bookkeeping, data, random, rehearsed};
 
     #[tokio::test(flavor = "multi_thread")]
     async fn tables_of_migration_tools() {
@@ -65,6 +65,21 @@ mod upgrades {
     #[tokio::test(flavor = "multi_thread")]
     async fn rehearsed_on_mariadb_or_mysql() {
         rehearsed::run_all(Target { engine: chosen(), version: 0 }).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn data_on_postgres() {
+        data::run_all(Target { engine: Engine::Postgres, version: 15 }, 0..40).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn data_on_sqlite() {
+        data::run_all(Target { engine: Engine::Sqlite, version: 3 }, 0..80).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn data_on_mariadb_or_mysql() {
+        data::run_all(Target { engine: chosen(), version: 0 }, 0..40).await;
     }
 
     #[tokio::test(flavor = "multi_thread")]

@@ -53,6 +53,7 @@ fn add_total(table: &str, name: &str) -> Spec {
         write,
         only_where: Some("pg_sleep(0.05) IS NOT NULL".to_owned()),
         batch_rows_max: 1,
+        script: None,
     };
     let steps = vec![
         ("add total", Phase::Expand, alter("ADD total numeric"), alter("DROP total")),

@@ -73,21 +73,6 @@ async fn rails_on_postgres() {
     late_rows_are_filled(Rails, Postgres).await;
 }
 
-#[tokio::test]
-async fn an_update_of_an_old_column_is_named_after_the_deployment() {
-    let shop = project_with(Postgres, &["eu"]).await;
-    shop.init(&["--release", "1"], 0, "");
-    shop.write("migrations/0001_nick.sql", "ALTER TABLE users ADD nick text; UPDATE users SET nick = name;");
-    prepare_with_all_accepted(&shop, 0, "shop 2 may start");
-    assert!(!shop.run("release deployed 2", 0, "").contains("repeat the statement"));
-
-    shop.write("migrations/0002_lower.sql", "UPDATE users SET mail = lower(mail);");
-    shop.run("release prepare 3 --allow update_of_column_in_use,irreversible", 0, "shop 3 may start");
-    for line in ["release deployed 3", "release finish 3 --old-release-stopped"] {
-        shop.run(line, 0, "repeat the statement in a new migration:\n  UPDATE \"public\".\"users\" SET ");
-    }
-}
-
 /// On `eu` the old release inserts a private post, and on `us` the new one a public post. The two rows look the same.
 async fn a_moved_flag_holds_up_the_finish(engine: Engine) {
     let shop = project_with(engine, &NODES).await;
@@ -115,22 +100,19 @@ async fn a_moved_flag_holds_up_the_finish(engine: Engine) {
         UPDATE posts SET visibility = 'private' WHERE NOT is_public;
         ALTER TABLE posts DROP COLUMN is_public;",
     );
-    prepare_with_all_accepted(&shop, 0, "shop 2 may start");
+    shop.accepting("release prepare 2", 0);
     agents[0].batch("INSERT INTO posts (id, is_public) VALUES (3, false)").await.unwrap();
     agents[1].batch("INSERT INTO posts (id, visibility) VALUES (3, 'public')").await.unwrap();
+    shop.run("release deployed 2", 0, "");
+
+    // No single answer is right for both rows.
+    let finish = "release finish 2 --old-release-stopped";
+    shop.run(finish, 4, "has missed no row that either release may have written");
+    agents[0].batch("UPDATE posts SET visibility = 'private' WHERE id = 3").await.unwrap();
     for agent in &agents {
         agent.batch("UPDATE posts SET visibility = 'public' WHERE id = 2").await.unwrap();
     }
-    shop.run("release deployed 2", 0, "");
-
-    let finish = "release finish 2 --old-release-stopped";
-    let said = shop.run(finish, 4, "has missed no later row of");
-    let said = Vec::from_iter(said.split_whitespace()).join(" ");
-    let between = |start: &str, end: &str| said.split_once(start).unwrap().1.split_once(end).unwrap().0;
-    agents[0].batch(between("inserted all of them: ", "; otherwise")).await.unwrap();
-    shop.run(finish, 4, "has missed no later row of");
-    agents[1].batch(between("as they are: ", ")` failed")).await.unwrap();
-    shop.run(finish, 0, "");
+    shop.run(&format!("{finish} --late-rows keep"), 0, "");
 
     // Now that the old release has left, nobody asks about such a row.
     agents[0].batch("INSERT INTO posts (id) VALUES (4)").await.unwrap();
@@ -164,15 +146,17 @@ async fn a_late_write_holds_up_the_finish_and_another_one_the_drop() {
         "CREATE TABLE notes (id integer PRIMARY KEY, mail text); INSERT INTO notes SELECT id, mail FROM users;
         ALTER TABLE users DROP COLUMN mail;",
     );
-    prepare_with_all_accepted(&shop, 0, "shop 2 may start");
+    shop.accepting("release prepare 2", 0);
+    shop.sql(&["eu"], "UPDATE users SET mail = 'late' WHERE id = 1").await;
     shop.run("release deployed 2", 0, "");
+    let finish = "release finish 2 --old-release-stopped";
+    shop.run(finish, 4, "Lockstep cannot migrate these rows");
+    shop.run(&format!("{finish} --late-rows keep"), 0, "");
 
-    for (mail, flags) in [("late", ""), ("later", "--now --reason done")] {
-        shop.sql(&["eu"], &format!("UPDATE users SET mail = '{mail}' WHERE id = 1")).await;
-        let finish = format!("release finish 2 --old-release-stopped {flags}");
-        let said = Vec::from_iter(shop.run(&finish, 4, "was written after").split_whitespace()).join(" ");
-        let (_, remedy) = said.split_once("by hand, then: ").unwrap();
-        shop.sql(&["eu"], remedy.split_once(')').unwrap().0).await;
-        shop.run(&finish, 0, "");
-    }
+    shop.sql(&["eu"], "UPDATE users SET mail = 'later' WHERE id = 1").await;
+    let finish = format!("{finish} --now --reason done");
+    let said = Vec::from_iter(shop.run(&finish, 4, "was written after").split_whitespace()).join(" ");
+    let (_, remedy) = said.split_once("by hand, then: ").unwrap();
+    shop.sql(&["eu"], remedy.split_once(')').unwrap().0).await;
+    shop.run(&finish, 0, "");
 }

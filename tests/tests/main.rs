@@ -25,6 +25,7 @@ mod goldens;
 mod guards;
 mod hostile;
 mod init;
+mod journals;
 mod kept_data;
 mod killed;
 mod late_rows;

@@ -2,6 +2,7 @@
 
 use lockstep_core::Step;
 use lockstep_core::footprint::Claim;
+use lockstep_core::late_rows::Question;
 use lockstep_core::step::{Action, Assertion, Backfill, RowWrite};
 use lockstep_planner::Plan;
 use lockstep_planner::draft::{Impact, Lock};
@@ -66,7 +67,8 @@ fn statement(statement: &Explained) -> Vec<String> {
 
 fn step(step: &Step, note: &Note) -> Vec<String> {
     // No run of a case has a retention: the planner's `retention` tests say which steps skip it.
-    let printed = ["name", "phase", "forward", "revert", "preconditions", "targets", "skips_retention"];
+    let printed =
+        ["name", "phase", "forward", "revert", "preconditions", "targets", "skips_retention", "question"];
     let properties = [listed("lines", note.lines.iter().map(place)), listed("with", other_fields(step, &printed))];
     let costs = [listed("targets", step.targets.iter().cloned()), listed("impact", impact(&note.impact))];
     let joined = |lists: [Option<String>; 2]| Vec::from_iter(lists.into_iter().flatten()).join("; ");
@@ -74,6 +76,10 @@ fn step(step: &Step, note: &Note) -> Vec<String> {
     let mut details = vec![format!("why: {}", note.why)];
     details.extend(Some(joined(costs)).filter(|costs| !costs.is_empty()));
     details.extend(step.preconditions.iter().map(|one| assertion("only if", one)));
+    // What runs after `keep` differs from the forward action only in one condition.
+    let lead =
+        |question: &Question| if question.is_repeatable { "asks unless" } else { "waits for `keep` unless" };
+    details.extend(step.question.iter().map(|question| assertion(lead(question), &question.check)));
     details.extend(action("do", &step.forward));
     details.extend(step.revert.as_ref().map_or_else(|| vec!["no revert".to_owned()], |one| action("undo", one)));
 
@@ -87,6 +93,12 @@ fn action(verb: &str, action: &Action) -> Vec<String> {
         Action::Statements { statements, transactional } => {
             let how = if *transactional { "" } else { " alone" };
             statements.iter().map(|sql| format!("{verb}{how}: {sql}")).collect()
+        }
+        Action::Backfill(backfill @ Backfill { table, key, batch_rows_max, script: Some(script), .. }) => {
+            let what = if script.is_work_list { "the work list " } else { "" };
+            let head =
+                format!("{verb} in batches of {batch_rows_max} rows of {what}{table} by {}:", key.join(", "));
+            [head].into_iter().chain(backfill.statements("<batch>").iter().map(|sql| format!("  {sql}"))).collect()
         }
         Action::Backfill(backfill @ Backfill { key, write, batch_rows_max, .. }) => {
             let what = if matches!(write, RowWrite::Copy(_)) { "copied rows" } else { "rows" };

@@ -5,7 +5,7 @@
 //!
 //! Deliberately absent: taking a node back. A rollback leaves it ahead, which then shows as drift.
 
-use crate::change::{Change, Spec};
+use crate::change::{Change, Spec, StepRecord};
 use crate::footprint::Scope;
 use crate::ids::ChangeId;
 use crate::node::Node;
@@ -66,7 +66,7 @@ impl Change {
     /// The step at `position`, as a node runs it.
     #[must_use]
     pub fn step_on(&self, position: usize, node: &Node) -> Cow<'_, Step> {
-        let step = &self.steps[position].step;
+        let StepRecord { step, answer, .. } = &self.steps[position];
         match step.ahead.as_deref().filter(|_| step.is_replaced_on(node)) {
             Some(Ahead { action, .. }) => Cow::Owned(Step {
                 targets: if action.changes_schema() { step.targets.clone() } else { Vec::new() },
@@ -75,8 +75,10 @@ impl Change {
                 ..Step::new(&step.name, step.phase, action.clone(), Some(Action::Nothing))
             }),
             // One of them says that the framework has not run the migrations.
-            None if self.is_behind(node) => Cow::Owned(Step { preconditions: Vec::new(), ..step.clone() }),
-            None => Cow::Borrowed(step),
+            None if self.is_behind(node) => {
+                Cow::Owned(Step { preconditions: Vec::new(), ..step.clone() }.answered(*answer).into_owned())
+            }
+            None => step.answered(*answer),
         }
     }
 }

@@ -5,6 +5,7 @@ use crate::engine::Engine;
 use crate::footprint::Footprint;
 use crate::ids::{ChangeId, Timestamp, Version};
 use crate::in_flight::{Measurement, RevertReason};
+use crate::late_rows::Answer;
 use crate::limits::Limits;
 use crate::message::{Flaw, Reason};
 use crate::source::Source;
@@ -154,6 +155,9 @@ pub struct StepRecord {
     /// Who approved it, if it needed that.
     #[serde(default)]
     pub approval: Option<Approval>,
+    /// To its [question](Step::question).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub answer: Option<Answer>,
     /// How far it is.
     pub status: StepStatus,
     /// What each node reported when it executed: node name to measurement.
@@ -307,6 +311,9 @@ impl Change {
         if reverting || self.is_being_undone() {
             return Status::Reverting;
         }
+        if self.only_keeps_journals() {
+            return Status::Settled;
+        }
         if is_running {
             return Status::Running;
         }
@@ -377,7 +384,7 @@ impl Change {
 
     /// True if all that was submitted had settled, whether it was rolled back since or not.
     pub(crate) fn was_complete(&self) -> bool {
-        self.planned().all(|index| {
+        self.planned().filter(|index| !self.steps[*index].drops_journals()).all(|index| {
             matches!(self.steps[index].status, StepStatus::Settled { .. } | StepStatus::RolledBack { .. })
         })
     }
@@ -434,6 +441,7 @@ impl StepRecord {
             retry_of: None,
             is_ordered: false,
             approval: None,
+            answer: None,
             status: StepStatus::Queued,
             measurements: BTreeMap::new(),
         }

@@ -30,6 +30,7 @@ pub mod in_flight;
 pub mod job;
 pub mod kept;
 mod large_schema;
+pub mod late_rows;
 pub mod limits;
 pub mod message;
 pub mod node;

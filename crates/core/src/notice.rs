@@ -161,7 +161,18 @@ pub(crate) struct Noticed {
 impl Noticed {
     /// What is new about the change, if anything.
     fn advance(&mut self, change: &Change) -> Option<(Occasion, Range<usize>)> {
+        if change.only_keeps_journals() {
+            let next = change.next_step().filter(|next| self.first_step < *next)?;
+            return Some((
+                Occasion::of_end(change.status(false))?,
+                std::mem::replace(&mut self.first_step, next)..next,
+            ));
+        }
         if !change.steps.iter().any(StepRecord::is_unfinished) {
+            // That it has settled was announced before its journals went.
+            change.steps[self.first_step.min(change.steps.len())..]
+                .iter()
+                .find(|record| !record.drops_journals())?;
             return Some((Occasion::of_end(change.status(false))?, self.first_step..change.steps.len()));
         }
         let next = change.next_step()?;
@@ -214,6 +225,9 @@ impl State {
                 self.noticed.remove(&id);
             }
             self.post(at, occasion, &Topic::Change { change: id, steps });
+        }
+        if unfinished.is_none() && self.changes[&id].steps.last().is_some_and(StepRecord::drops_journals) {
+            self.noticed.remove(&id);
         }
     }
 

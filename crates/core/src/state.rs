@@ -310,9 +310,9 @@ impl State {
         &self.changes
     }
 
-    /// The changes that have an unfinished step, in order of submission.
+    /// The changes that have more left to do than to [drop their journals](Change::only_keeps_journals), in order of submission.
     pub fn unfinished_changes(&self) -> impl Iterator<Item = &Change> {
-        self.open_changes.iter().map(|id| &self.changes[id])
+        self.open_changes.iter().map(|id| &self.changes[id]).filter(|change| !change.only_keeps_journals())
     }
 
     /// All agents. Each has at least one node, and each node has one of them.

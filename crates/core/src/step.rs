@@ -1,6 +1,7 @@
 //! A step: the smallest unit that a cluster executes, settles or reverts as one.
 
 use crate::ahead::Ahead;
+use crate::late_rows::Question;
 use crate::message::Flaw;
 use crate::substep::Substep;
 use crate::tenant_schema::Part;
@@ -124,6 +125,16 @@ pub struct Step {
     /// Set if some nodes have its effect already. Needs format 18.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ahead: Option<Box<Ahead>>,
+    /// True: the deployment of a release that needs the change approves the step. Needs format 19.
+    #[serde(default, skip_serializing_if = "crate::change::is_false")]
+    pub follows_deployment: bool,
+    /// Set if it migrates [late rows](crate::late_rows) that either release may have written. Needs format 19.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub question: Option<Box<Question>>,
+    /// True for the housekeeping that drops the journals of the change's data statements. Its retention also counts from its approval.
+    /// Needs format 19.
+    #[serde(default, skip_serializing_if = "crate::change::is_false")]
+    pub drops_journals: bool,
 }
 
 /// What a step takes of one node's database, projected from what it took on a sample of that node's rows.
@@ -163,6 +174,9 @@ impl Step {
             substeps: Vec::new(),
             is_as_written: false,
             ahead: None,
+            follows_deployment: false,
+            question: None,
+            drops_journals: false,
             job: None,
             can_follow_release: false,
             is_housekeeping: false,
@@ -229,6 +243,21 @@ pub struct Backfill {
     pub only_where: Option<String>,
     /// Rows in a batch, at most.
     pub batch_rows_max: u32,
+    /// Set if a batch needs several statements, as one with a journal does. `write` and `only_where` then only describe it.
+    /// Needs format 19.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub script: Option<BatchScript>,
+}
+
+/// The statements of each batch. The last one writes as many rows as the batch.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BatchScript {
+    /// Each in parts, between which the condition on the batch's keys belongs. That condition has the bare names of the key's columns.
+    pub statements: Vec<Vec<String>>,
+    /// True: the backfill's table lists work, and the statements delete what they have done. A row whose work the server rejects
+    /// stays, and is tried again while each round leaves fewer. Without that table, there is nothing to do.
+    #[serde(default, skip_serializing_if = "crate::change::is_false")]
+    pub is_work_list: bool,
 }
 
 /// What a backfill does to a row.
@@ -312,7 +341,18 @@ impl Step {
         {
             return Some(Flaw::AsWritten);
         }
-        actions.into_iter().flatten().chain(self.ahead.iter().map(|ahead| &ahead.action)).find_map(Action::problem)
+        let others =
+            self.ahead.iter().map(|ahead| &ahead.action).chain(self.question.iter().map(|one| &one.if_kept));
+        actions.into_iter().flatten().chain(others).find_map(Action::problem)
+    }
+
+    /// True when only a cluster with journals can run it.
+    pub(crate) fn needs_journals(&self) -> bool {
+        let has_script = |action: &Action| matches!(action, Action::Backfill(Backfill { script: Some(_), .. }));
+        self.follows_deployment
+            || self.drops_journals
+            || self.question.is_some()
+            || [&self.forward].into_iter().chain(&self.revert).any(has_script)
     }
 }
 
@@ -330,13 +370,14 @@ impl Action {
             Self::Nothing => Vec::new(),
             Self::Statements { statements, .. } => statements.iter_mut().collect(),
             Self::Assert { assertions } => assertions.iter_mut().flat_map(Assertion::sql_mut).collect(),
-            Self::Backfill(Backfill { table, write, only_where, .. }) => {
+            Self::Backfill(Backfill { table, write, only_where, script, .. }) => {
                 let written = match write {
                     RowWrite::Set(set) | RowWrite::Copy(set) => vec![set],
                     RowWrite::Insert { select, end } => vec![select, end],
                     RowWrite::Delete => Vec::new(),
                 };
-                written.into_iter().chain([table]).chain(only_where).collect()
+                let parts = script.iter_mut().flat_map(|script| &mut script.statements).flatten();
+                written.into_iter().chain([table]).chain(only_where).chain(parts).collect()
             }
         }
     }
@@ -379,7 +420,25 @@ impl Backfill {
         format!("{written} {end}").trim_end().to_owned()
     }
 
+    /// The statements of a batch.
+    #[must_use]
+    pub fn statements(&self, within: &str) -> Vec<String> {
+        match &self.script {
+            Some(script) => script.statements.iter().map(|parts| parts.join(within)).collect(),
+            None => vec![self.statement(Some(within))],
+        }
+    }
+
+    /// See [`BatchScript::is_work_list`].
+    #[must_use]
+    pub fn is_work_list(&self) -> bool {
+        self.script.as_ref().is_some_and(|script| script.is_work_list)
+    }
+
     fn problem(&self) -> Option<Flaw> {
+        if self.script.as_ref().is_some_and(|script| script.statements.is_empty()) {
+            return Some(Flaw::NoStatements);
+        }
         if self.key.is_empty() {
             return Some(Flaw::NoKey);
         }

@@ -67,12 +67,16 @@ impl State {
             let Some(footprint) = &change.footprint else { break };
             taken.add(footprint);
         }
+        let settled =
+            self.open_changes.iter().map(|id| &self.changes[id]).filter(|change| change.only_keeps_journals());
+        let idle = settled.filter(|change| self.flight_of(change.id).is_none());
+        turns.extend(idle.filter_map(|change| Some((change.id, change.next_step()?))));
         turns
     }
 
     /// The unfinished changes, in the order in which conflicting ones run: those that have begun, urgent ones, the rest.
     pub(crate) fn queue(&self) -> Vec<&Change> {
-        let mut queue: Vec<&Change> = self.open_changes.iter().map(|id| &self.changes[id]).collect();
+        let mut queue: Vec<&Change> = self.unfinished_changes().collect();
         queue.sort_by_cached_key(|change| {
             (self.flight_of(change.id).is_none(), !change.is_in_effect(), !change.is_urgent)
         });
@@ -82,7 +86,7 @@ impl State {
     /// The change that must end before this one can go on; `None` when its turn has come.
     pub(crate) fn blocker_of(&self, change: &Change) -> Option<&Change> {
         let mut before = self.queue().into_iter().take_while(|before| before.id != change.id);
-        before.find(|before| !before.is_independent_of(change))
+        before.find(|before| !change.only_keeps_journals() && !before.is_independent_of(change))
     }
 
     /// The confirmed step that a preparing one has to wait for, and why.

@@ -44,6 +44,8 @@ pub(crate) struct Batch<'s> {
     /// How many rows that are; at most so many unless it `is_counted`.
     pub(crate) rows: u64,
     is_counted: bool,
+    /// True: only the ledger moves past its rows.
+    pub(crate) is_skipped: bool,
     /// What the ledger says afterwards.
     pub(crate) state: State,
     shared: &'s Shared,
@@ -106,7 +108,7 @@ pub(crate) trait Table<'a>: Send {
     async fn count(&mut self, span: &Span<String>) -> Result<u64, Error>;
     /// Rows, then, in its turn, fence check and ledger row: in one transaction that is tried once.
     async fn write<'s>(&mut self, batch: &Batch<'s>) -> Result<Turn<'s>, Error>;
-    /// How many rows still need it after all were gone through, where rows change their key; `None` where they keep it.
+    /// How many rows still need it after all were gone through, where rows change their key or are a work list; otherwise `None`.
     async fn left_over(&mut self) -> Result<Option<u64>, Error> {
         Ok(None)
     }
@@ -305,6 +307,12 @@ async fn one<'s, 'a>(
                 let Around { job, place, attempts, .. } = table.around();
                 attempts.pause(place, &job.step_name).await?;
             }
+            Err(error) if is_rejection(table.backfill(), &error) && !batch.is_skipped => {
+                match u32::try_from(batch.rows / 2).unwrap_or(u32::MAX) {
+                    0 => batch.is_skipped = true,
+                    half => batch = shared.narrow(table, batch, half).await?,
+                }
+            }
             Err(error) => {
                 let rows_before = table.around().progress.borrow().rows_done;
                 let until = batch.until.as_deref().filter(|_| table.has_integer_key());
@@ -324,6 +332,11 @@ async fn one<'s, 'a>(
             }
         }
     }
+}
+
+/// True when the server has rejected the work of some row in a [work list](Backfill::is_work_list). Its statements were checked before.
+pub(crate) fn is_rejection(backfill: &Backfill, error: &Error) -> bool {
+    backfill.is_work_list() && matches!(error, Error::Statement { .. } | Error::ForeignKey { .. })
 }
 
 /// The ledger says that there is none left.

@@ -502,6 +502,7 @@ async fn keys_of_many_types_go_through_text_without_loss() {
         write: RowWrite::Set("touched = touched + 1".to_owned()),
         only_where: None,
         batch_rows_max: 9,
+        script: None,
     };
     let database = stand.claimed().await;
     let key = ["c", "y", "d", "n", "at", "u", "b", "big", "o"];
@@ -524,6 +525,7 @@ async fn a_backfill_runs_without_skip_scans() {
         write: RowWrite::Set("touched = @@optimizer_switch NOT LIKE '%skip_scan=on%'".to_owned()),
         only_where: None,
         batch_rows_max: 9,
+        script: None,
     };
     execute(&stand.claimed().await, &forward(1, Action::Backfill(fill))).await.unwrap();
     assert_eq!(one_integer(&plain, "SELECT COUNT(*) FROM users WHERE touched = 1").await, 3);

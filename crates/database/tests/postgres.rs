@@ -485,6 +485,7 @@ async fn keys_of_many_types_go_through_text_without_loss() {
         write: RowWrite::Set("touched = touched + 1".to_owned()),
         only_where: None,
         batch_rows_max: 9,
+        script: None,
     };
     execute(&stand.claimed().await, &forward(1, Action::Backfill(fill))).await.unwrap();
     assert_eq!(one_integer(&plain, "SELECT count(*) FROM things WHERE touched = 1").await, 300);

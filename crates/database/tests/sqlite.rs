@@ -72,6 +72,9 @@ fn nothing() -> lockstep_core::Step {
         stays_after_rollback: false,
         is_as_written: false,
         ahead: None,
+        follows_deployment: false,
+        question: None,
+        drops_journals: false,
         part: None,
         job: None,
         can_follow_release: false,
@@ -165,6 +168,7 @@ async fn a_table_without_a_key_is_gone_through_until_no_row_needs_it() {
         write: RowWrite::Set("seen = coalesce(seen, 0) + 1".to_owned()),
         only_where: Some("seen IS NULL".to_owned()),
         batch_rows_max: 10,
+        script: None,
     };
     let job = forward(1, Action::Backfill(fill.clone()));
     let database = stand.claimed().await;

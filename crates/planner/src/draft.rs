@@ -1,5 +1,6 @@
 //! What a rule makes of one statement: steps, what each costs, and what the statement would have done as written.
 
+use crate::journal::Journaled;
 use crate::name;
 use crate::plan::Redefinition;
 use crate::rules::cascade::Cascade;
@@ -11,6 +12,7 @@ use lockstep_sql::guard;
 use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fmt::{self, Display};
+use std::sync::Arc;
 
 /// A lock on a table.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -256,6 +258,8 @@ pub(crate) struct Draft {
     /// The assignments by which its batches fill new columns, if they can share their pass with others. Each keeps a value that the
     /// row already has.
     pub(crate) first_values: Vec<String>,
+    /// Set when it runs a data statement that gets a journal. It is never merged.
+    pub(crate) journaled: Option<Arc<Journaled>>,
 }
 
 /// A step after older releases have left that few statements depend on.
@@ -459,6 +463,7 @@ impl Draft {
             ends_access: None,
             swap: None,
             first_values: Vec::new(),
+            journaled: None,
         }
     }
 

@@ -12,6 +12,7 @@ mod code;
 pub mod draft;
 mod fold;
 mod footprint;
+mod journal;
 pub mod kept_data;
 mod lost_writes;
 pub mod name;

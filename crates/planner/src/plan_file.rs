@@ -186,7 +186,14 @@ fn backfill(table: BackfillTable) -> Result<Backfill, String> {
         (None, true) => RowWrite::Delete,
         _ => return Err("its backfill needs either `set` or `delete = true`".to_owned()),
     };
-    Ok(Backfill { table, key, write, only_where, batch_rows_max: batch_rows.unwrap_or(BATCH_ROWS_DEFAULT) })
+    Ok(Backfill {
+        table,
+        key,
+        write,
+        only_where,
+        batch_rows_max: batch_rows.unwrap_or(BATCH_ROWS_DEFAULT),
+        script: None,
+    })
 }
 
 #[cfg(test)]

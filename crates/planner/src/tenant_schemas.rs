@@ -72,7 +72,11 @@ impl Resolver {
                         self.qualify_expression(using, schema);
                         self.qualify_expression(back, schema);
                     }
-                    Directive::Irreversible | Directive::Compatible | Directive::Copy | Directive::Opaque => {}
+                    Directive::Irreversible
+                    | Directive::Run(_)
+                    | Directive::Compatible
+                    | Directive::Copy
+                    | Directive::Opaque => {}
                 }
             }
             let is_shared = statement.has_public_path

@@ -58,6 +58,7 @@ fn actions() -> Vec<Action> {
         write: RowWrite::Set("score = 0".into()),
         only_where: Some("score IS NULL".into()),
         batch_rows_max: 1_000,
+        script: None,
     };
     vec![
         Action::Nothing,
@@ -93,6 +94,13 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
         stays_after_rollback: true,
         is_as_written: false,
         ahead: None,
+        follows_deployment: true,
+        question: Some(Box::new(lockstep_core::late_rows::Question {
+            check: assertion(),
+            if_kept: Action::Nothing,
+            is_repeatable: true,
+        })),
+        drops_journals: true,
         part: Some(Part::Tenants { template: "template".into() }),
         job: Some("fill_slugs".to_owned()),
         can_follow_release: true,
@@ -278,6 +286,7 @@ fn footprint() -> Option<Footprint> {
 
 fn change(status: Status, stage: Stage) -> view::Change {
     let record = |status| StepRecord {
+        answer: Some(lockstep_core::late_rows::Answer::Keep),
         step: step(Phase::Expand, Action::Nothing, None),
         rollback_of: Some(0),
         retry_of: Some(1),

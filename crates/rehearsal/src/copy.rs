@@ -195,8 +195,9 @@ impl Copy {
             Ok(measurement) => {
                 self.base = job.version;
                 // Without rows there may be no batch, and the server would never read the statement.
-                if let Action::Backfill(backfill @ Backfill { write: RowWrite::Set(_) | RowWrite::Delete, .. }) =
-                    action
+                if let Action::Backfill(
+                    backfill @ Backfill { write: RowWrite::Set(_) | RowWrite::Delete, script: None, .. },
+                ) = action
                     && measurement.batches == 0
                     && let Err(error) = self.connection.batch(&backfill.statement(Some("1 = 0"))).await
                 {

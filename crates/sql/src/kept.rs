@@ -12,6 +12,12 @@ use lockstep_core::{Engine, Source};
 /// Begins the name of each table of kept data. No such table is part of a schema.
 pub const PREFIX: &str = "lockstep_kept_";
 
+/// Begins the name of each table that belongs to the journal of a data statement.
+pub const JOURNAL_PREFIX: &str = "lockstep_kept_journal_";
+
+/// Ends the statement by which a journal notes all keys of a table on MariaDB and MySQL. No row may appear until the commit.
+pub const LOCKS_ALL_KEYS: &str = " AS lockstep_all LOCK IN SHARE MODE";
+
 /// A table, or one of its columns.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Object {
@@ -55,9 +61,24 @@ pub enum Call {
     Restore(Vec<Restore>),
     /// Drops these tables of kept data.
     Discard(Vec<String>),
+    /// Drops those of these journals that are empty, because a rollback has restored all their rows. Each comes with its table, as SQL.
+    Close(Vec<(String, String)>),
 }
 
 impl Keep {
+    /// What a rollback has left in one of the journals of [`Call::Close`].
+    #[must_use]
+    pub fn of_journal((kept, table): (String, String)) -> Self {
+        let object = Object { table, column: None };
+        Self { kept, source: object.clone(), object, keeps_defaults: false, partitions: Vec::new() }
+    }
+
+    /// See [`Keep::of_journal`].
+    #[must_use]
+    pub fn is_journal(&self) -> bool {
+        self.kept.starts_with(JOURNAL_PREFIX)
+    }
+
     /// The hash at the end of [`Keep::kept`], by which people name the data.
     #[must_use]
     pub fn id(&self) -> &str {
@@ -103,6 +124,7 @@ impl Call {
                 ("restore", joined(all, ", ", one))
             }
             Self::Discard(all) => ("discard", joined(all, ", ", |kept| name(kept))),
+            Self::Close(all) => ("close", joined(all, ", ", |(kept, table)| format!("({}, {table})", name(kept)))),
         };
         format!("CALL lockstep.{verb}_data({arguments})")
     }
@@ -125,9 +147,22 @@ impl Call {
             }
             ("restore", all) => Self::Restore(all.iter().copied().map(read_restore).collect::<Option<_>>()?),
             ("discard", all) => Self::Discard(all.iter().copied().map(read_kept).collect::<Option<_>>()?),
+            ("close", all) => Self::Close(all.iter().copied().map(read_journal).collect::<Option<_>>()?),
             _ => return None,
         };
         (call.sql(engine) == sql).then_some(call)
+    }
+}
+
+/// True for two values that print alike, whatever their collation, and for two NULLs. Never NULL.
+#[must_use]
+pub fn is_same(engine: Engine, one: &str, other: &str) -> String {
+    match engine {
+        Engine::Postgres => {
+            format!(r#"(CAST({one} AS text) COLLATE "C" IS NOT DISTINCT FROM CAST({other} AS text))"#)
+        }
+        Engine::Mariadb | Engine::Mysql => format!("(CAST({one} AS BINARY) <=> CAST({other} AS BINARY))"),
+        Engine::Sqlite => format!("({one} COLLATE BINARY IS {other})"),
     }
 }
 
@@ -150,6 +185,11 @@ fn read_object(table: Reader<'_>, column: Reader<'_>) -> Option<Object> {
         table: table.text(),
         column: (!column.is_word("null")).then(|| unquoted(&column.text())),
     })
+}
+
+fn read_journal(mut argument: Reader<'_>) -> Option<(String, String)> {
+    let [kept, table] = argument.group()?.items().try_into().ok()?;
+    Some((read_kept(kept)?, table.text()))
 }
 
 fn read_restore(mut argument: Reader<'_>) -> Option<Restore> {
@@ -188,6 +228,7 @@ mod tests {
             "CALL lockstep.keep_data(`lockstep_kept_a`, `t`, NULL, `t`, NULL, false, `p1`, `p2`)",
             "CALL lockstep.restore_data((`lockstep_kept_a`, `t`, `o``k`, columns, false), (`lockstep_kept_b`, `u`, NULL, stays, true))",
             "CALL lockstep.discard_data(`lockstep_kept_a`, `lockstep_kept_b`)",
+            "CALL lockstep.close_data((`lockstep_kept_journal_a`, `t`))",
         ] {
             assert!(Call::parse(Mysql, sql).is_some(), "{sql}");
             assert_eq!(Call::parse(Mysql, &format!("{sql}; DROP TABLE t")), None);

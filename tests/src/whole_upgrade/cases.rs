@@ -9,13 +9,16 @@
 //! Lines before the first part say what else is expected: `-- gap: CODE` for each reason why both releases cannot run, `-- refused: TEXT`,
 //! `-- hazard: CODE`, `-- no hazard: CODE`, `-- advice: TEXT` of a hazard or of a gap's remedy, and `-- steps: NUMBER`. With `-- writes before: STEP`, the application writes before the first step whose name
 //! begins so. With `-- remedy: TEXT`, a step must wait, and the statement behind `TEXT: ` in its obstacle is the repair.
+//! Each line `-- late rows: repeat|keep` answers one question that these writes must raise; `-- late rows: no question` allows none.
+//! Without such lines, all are answered with `keep`.
 //! A line `-- twin: STATEMENT` runs before the files, only on the database that gets them as they are.
 //! `-- not rehearsed: TEXT` says why a rehearsal is impossible.
 
-use super::{Upgrade, forward, meeting_point, outline};
+use super::{Upgrade, forward, forward_answering, meeting_point, outline};
 use crate::golden::{Ground, run_script};
 use anyhow::{Context as _, Result, ensure};
 use lockstep_cases::{Case, Reading};
+use lockstep_core::late_rows::Answer;
 use lockstep_database::Limits;
 use lockstep_planner::{Plan, plan};
 
@@ -84,11 +87,14 @@ impl Upgrade {
         forward(&mut stand, prepare).await?;
         stand.application().await?.batch(writes).await.context("both releases")?;
         let remedy = self.expected("remedy").pop();
+        let answers = self.expected("late rows");
         if self.part("waits for").is_some() || remedy.is_some() {
+            // A remedy is that of a guard, which comes after the questions.
+            let answer = remedy.map(|_| Answer::Keep);
             while let [step, rest @ ..] = finish
-                && stand.database.preflight(step, &Limits::default()).await.is_empty()
+                && stand.database.preflight(&step.answered(answer), &Limits::default()).await.is_empty()
             {
-                forward(&mut stand, std::slice::from_ref(step)).await?;
+                forward_answering(&mut stand, std::slice::from_ref(step), answer).await?;
                 finish = rest;
             }
             ensure!(!finish.is_empty(), "no step has waited");
@@ -104,7 +110,19 @@ impl Upgrade {
                 stand.agent().await?.batch(statement_behind(remedy, &obstacles[0].message)?).await?;
             }
         }
-        forward(&mut stand, finish).await?;
+        let mut asked = Vec::new();
+        for step in finish {
+            let is_open = step.question.is_some()
+                && !stand.database.preflight(&step.answered(None), &Limits::default()).await.is_empty();
+            let answer = is_open.then(|| answers.get(asked.len()).copied().unwrap_or("keep"));
+            asked.extend(answer);
+            let answer = answer.map(|word| if word == "repeat" { Answer::Repeat } else { Answer::Keep });
+            forward_answering(&mut stand, std::slice::from_ref(step), answer).await?;
+        }
+        ensure!(
+            answers.is_empty() || asked == answers || (asked.is_empty() && answers == ["no question"]),
+            "answered: {asked:?}"
+        );
         for query in self.part("nowhere").unwrap_or_default().split(";\n").filter(|query| !query.trim().is_empty())
         {
             let rows = stand.connection.query(query, &[]).await.with_context(|| query.to_owned())?;

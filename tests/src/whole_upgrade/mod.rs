@@ -5,6 +5,7 @@
 
 pub mod bookkeeping;
 pub(crate) mod cases;
+pub mod data;
 mod probes;
 pub mod random;
 pub mod rehearsed;
@@ -12,6 +13,7 @@ pub mod rehearsed;
 use crate::golden::{Ground, REHEARSAL, Stand, check_before, run_script};
 use anyhow::{Context as _, Result, bail, ensure};
 use lockstep_cases::{Case, Reading};
+use lockstep_core::late_rows::Answer;
 use lockstep_core::rehearsal::Change;
 use lockstep_core::step::{ClientRequirement, Step};
 use lockstep_core::upgrade::steps_before_deployment;
@@ -135,11 +137,24 @@ impl Upgrade {
 
 /// The number of steps before the first one that waits for the old release.
 fn meeting_point(plan: &Plan) -> usize {
-    plan.change.steps.iter().take_while(|step| step.requires == ClientRequirement::Nothing).count()
+    plan.change
+        .steps
+        .iter()
+        .take_while(|step| step.requires == ClientRequirement::Nothing && !step.drops_journals)
+        .count()
 }
 
+/// No step may ask about late rows.
 async fn forward(stand: &mut Stand, steps: &[Step]) -> Result<()> {
+    forward_answering(stand, steps, None).await
+}
+
+/// `answer` is for the steps that allow it.
+async fn forward_answering(stand: &mut Stand, steps: &[Step], answer: Option<Answer>) -> Result<()> {
     for step in steps {
+        let allows =
+            |answer: &Answer| *answer == Answer::Keep || step.question.iter().all(|one| one.is_repeatable);
+        let step = &*step.answered(answer.filter(allows));
         let database = &stand.database;
         let is_free = |step: Step| async move {
             let obstacles = database.preflight(&step, &Limits::default()).await;

@@ -153,10 +153,8 @@ async fn run(ground: &Ground, seed: u64) -> Result<bool> {
 ///
 /// When one does not hold, or when fewer than a third have a meeting point.
 pub async fn run_all(target: Target, seeds: Range<u64>) {
-    let number = |name| std::env::var(name).ok().map(|text| text.parse::<u64>().expect("a seed is a number"));
-    let count = number("LOCKSTEP_SEEDS").or(number("LOCKSTEP_SEED").map(|_| 1)).unwrap_or(seeds.end - seeds.start);
-    let first = number("LOCKSTEP_SEED").unwrap_or(seeds.start);
-
+    let seeds = chosen(seeds);
+    let count = seeds.end - seeds.start;
     let ground = Ground::ready(target).await;
     let rehearsed = AtomicU64::new(0);
     let one = async |seed| {
@@ -164,8 +162,16 @@ pub async fn run_all(target: Target, seeds: Range<u64>) {
         rehearsed.fetch_add(is_rehearsed.into(), Ordering::Relaxed);
         Ok(())
     };
-    all_hold(run_at_once(first..first + count, one));
+    all_hold(run_at_once(seeds, one));
     let rehearsed = rehearsed.into_inner();
     println!("{rehearsed} rehearsed");
     assert!(rehearsed * 3 >= count, "only {rehearsed} of {count} upgrades have a meeting point");
+}
+
+/// The seeds that the environment asks for, or else these.
+pub(super) fn chosen(seeds: Range<u64>) -> Range<u64> {
+    let number = |name| std::env::var(name).ok().map(|text| text.parse::<u64>().expect("a seed is a number"));
+    let count = number("LOCKSTEP_SEEDS").or(number("LOCKSTEP_SEED").map(|_| 1)).unwrap_or(seeds.end - seeds.start);
+    let first = number("LOCKSTEP_SEED").unwrap_or(seeds.start);
+    first..first + count
 }

@@ -128,6 +128,7 @@ fn leave_traces(engine: Engine, point: &str) -> Spec {
         write: RowWrite::Set(format!("{point} = concat(coalesce({point}, ''), 'x')")),
         only_where: None,
         batch_rows_max: 50,
+        script: None,
     });
     let steps = vec![step("leave traces", Phase::Expand, text, None), step("grow", Phase::Backfill, grow, None)];
     change(point, engine, steps)

@@ -175,8 +175,17 @@ impl ChangeService for Changes {
         &self,
         request: Request<v1::ApproveChangeRequest>,
     ) -> Result<Response<v1::ApproveChangeResponse>, Status> {
-        let command = |m: v1::ApproveChangeRequest| {
-            (m.request_id, Command::ApproveStep { change: m.name, step: m.step, now: m.now_reason })
+        let answer = request.get_ref().late_rows;
+        let answer = answer.map(|answer| convert::enumeration::<v1::LateRowsAnswer, _>("late_rows", answer));
+        let answer = answer.transpose().map_err(|error| status::invalid(&error))?;
+        let command = move |m: v1::ApproveChangeRequest| {
+            let command = match answer {
+                Some(answer) => {
+                    Command::AnswerLateRows { change: m.name, step: m.step.unwrap_or_default(), answer }
+                }
+                None => Command::ApproveStep { change: m.name, step: m.step, now: m.now_reason },
+            };
+            (m.request_id, command)
         };
         let (revision, unchanged) = self.order(request, command).await?;
         Ok(Response::new(v1::ApproveChangeResponse { revision, unchanged }))

@@ -45,14 +45,22 @@ fn candidates(context: &Context) -> Result<(Engine, Vec<Candidate>), Status> {
         let engine = state.cluster().ok_or_else(super::cluster::no_cluster)?.engine;
         let (mut candidates, mut tables) = (Vec::new(), BTreeSet::new());
         for change in state.changes().values().rev() {
-            for step in change.steps.iter().filter(|record| record.is_rollback()).map(|record| &record.step) {
-                let Action::Statements { statements, .. } = &step.forward else { continue };
+            for record in change.steps.iter().filter(|record| record.is_rollback() || record.drops_journals()) {
+                let Action::Statements { statements, .. } = &record.step.forward else { continue };
                 for call in statements.iter().filter_map(|sql| Call::parse(engine, sql)) {
-                    if let Call::Keep(keep) = call
-                        && tables.insert(keep.kept.clone())
-                    {
-                        candidates.push(Candidate { keep, change: change.id, part: step.part.clone() });
-                    }
+                    let keeps = match call {
+                        Call::Keep(keep) => vec![keep],
+                        Call::Close(journals) => journals.into_iter().map(Keep::of_journal).collect(),
+                        // A later attempt has taken over what a rollback had left in these journals.
+                        Call::Discard(journals) if record.drops_journals() && change.is_in_effect() => {
+                            tables.extend(journals);
+                            continue;
+                        }
+                        Call::Discard(_) | Call::Restore(_) => continue,
+                    };
+                    let part = &record.step.part;
+                    let new = keeps.into_iter().filter(|keep| tables.insert(keep.kept.clone()));
+                    candidates.extend(new.map(|keep| Candidate { keep, change: change.id, part: part.clone() }));
                 }
             }
         }
@@ -171,8 +179,16 @@ pub(super) async fn restore(
     let mode =
         convert::enumeration::<v1::RestoreMode, _>("mode", mode).map_err(|error| status::invalid(&error))?;
     let (engine, chosen) = choose(context, &ids).await?;
+    if let Some(journal) = chosen.iter().find(|one| one.keep.is_journal()) {
+        let problem = format!(
+            "{} has the rows that a rollback could not restore, because clients have written them since: compare them by hand, in {}",
+            journal.keep.id(),
+            journal.keep.kept
+        );
+        return Err(status::invalid(&convert::Error::new("ids", problem)));
+    }
     let (_, mut relatives) = candidates(context)?;
-    relatives.retain(|one| chosen.iter().any(|chosen| chosen.change == one.change));
+    relatives.retain(|one| !one.keep.is_journal() && chosen.iter().any(|chosen| chosen.change == one.change));
     let call = |keeps: &[&Keep]| {
         let restore = |Candidate { keep, .. }: &Candidate| Restore {
             kept: keep.kept.clone(),

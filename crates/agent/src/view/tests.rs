@@ -106,6 +106,7 @@ pub(crate) fn apply(state: &mut State, command: Command) {
         | Command::SubmitUpgrade { .. }
         | Command::AddRelease { .. }
         | Command::ApproveStep { .. }
+        | Command::AnswerLateRows { .. }
         | Command::CancelChange { .. }
         | Command::RollbackChange { .. }
         | Command::RetryChange { .. } => Role::Operator,

@@ -44,7 +44,7 @@ pub(crate) use repair::{repair, repair_to_join};
 pub(crate) use session::{session, sessions};
 pub(crate) use status::{members, status};
 pub(crate) use token::tokens;
-pub(crate) use upgrade::{finished, missed, rolled_back, upgrade};
+pub(crate) use upgrade::{finished, missed_by_jobs, rolled_back, upgrade};
 pub(crate) use version::{version, versions};
 pub(crate) use why::why;
 

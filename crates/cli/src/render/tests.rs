@@ -112,6 +112,7 @@ fn whoever_approves_sees_all_that_runs_and_what_undoes_it() {
         write: RowWrite::Set("a = 1 -- only this\n, admin = true".to_owned()),
         only_where: None,
         batch_rows_max: 1,
+        script: None,
     });
     view.status = Status::Queued;
     let in_advance = change(&view, Detail::Statements, Look::PLAIN, NOW);

@@ -2,13 +2,13 @@
 
 use super::look::{Look, Tone};
 use super::risks::Hazards;
-use super::text::{count, hanging, one_line};
+use super::text::{count, hanging};
 use super::{Detail, gate, plan, rehearsal};
-use crate::view::{Finished, Missed, Plan, RolledBack, Upgrade};
+use crate::view::{Finished, LateRows, Plan, RolledBack, Upgrade};
+use lockstep_core::message::quoted;
 use lockstep_core::objects::listed;
 use lockstep_core::release::ReleaseName;
 use lockstep_core::step::ClientRequirement;
-use lockstep_core::text::cut;
 use lockstep_core::{Step, Timestamp};
 use lockstep_presentation::{Stretch, sentence, wording};
 use lockstep_proto::view::Gate;
@@ -19,9 +19,6 @@ const COLUMNS: u16 = 100;
 
 /// Of the label before a fact.
 const LABEL_COLUMNS: usize = 12;
-
-/// Enough to recognize an UPDATE.
-const UPDATE_CHARS_MAX: usize = 98;
 
 /// The question of `release prepare`: the verdict, the hazards, and what runs when. `allowed` are the codes
 /// that flags or the project accept.
@@ -139,15 +136,16 @@ fn warnings(plan: &Plan) -> Vec<(String, String)> {
 
 /// Whether a release is finished, and its blockers.
 pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> String {
-    let Finished { release, retired, unconfirmed, unknown, missed, at_risk, waiting, .. } = finished;
-    let state = match (waiting.is_empty(), unconfirmed.is_empty() && unknown.is_empty()) {
+    let Finished { release, retired, unconfirmed, unknown, jobs, late_rows, at_risk, waiting, .. } = finished;
+    let state = match (waiting.is_empty() && late_rows.is_none(), unconfirmed.is_empty() && unknown.is_empty()) {
         (true, _) => sentence!(ReleaseFinished { release }),
         (false, true) => sentence!(FinishWaits { release }),
         (false, false) => sentence!(FinishBlocked { release }),
     };
     let mut lines = Vec::from_iter(retired.iter().map(|older| format!("{older} is retired")));
     lines.push(state + &gates(waiting, look, now));
-    lines.extend(self::missed(missed, look));
+    lines.extend(late_rows.iter().flat_map(|late| self::late_rows(late, release, look)));
+    lines.extend(missed_by_jobs(jobs, look));
     if !at_risk.is_empty() {
         lines.push(wording::WRITES_CAN_BLOCK_ROLLBACK.to_owned());
         lines.extend(at_risk.iter().map(|one| format!("  {}", one.step)));
@@ -165,13 +163,24 @@ pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> Strin
     lines.join("\n")
 }
 
-/// Advice for the data steps that have missed writes.
-pub(crate) fn missed(Missed { jobs, updates }: &Missed, look: Look) -> Vec<String> {
-    let mut lines = Vec::new();
-    if !updates.is_empty() {
-        lines.push(look.paint(Tone::Care, wording::UPDATES_MISSED_WRITES));
-        lines.extend(updates.iter().map(|update| format!("  {}", cut(&one_line(&update.sql), UPDATE_CHARS_MAX))));
+/// What the finish waits for, with a command for each answer.
+fn late_rows(LateRows { step, asks, is_repeatable }: &LateRows, release: &ReleaseName, look: Look) -> Vec<String> {
+    if !asks {
+        return vec![look.paint(Tone::Care, wording::LATE_ROWS_OUTSTANDING)];
     }
+    let question = if *is_repeatable { wording::LATE_ROWS_UNKNOWN } else { wording::LATE_ROWS_UNREPEATABLE };
+    let step = quoted(&step.step);
+    let repeat = is_repeatable.then(|| sentence!(RepeatLateRows { release, step }));
+    [look.paint(Tone::Care, question)]
+        .into_iter()
+        .chain(repeat)
+        .chain([sentence!(KeepLateRows { release, step })])
+        .collect()
+}
+
+/// Advice for the jobs that have missed writes.
+pub(crate) fn missed_by_jobs(jobs: &[String], look: Look) -> Vec<String> {
+    let mut lines = Vec::new();
     if !jobs.is_empty() {
         lines.push(look.paint(Tone::Care, wording::JOBS_MISSED_WRITES));
         lines.extend(jobs.iter().map(|job| sentence!(RepeatJob { job })));

@@ -155,10 +155,3 @@ fn no_text_of_a_cluster_does_anything_to_a_terminal() {
         check_printed(&change, |change| render::change(change, render::Detail::Statements, Look::PLAIN, NOW));
     }
 }
-
-#[test]
-fn json_names_the_updates_that_have_missed_writes() {
-    let update = super::Update { step: "update users".to_owned(), sql: "UPDATE users SET a = 1".to_owned() };
-    let missed = super::Missed { jobs: Vec::new(), updates: vec![update] };
-    assert_eq!(serde_json::to_string(&missed).unwrap(), r#"{"jobs":[],"updates":["update users"]}"#);
-}

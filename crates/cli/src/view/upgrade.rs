@@ -31,28 +31,25 @@ pub(crate) struct Finished {
     pub(crate) unconfirmed: Vec<ReleaseName>,
     /// Connections that belong to no release, if steps are left.
     pub(crate) unknown: Vec<Login>,
-    #[serde(flatten)]
-    pub(crate) missed: Missed,
+    /// The jobs that may have missed later writes of older releases.
+    pub(crate) jobs: Vec<String>,
+    /// Set while late rows are still to be migrated.
+    pub(crate) late_rows: Option<LateRows>,
     /// The steps whose revert a later write can block.
     pub(crate) at_risk: Vec<StepName>,
     /// What its unfinished changes wait for. Empty: all have settled.
     pub(crate) waiting: Vec<Gate>,
 }
 
-/// The data steps that may have missed later writes of older releases.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
-pub(crate) struct Missed {
-    pub(crate) jobs: Vec<String>,
-    pub(crate) updates: Vec<Update>,
-}
-
-/// A step that has updated existing columns. JSON has only its name.
+/// The next step that looks at late rows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-#[serde(transparent)]
-pub(crate) struct Update {
-    pub(crate) step: String,
-    #[serde(skip)]
-    pub(crate) sql: String,
+pub(crate) struct LateRows {
+    #[serde(flatten)]
+    pub(crate) step: StepName,
+    /// True when it waits for an answer now.
+    pub(crate) asks: bool,
+    /// False when `keep` is the only answer.
+    pub(crate) is_repeatable: bool,
 }
 
 /// A step of a change.

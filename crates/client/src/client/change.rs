@@ -155,7 +155,32 @@ impl Client {
     ) -> Result<Ordered, Error> {
         let request_id = self.next_request_id();
         let call = self.writing("approve change", &request_id);
-        let message = v1::ApproveChangeRequest { request_id, name: name.to_owned(), now_reason, step };
+        let message =
+            v1::ApproveChangeRequest { request_id, name: name.to_owned(), now_reason, step, late_rows: None };
+        let answer = self.call(call, message, send!(changes, approve_change)).await?.message;
+        Ok(ordered(answer.revision, answer.unchanged))
+    }
+
+    /// Answers the question of a step about the late rows that either release may have written, for all nodes.
+    ///
+    /// # Errors
+    ///
+    /// As [`Client::approve`]; [`crate::Kind::NotNow`] when the step has no open question, or cannot repeat its statement.
+    pub async fn answer_late_rows(
+        &self,
+        name: &str,
+        step: &str,
+        answer: lockstep_core::late_rows::Answer,
+    ) -> Result<Ordered, Error> {
+        let request_id = self.next_request_id();
+        let call = self.writing("answer for late rows", &request_id);
+        let message = v1::ApproveChangeRequest {
+            request_id,
+            name: name.to_owned(),
+            now_reason: None,
+            step: Some(step.to_owned()),
+            late_rows: Some(v1::LateRowsAnswer::from(answer).into()),
+        };
         let answer = self.call(call, message, send!(changes, approve_change)).await?.message;
         Ok(ordered(answer.revision, answer.unchanged))
     }

@@ -224,7 +224,7 @@ impl State {
             record.step.is_scaffolding && matches!(record.status, StepStatus::Settled { .. })
         };
         let is_to_come = |record: &StepRecord| record.is_unfinished() && !record.is_rollback();
-        let open = self.open_changes.iter().map(|id| &self.changes[id]).filter(|_| !self.is_unproved);
+        let open = self.unfinished_changes().filter(|_| !self.is_unproved);
         open.filter(move |change| change.steps.iter().any(is_copy) && change.steps.iter().any(is_to_come))
     }
 

@@ -57,6 +57,9 @@ const SKIPPED_RETENTION_FORMAT: u32 = 19;
 /// The first format that has [`crate::Step::stays_with_others`].
 const STAYING_TOGETHER_FORMAT: u32 = 19;
 
+/// The first format that has journals of data statements, and [late rows](crate::late_rows).
+const JOURNALS_FORMAT: u32 = 19;
+
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
 
@@ -94,6 +97,12 @@ impl Command {
             Self::Bootstrap { candidate, .. } => candidate.command_format.max(OLDEST_FORMAT),
             Self::RaiseFormat { format, .. } => (*format).max(11),
             Self::RollbackChange { keeps, .. } if !keeps.is_empty() => KEPT_DATA_FORMAT,
+            Self::AnswerLateRows { .. } => JOURNALS_FORMAT,
+            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
+                if spec.steps.iter().any(crate::Step::needs_journals) =>
+            {
+                JOURNALS_FORMAT
+            }
             Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
                 if spec.steps.iter().any(|step| step.skips_retention) =>
             {

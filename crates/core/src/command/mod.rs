@@ -10,6 +10,7 @@ mod drift;
 mod format;
 mod hold;
 mod job;
+mod late_rows;
 mod node;
 mod notice;
 mod parking;
@@ -330,6 +331,15 @@ pub enum Command {
         /// From the receiving agent's own rehearsal, never from the submitter. Needs format 18.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         plain_schemas: Option<PlainSchemas>,
+    },
+    /// An operator says what becomes of the late rows that either release may have written.
+    AnswerLateRows {
+        /// Name of the change.
+        change: String,
+        /// Name of the step that [asks](crate::Step::question).
+        step: String,
+        /// For all nodes.
+        answer: crate::late_rows::Answer,
     },
     /// An operator consents to a step of a change.
     ApproveStep {
@@ -683,6 +693,9 @@ impl Command {
             ),
             Self::ApproveStep { change, step, now } => {
                 change::approve(state, context, change, step.as_deref(), now.as_deref())
+            }
+            Self::AnswerLateRows { change, step, answer } => {
+                late_rows::answer(state, context, change, step, *answer)
             }
             Self::HoldChange { change, hold, reason } => hold::place(state, context, change, hold, reason),
             Self::ReleaseChange { change, hold } => hold::release(state, context, change, hold),

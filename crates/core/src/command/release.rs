@@ -1,6 +1,6 @@
 //! Releases: add, mark, reserve.
 
-use super::{Reply, Role, connection, session};
+use super::{Reply, Role, connection, late_rows, session};
 use crate::message::{Action, Flaw, Objection, Refusal};
 use crate::release::{
     Declaration, Mark, RELEASES_MAX, RELEASES_PER_APP_MAX, RELEASES_PER_CLIENT_MAX, RESERVATION_MAX_MS, Release,
@@ -128,6 +128,11 @@ pub(super) fn mark(
         Mark::Retired => release.started_at,
     };
     (release.mark, release.since, release.reserved_until) = (Some(mark), context.at, None);
+    if mark != Mark::Retired {
+        let compatibility = release.declaration.compatibility.clone();
+        late_rows::note_return(state, context, name, &compatibility);
+        late_rows::note_deployment(state, context, &compatibility);
+    }
     context.record(state, action, reason, overridden);
     Ok(Reply::Done)
 }

@@ -59,10 +59,13 @@ impl State {
         if !record.is_contract() || record.is_waived() || is_needless || change.retention_ms == 0 {
             return None;
         }
-        let left = match record.step.is_housekeeping {
+        let mut left = match record.step.is_housekeeping {
             true => change.last_settled(|step| !step.is_housekeeping)?,
             false => change.switched_at()?,
         };
+        if let Some(approval) = record.approval.as_ref().filter(|_| record.drops_journals()) {
+            left = left.max(approval.at);
+        }
         Some((left, Timestamp(left.0.saturating_add(change.retention_ms))))
     }
 }
@@ -77,7 +80,7 @@ impl Change {
     /// True when it is complete for applications, and keeps a hidden column or table until its retention ends.
     #[must_use]
     pub fn awaits_housekeeping(&self) -> bool {
-        let mut left = self.steps.iter().filter(|record| record.is_unfinished());
+        let mut left = self.left_before_journals();
         self.retention_ms > 0
             && self.is_in_effect()
             && left.clone().any(|record| !record.is_waived())
@@ -87,10 +90,15 @@ impl Change {
     /// True when its housekeeping may run early to make room for another change: it only drops a copy, which a rollback rebuilds.
     #[must_use]
     pub fn gives_way(&self) -> bool {
-        let mut left = self.steps.iter().filter(|record| record.is_unfinished()).map(|record| &record.step);
+        let mut left = self.left_before_journals().map(|record| &record.step);
         self.awaits_housekeeping()
             && !self.is_held()
             && left.all(|step| step.revert.is_some() && !step.needs_approval)
+    }
+
+    /// The unfinished steps that other changes may have to wait for.
+    pub fn left_before_journals(&self) -> impl Iterator<Item = &StepRecord> + Clone {
+        self.steps.iter().filter(|record| record.is_unfinished() && !record.drops_journals())
     }
 
     /// When the last switch of clients settled that is in effect.

@@ -158,7 +158,11 @@ pub(super) fn changes_built_on(state: &State, id: ChangeId, oldest: Version) -> 
         let (change, record) = (&state.changes[&entry.change], state.record_of(entry));
         let is_in_effect = !record.is_rollback() && !matches!(record.status, StepStatus::RolledBack { .. });
         let is_new = built.iter().all(|known| known.id != change.id);
-        if is_in_effect && is_new && built.iter().any(|known| !change.is_independent_of(known)) {
+        if is_in_effect
+            && is_new
+            && !record.drops_journals()
+            && built.iter().any(|known| !change.is_independent_of(known))
+        {
             built.push(change);
         }
     }
@@ -228,6 +232,9 @@ impl Step {
             is_as_written: false,
             ahead: self.ahead.as_ref().map(|ahead| Ahead::skipping(ahead.nodes.clone()).into()),
             job: None,
+            follows_deployment: false,
+            question: None,
+            drops_journals: false,
             can_follow_release: false,
             is_housekeeping: false,
             is_heavy,

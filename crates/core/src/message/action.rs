@@ -74,6 +74,8 @@ pub enum Action {
     Approve { change: String, early: bool },
     #[display("approve step {step} of change {change}{}", only_if(early, " before its time"))]
     ApproveStep { change: String, step: String, early: bool },
+    #[display("answer `{answer}` for the late rows of step {step} of change {change}")]
+    AnswerLateRows { change: String, step: String, answer: crate::late_rows::Answer },
     #[display("skip the canary of version {version} of change {change}")]
     SkipCanary { change: String, version: Version },
     #[display("pause change {change}")]

@@ -18,8 +18,7 @@ pub use flaw::{Flaw, TextFlaw};
 pub use join::JoinProblem;
 pub use reason::Reason;
 pub use refusal::{Class, Named, Refusal};
-pub(crate) use remedy::quoted;
-pub use remedy::{BeforeAdopting, Remedy};
+pub use remedy::{BeforeAdopting, Remedy, quoted};
 pub use situation::{Doubt, Ending, Situation, Staleness, Verb};
 
 /// In the largest unit that needs no fraction.

@@ -183,7 +183,8 @@ pub(super) fn word(text: &str) -> String {
 }
 
 /// As one word of a shell.
-pub(crate) fn quoted(text: &str) -> String {
+#[must_use]
+pub fn quoted(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }
 

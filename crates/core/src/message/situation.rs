@@ -74,6 +74,10 @@ pub enum Situation {
 
     #[display("it has no step of that name")]
     UnknownStep,
+    #[display("that step asks nothing, or has begun")]
+    NoOpenQuestion,
+    #[display("Lockstep cannot repeat that statement for single rows: repeat it yourself, then keep the rows")]
+    NotRepeatable,
     #[display("none of its files that run as written has stopped on that node")]
     NoStoppedFile,
     #[display("the file has {statements} statements")]

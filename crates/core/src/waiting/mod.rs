@@ -310,7 +310,7 @@ impl State {
     /// True when some change waits because of this node's drift.
     #[must_use]
     pub fn drift_blocks_a_change(&self, node: &Node) -> bool {
-        self.open_changes.iter().any(|change| self.is_blocked_by_drift(*change, node))
+        self.unfinished_changes().any(|change| self.is_blocked_by_drift(change.id, node))
     }
 
     /// After a recovery, any drift may be the work of changes that the cluster has forgotten.

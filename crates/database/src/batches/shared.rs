@@ -102,7 +102,15 @@ impl Shared {
     }
 
     fn batch(&self, after: Key, until: Key, rows: u64) -> Batch<'_> {
-        Batch { after, until: Some(until), rows, is_counted: true, state: State::Claimed, shared: self }
+        Batch {
+            after,
+            until: Some(until),
+            rows,
+            is_counted: true,
+            is_skipped: false,
+            state: State::Claimed,
+            shared: self,
+        }
     }
 
     /// The first rows of a part are somebody's; what is behind `until` is free.
@@ -134,7 +142,9 @@ impl Shared {
         let _choosing = self.choosing.lock().await;
         let span = Span { after: batch.after.clone(), until: batch.until.clone().unwrap_or_default() };
         // Its rows may be gone by now: then the whole of it takes no time.
-        let Some(End { key, rows }) = find_end(table, &span, rows).await? else { return Ok(batch) };
+        let Some(End { key, rows }) = find_end(table, &span, rows).await? else {
+            return Ok(Batch { rows: 0, ..batch });
+        };
         self.split(&span.after, &key);
         self.changed.notify_waiters();
         Ok(self.batch(span.after, key, rows))
@@ -147,7 +157,7 @@ impl Shared {
 
     /// What ends the work.
     pub(super) fn end(&self, state: State) -> Batch<'_> {
-        Batch { after: Key::new(), until: None, rows: 0, is_counted: true, state, shared: self }
+        Batch { after: Key::new(), until: None, rows: 0, is_counted: true, is_skipped: false, state, shared: self }
     }
 
     pub(super) async fn turn<'s>(&'s self, batch: &Batch<'s>, rows_written: u64) -> Turn<'s> {

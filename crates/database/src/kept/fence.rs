@@ -26,7 +26,7 @@ pub(super) fn statements(keep: &Keep, column: Option<&Column>) -> Vec<String> {
                         .extend((!default.contains(&setting)).then(|| noting(keep, column, default, &setting)));
                     format!(
                         "NOT {}",
-                        is_same(ENGINE, &new, &format!("nullif(current_setting({setting}, true), '')"))
+                        is_same(ENGINE, &new, &without_mark(&format!("current_setting({setting}, true)")))
                     )
                 }
                 Default::Varying(None) => "false".to_owned(),
@@ -50,7 +50,13 @@ pub(super) fn statements(keep: &Keep, column: Option<&Column>) -> Vec<String> {
 
 /// Makes a volatile default note each value in a `setting`, so that a trigger can tell it from a client's.
 fn noting(keep: &Keep, Column { name, data_type, .. }: &Column, default: &str, setting: &str) -> String {
-    let noted = format!("set_config({setting}, CAST(CAST({default} AS {data_type}) AS text), true)");
+    let noted =
+        without_mark(&format!("set_config({setting}, '=' || CAST(CAST({default} AS {data_type}) AS text), true)"));
     let (table, column) = (&keep.source.table, quote(ENGINE, name));
-    format!("ALTER TABLE {table} ALTER COLUMN {column} SET DEFAULT CAST(nullif({noted}, '') AS {data_type})")
+    format!("ALTER TABLE {table} ALTER COLUMN {column} SET DEFAULT CAST({noted} AS {data_type})")
+}
+
+/// A setting has the empty text for NULL, so each value has a character before it.
+fn without_mark(noted: &str) -> String {
+    format!("substr(nullif({noted}, ''), 2)")
 }

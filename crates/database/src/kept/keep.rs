@@ -79,6 +79,13 @@ async fn copy(
     match Definition::read(session, &kept).await? {
         None => creation = self::creation(session, &kept, &copied),
         Some(earlier) => {
+            let lacking = copied.iter().find(|one| earlier.column(one.name).is_none());
+            if let Some(one) = lacking.filter(|_| !keep.partitions.is_empty()) {
+                // The rows of partitions are moved, so a column that is not copied would be lost.
+                let column = format!("{} {}", quote(engine, one.name), one.column.kept_type);
+                session.write(&[format!("ALTER TABLE {kept} ADD {column}")]).await?;
+                return Box::pin(copy(session, keep, source, None)).await;
+            }
             // Other columns have got another name since, so no client can have written them.
             copied.retain(|one| earlier.column(one.name).is_some());
             let here = Vec::from_iter(copied.iter().map(|one| of(engine, TARGET, &one.column.name)));

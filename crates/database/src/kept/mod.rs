@@ -12,7 +12,7 @@ mod spelling;
 use crate::{Database, Error};
 use lockstep_core::Engine;
 use lockstep_core::kept::Cause;
-use lockstep_sql::kept::{Call, PREFIX};
+use lockstep_sql::kept::{Call, JOURNAL_PREFIX, PREFIX};
 use lockstep_sql::{literal, quote};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -58,7 +58,21 @@ pub(crate) async fn run(session: &mut impl Session, call: &Call) -> Result<(), E
             }
             Ok(())
         }
+        Call::Close(all) => {
+            for (kept, _) in all {
+                let journal = table(session.engine(), session.tenant(), kept);
+                if !exists(session, &journal).await? || !has_rows(session, &journal).await? {
+                    discard(session, kept).await?;
+                }
+            }
+            Ok(())
+        }
     }
+}
+
+/// `table` is SQL.
+pub(crate) async fn exists(session: &mut impl Session, table: &str) -> Result<bool, Error> {
+    Ok(definition::Definition::read(session, table).await?.is_some())
 }
 
 async fn discard(session: &mut impl Session, kept: &str) -> Result<(), Error> {
@@ -109,7 +123,9 @@ pub async fn contents(
     for kept in
         database.text_rows(&names).await?.concat().into_iter().flatten().filter(|name| tables.contains(name))
     {
-        let rows = format!("SELECT {CAUSE} FROM {} LIMIT {COUNTED_ROWS_MAX}", table(engine, tenant, &kept));
+        let cause = if kept.starts_with(JOURNAL_PREFIX) { "''" } else { CAUSE };
+        let rows =
+            format!("SELECT {cause} AS {CAUSE} FROM {} LIMIT {COUNTED_ROWS_MAX}", table(engine, tenant, &kept));
         let counts = format!("SELECT {CAUSE}, count(*) FROM ({rows}) AS kept GROUP BY {CAUSE}");
         for row in database.text_rows(&counts).await? {
             let content = contents.entry(kept.clone()).or_default();

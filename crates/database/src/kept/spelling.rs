@@ -2,6 +2,7 @@
 
 use super::definition::{Column, Default};
 use lockstep_core::Engine;
+pub(super) use lockstep_sql::kept::is_same;
 use lockstep_sql::name::joined;
 use lockstep_sql::quote;
 
@@ -10,17 +11,6 @@ pub(super) const TARGET: &str = "lockstep_target";
 
 pub(super) fn of(engine: Engine, table: &str, column: &str) -> String {
     format!("{table}.{}", quote(engine, column))
-}
-
-/// True for two values that print alike, whatever their collation, and for two NULLs. Never NULL.
-pub(super) fn is_same(engine: Engine, one: &str, other: &str) -> String {
-    match engine {
-        Engine::Postgres => {
-            format!(r#"(CAST({one} AS text) COLLATE "C" IS NOT DISTINCT FROM CAST({other} AS text))"#)
-        }
-        Engine::Mariadb | Engine::Mysql => format!("(CAST({one} AS BINARY) <=> CAST({other} AS BINARY))"),
-        Engine::Sqlite => format!("({one} COLLATE BINARY IS {other})"),
-    }
 }
 
 /// True when a column of `table` has this value.

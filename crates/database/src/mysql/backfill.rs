@@ -4,6 +4,7 @@
 //! need: if it waited for a client's row meanwhile, the server would roll the client back to end the deadlock.
 
 use super::connect::meaning;
+use super::execute::one_transaction;
 use super::key::{KeyColumn, beyond, up_to};
 use super::ledger;
 use super::sql::{literal, tokens};
@@ -12,6 +13,7 @@ use super::watchdog::Locks;
 use super::{analyze, counter, gap};
 use crate::batches::{self, Around, Batch, Crew, End, Key, Seat, Shared, Table, Turn};
 use crate::error::Error;
+use crate::kept;
 use crate::ledger_update::ClaimRow;
 use crate::retry::milliseconds;
 use crate::span::Span;
@@ -44,7 +46,11 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
     if backfill.batch_rows_max == 0 {
         return Err(unusable(run, "`batch_rows_max` must be at least 1".to_owned()));
     }
+    if backfill.is_work_list() && !kept::exists(run, &backfill.table).await? {
+        return one_transaction(run, &[]).await;
+    }
     let columns = key_columns(run, &backfill.table, &backfill.key).await?;
+    check_script(run, backfill).await?;
     let Some(begin) = run.write(&ClaimRow).await? else {
         return Ok(run.measurement(0, 0));
     };
@@ -59,7 +65,8 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
             }
         }
     }
-    let again = (!copies_alone(run, backfill).await?).then(|| run.again());
+    // The rows of a work list may depend on each other.
+    let again = (!backfill.is_work_list() && !copies_alone(run, backfill).await?).then(|| run.again());
     let helpers = Helpers { again, backfill, columns: columns.clone() };
     let mut rows = Rows { run: &mut *run, backfill, columns };
     let done = batches::run(&mut rows, &helpers, begin.reached, backfill.batch_rows_max).await;
@@ -78,9 +85,19 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
     Ok(batches::sum(own, &helped))
 }
 
+/// Has the server read the statements, so that a later error can only be due to a row.
+async fn check_script(run: &mut Run<'_>, backfill: &Backfill) -> Result<(), Error> {
+    for sql in backfill.statements("1 = 0").iter().filter(|_| backfill.script.is_some()) {
+        let failed = |error| meaning(&run.server.place, sql, &error);
+        let prepared = run.connection.prep(sql).await.map_err(failed)?;
+        run.connection.close(prepared).await.map_err(failed)?;
+    }
+    Ok(())
+}
+
 /// The table that it copies rows into, as SQL.
 fn copy_of(backfill: &Backfill) -> Option<&str> {
-    let RowWrite::Insert { select, .. } = &backfill.write else { return None };
+    let (RowWrite::Insert { select, .. }, None) = (&backfill.write, &backfill.script) else { return None };
     tokens(select).windows(2).find(|pair| pair[0].is_word("into")).map(|pair| pair[1].text)
 }
 
@@ -165,9 +182,18 @@ impl<'a> Table<'a> for Rows<'_, 'a> {
     }
 
     async fn write<'s>(&mut self, batch: &Batch<'s>) -> Result<Turn<'s>, Error> {
-        let update = batch.until.as_ref().map(|until| self.statements(batch, until));
+        let until = batch.until.as_ref().filter(|_| !batch.is_skipped);
+        let statements = until.map(|until| self.statements(batch, until)).unwrap_or_default();
         let locks = if self.locks_rows_in_use() { Locks::Rows } else { Locks::Nothing };
-        self.run.try_write(&OneBatch { update, batch, locks }).await
+        self.run.try_write(&OneBatch { statements, batch, locks }).await
+    }
+
+    async fn left_over(&mut self) -> Result<Option<u64>, Error> {
+        if !self.backfill.is_work_list() {
+            return Ok(None);
+        }
+        let count = self.run.first_row(&format!("SELECT COUNT(*) FROM {}", self.backfill.table)).await?;
+        Ok(count.and_then(|row| row.get(0)))
     }
 }
 
@@ -177,11 +203,18 @@ impl Rows<'_, '_> {
     }
 
     /// What writes the rows of a batch.
-    fn statements(&self, batch: &Batch<'_>, until: &Key) -> String {
-        let write = self.backfill.statement(Some(&within(&self.columns, &batch.after, until)));
-        if !matches!(self.backfill.write, RowWrite::Insert { .. }) || !self.locks_rows_in_use() {
-            return write;
+    fn statements(&self, batch: &Batch<'_>, until: &Key) -> Vec<String> {
+        let within = within(&self.columns, &batch.after, until);
+        match copy_of(self.backfill) {
+            Some(_) if self.locks_rows_in_use() => {
+                vec![self.copying(batch, self.backfill.statement(Some(&within)))]
+            }
+            _ => self.backfill.statements(&within),
         }
+    }
+
+    /// The statement that copies the rows of a batch, so that it waits for no lock.
+    fn copying(&self, batch: &Batch<'_>, write: String) -> String {
         let write = match self.run.server.engine {
             Engine::Mariadb => format!("SET STATEMENT innodb_lock_wait_timeout = 0 FOR {write}"),
             _ => write.replacen(" LOCK IN SHARE MODE ON DUPLICATE ", " FOR SHARE NOWAIT ON DUPLICATE ", 1),
@@ -215,7 +248,7 @@ impl Rows<'_, '_> {
 }
 
 struct OneBatch<'a, 's> {
-    update: Option<String>,
+    statements: Vec<String>,
     batch: &'a Batch<'s>,
     locks: Locks,
 }
@@ -229,11 +262,15 @@ impl<'s> Work for OneBatch<'_, 's> {
     }
 
     fn begins_with(&self) -> Option<&str> {
-        self.update.as_deref()
+        self.statements.first().map(String::as_str)
     }
 
     async fn run(&self, here: &mut Here<'_>) -> Result<Turn<'s>, Error> {
-        let turn = self.batch.turn(here.rows_at_begin).await;
+        let mut rows = here.rows_at_begin;
+        for sql in self.statements.iter().skip(1) {
+            rows = here.run(sql).await?;
+        }
+        let turn = self.batch.turn(rows).await;
         ledger::write(here, self.batch.state, &turn.reached).await?;
         Ok(turn)
     }

@@ -76,7 +76,7 @@ pub(super) async fn check(
 }
 
 /// Statements, ledger row and fence check together.
-async fn one_transaction(run: &mut Run<'_>, statements: &[String]) -> Result<Measurement, Error> {
+pub(super) async fn one_transaction(run: &mut Run<'_>, statements: &[String]) -> Result<Measurement, Error> {
     let rows = run.write(&OneTransaction { statements }).await?;
     Ok(run.measurement(rows, 0))
 }

@@ -15,7 +15,8 @@ use crate::ledger_update::LedgerUpdate;
 use crate::retry::Attempts;
 use lockstep_core::in_flight::Measurement;
 use lockstep_core::progress::Progress;
-use lockstep_core::step::{Action, Backfill, RowWrite};
+use lockstep_core::step::{Action, Backfill, BatchScript, RowWrite};
+use lockstep_sql::kept::LOCKS_ALL_KEYS;
 use mysql_async::Conn;
 use mysql_async::prelude::Queryable as _;
 use std::pin::pin;
@@ -318,10 +319,15 @@ async fn locks_gaps(server: &Server, connection: &mut Conn) -> Result<bool, Erro
 
 /// The server's own limits for waiting, which are behind the watchdog's.
 fn settings(job: &Job, locks_gaps: bool) -> String {
-    let isolation = if locks_gaps { "REPEATABLE READ" } else { "READ COMMITTED" };
+    let isolation = if locks_gaps || locks_all_keys(&job.action) { "REPEATABLE READ" } else { "READ COMMITTED" };
     let seconds = job.patience.lock_timeout.as_secs_f64().ceil().max(1.0);
     let mode = match &job.action {
-        Action::Backfill(Backfill { write: RowWrite::Insert { .. }, .. }) => COPYING,
+        Action::Backfill(Backfill { write: RowWrite::Insert { .. }, script: None, .. }) => COPYING,
+        Action::Backfill(Backfill {
+            write: RowWrite::Set(_) | RowWrite::Insert { .. },
+            script: Some(BatchScript { is_work_list: true, .. }),
+            ..
+        }) => RESTORING,
         action if writes_rows(action) && !job.runs_as_written() => OWN_MODE,
         _ => "",
     };
@@ -334,6 +340,19 @@ fn settings(job: &Job, locks_gaps: bool) -> String {
          SET SESSION TRANSACTION ISOLATION LEVEL {isolation}{mode}{dates}"
     )
 }
+
+/// See [`LOCKS_ALL_KEYS`].
+fn locks_all_keys(action: &Action) -> bool {
+    let is_meant = |sql: &String| sql.ends_with(LOCKS_ALL_KEYS);
+    match action {
+        Action::Statements { statements, .. } => statements.iter().any(is_meant),
+        Action::Backfill(backfill) => backfill.statements("").iter().any(is_meant),
+        Action::Nothing | Action::Assert { .. } => false,
+    }
+}
+
+/// The values of a journal return as they were: a number 0, and a date of zeros.
+const RESTORING: &str = "; SET SESSION sql_mode = 'STRICT_TRANS_TABLES,NO_AUTO_VALUE_ON_ZERO,ALLOW_INVALID_DATES'";
 
 /// What a person wrote of rows means what it means to the server (`||`, for one). A value that does not fit is an error all the same. Without the
 /// modes that change texts: the ends of batches are written as such.

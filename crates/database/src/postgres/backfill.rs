@@ -2,6 +2,7 @@
 
 use super::analyze;
 use super::connect::meaning;
+use super::execute::one_transaction;
 use super::here::Here;
 use super::ledger;
 use super::pages;
@@ -35,7 +36,7 @@ struct Prepared {
 struct Within {
     end: Statement,
     count: Statement,
-    update: Statement,
+    update: Vec<Statement>,
 }
 
 impl Prepared {
@@ -56,6 +57,9 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
     if backfill.batch_rows_max == 0 {
         return Err(unusable(run, "`batch_rows_max` must be at least 1".to_owned()));
     }
+    if backfill.is_work_list() && !exists(run, &backfill.table).await? {
+        return one_transaction(run, &[]).await;
+    }
     let done =
         if backfill.key == [pages::KEY] { pages::run(run, backfill).await } else { by_key(run, backfill).await };
     let Some((reached, helped)) = done? else { return Ok(run.measurement(0, 0)) };
@@ -65,6 +69,12 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
     let duration_ms = milliseconds(started.elapsed());
     let own = Measurement { duration_ms, ..run.measurement(reached.rows_written, reached.batches) };
     Ok(batches::sum(own, &helped))
+}
+
+async fn exists(run: &Run<'_>, table: &str) -> Result<bool, Error> {
+    let sql = "SELECT to_regclass($1) IS NOT NULL";
+    let row = run.client.query_one(sql, &[&table]).await;
+    Ok(row.map_err(|error| meaning(&run.server.place, sql, &error))?.get(0))
 }
 
 /// `None` when it was done before.
@@ -84,6 +94,10 @@ struct Helpers<'r, 'a> {
 #[async_trait::async_trait]
 impl Crew for Helpers<'_, '_> {
     async fn help(&self, shared: &Shared, seat: &Seat) -> Result<Option<Measurement>, Error> {
+        // The rows of a work list may depend on each other.
+        if self.backfill.is_work_list() {
+            return Ok(None);
+        }
         let Some(mut run) = self.again.connect().await else { return Ok(None) };
         let prepared = prepare(&run, self.backfill).await?;
         let mut rows = Rows { run: &mut run, backfill: self.backfill, prepared };
@@ -134,6 +148,14 @@ impl<'a> Table<'a> for Rows<'_, 'a> {
         let update = &self.prepared.within(&batch.after).update;
         self.run.try_write(&OneBatch { update, after: &batch.after, batch }).await
     }
+
+    async fn left_over(&mut self) -> Result<Option<u64>, Error> {
+        if !self.backfill.is_work_list() {
+            return Ok(None);
+        }
+        let count = statement(self.run, &format!("SELECT count(*) FROM {}", self.backfill.table)).await?;
+        Ok(row(self.run, &count, &[], "counting the rows that are left").await?.map(|row| number(&row)))
+    }
 }
 
 /// A row of a query outside of any transaction of ours; cancelled on request.
@@ -164,7 +186,7 @@ pub(super) async fn estimate(run: &Run<'_>, backfill: &Backfill) -> Result<Optio
 }
 
 pub(super) struct OneBatch<'a, 's> {
-    pub(super) update: &'a Statement,
+    pub(super) update: &'a [Statement],
     /// Where it begins, as the statement takes it.
     pub(super) after: &'a Key,
     pub(super) batch: &'a Batch<'s>,
@@ -178,9 +200,15 @@ impl<'s> Work for OneBatch<'_, 's> {
 
     async fn run(&self, here: &Here<'_>) -> Result<Turn<'s>, Error> {
         ledger::prepare_write(here).await?;
-        let written = match &self.batch.until {
+        let written = match self.batch.until.as_ref().filter(|_| !self.batch.is_skipped) {
             None => here.begin("").await.map(|()| 0)?,
-            Some(until) => pipeline::both(here.begin(BATCH_SETTINGS), self.update(here, until)).await?.1,
+            Some(until) if self.update.len() == 1 => {
+                pipeline::both(here.begin(BATCH_SETTINGS), self.update(here, until)).await?.1
+            }
+            Some(until) => {
+                here.begin(BATCH_SETTINGS).await?;
+                self.update(here, until).await?
+            }
         };
         shared_writes::refuse(here).await?;
         let turn = self.batch.turn(written).await;
@@ -192,8 +220,12 @@ impl<'s> Work for OneBatch<'_, 's> {
 impl OneBatch<'_, '_> {
     async fn update(&self, here: &Here<'_>, until: &Key) -> Result<u64, Error> {
         let values: Vec<_> = bounds(until, self.after).collect();
-        let written = here.client.execute(self.update, &values).await;
-        written.map_err(|error| here.meaning("writing the rows of a batch", &error))
+        let mut rows = 0;
+        for statement in self.update {
+            let written = here.client.execute(statement, &values[..statement.params().len()]).await;
+            rows = written.map_err(|error| here.meaning("writing the rows of a batch", &error))?;
+        }
+        Ok(rows)
     }
 }
 
@@ -201,10 +233,18 @@ impl OneBatch<'_, '_> {
 /// committed after them, and waits for the disk. Applications, whose commits wait for the same disk, have it to themselves meanwhile.
 const BATCH_SETTINGS: &str = "SET LOCAL synchronous_commit = off; SET LOCAL lockstep.batch = on";
 
-/// The statement that writes a batch. It is sent with its `BEGIN`, and writes nothing if that has failed.
-pub(super) async fn update_within(run: &Run<'_>, backfill: &Backfill, bounds: &str) -> Result<Statement, Error> {
+/// The statements that write a batch. A single one is sent with its `BEGIN`, and writes nothing if that has failed.
+pub(super) async fn update_within(
+    run: &Run<'_>,
+    backfill: &Backfill,
+    bounds: &str,
+) -> Result<Vec<Statement>, Error> {
     let rows = format!("{bounds} AND pg_catalog.current_setting('lockstep.batch', true) = 'on'");
-    statement(run, &backfill.statement(Some(&rows))).await
+    let mut statements = Vec::new();
+    for sql in backfill.statements(&rows) {
+        statements.push(statement(run, &sql).await?);
+    }
+    Ok(statements)
 }
 
 pub(super) fn bounds<'k>(until: &'k Key, after: &'k Key) -> impl Iterator<Item = &'k (dyn ToSql + Sync)> {

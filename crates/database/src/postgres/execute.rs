@@ -61,7 +61,7 @@ async fn carry_out(run: &mut Run<'_>) -> Result<Measurement, Error> {
 }
 
 /// Statements, ledger row and fence check together.
-async fn one_transaction(run: &mut Run<'_>, statements: &[String]) -> Result<Measurement, Error> {
+pub(super) async fn one_transaction(run: &mut Run<'_>, statements: &[String]) -> Result<Measurement, Error> {
     commits::check(&run.server.place, &run.client, &run.job.step_name, statements).await?;
     let publisher = Publisher::prepare(run, statements).await?;
     let rows = run.write(&OneTransaction { statements, publisher }).await?;

@@ -34,7 +34,7 @@ struct Pages<'r, 'a> {
     /// As the server believes.
     rows_a_page: f64,
     count: Statement,
-    update: Statement,
+    update: Vec<Statement>,
     left_over: Statement,
 }
 

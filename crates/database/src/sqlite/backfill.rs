@@ -3,13 +3,14 @@
 //! A table without a key has the numbers of its rows, which VACUUM may change: rows must show whether they still need it, and the
 //! table is gone through again until none does.
 
-use super::execute::{Run, claim_row};
+use super::execute::{Run, claim_row, one_transaction};
 use super::ledger;
 use super::session::Here;
 use crate::batch_size::BatchSize;
-use crate::batches::Rounds;
+use crate::batches::{Rounds, is_rejection};
 use crate::error::Error;
 use crate::failed_batch::FailedBatch;
+use crate::kept;
 use crate::ledger::{Reached, State};
 use crate::retry::milliseconds;
 use crate::span::Span;
@@ -80,6 +81,9 @@ struct End {
 /// Runs the batches that are left.
 pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measurement, Error> {
     check(run, backfill)?;
+    if backfill.is_work_list() && !kept::exists(run, &backfill.table).await? {
+        return one_transaction(run, Vec::new()).await;
+    }
     let started = Instant::now();
     let backfill = Arc::new(backfill.clone());
     let rows_total = look(run, Arc::clone(&backfill), prepare).await?;
@@ -90,6 +94,8 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
     let mut span = span_of(run, &backfill, &reached).await?;
     let mut size = BatchSize::new(backfill.batch_rows_max, run.job.patience.batch_target.min(BATCH_TARGET_MAX));
     let mut rounds = Rounds::default();
+    // Set while it looks for a row that the server rejects.
+    let mut narrowed = None;
     loop {
         run.progress.send_modify(|progress| {
             progress.rows_done = reached.rows_done;
@@ -98,20 +104,31 @@ pub(super) async fn run(run: &mut Run<'_>, backfill: &Backfill) -> Result<Measur
         });
         run.go_on().await?;
         let batch_started = Instant::now();
-        let (within, rows) = (span.clone(), size.rows());
+        let (within, rows) = (span.clone(), narrowed.take().unwrap_or_else(|| size.rows()));
         // The end of the batch is found before the write lock is taken: finding it may read pages from disk.
         let find =
             move |here: &Here<'_>, backfill: &Backfill, step: &str| find_end(here, backfill, step, &within, rows);
         let end = look(run, Arc::clone(&backfill), find).await?;
         if end.is_none()
-            && is_by_number(&backfill)
+            && has_rounds(&backfill)
             && rounds.goes_on(look(run, Arc::clone(&backfill), left_over).await?)
         {
             span = Span { after: Vec::new(), until: look(run, Arc::clone(&backfill), last_key).await? };
             continue;
         }
         let rows_before = reached.rows_done;
-        let done = batch(run, &backfill, span, reached, end, rows).await?;
+        let found = end.as_ref().map_or(0, |end| end.rows);
+        let next = Next { span: span.clone(), reached: reached.clone(), end, rows, is_skipped: false };
+        let done = match batch(run, &backfill, next.clone()).await {
+            Err(error) if is_rejection(&backfill, &error) && found > 1 => {
+                narrowed = u32::try_from(found / 2).ok();
+                continue;
+            }
+            Err(error) if is_rejection(&backfill, &error) => {
+                batch(run, &backfill, Next { is_skipped: true, ..next }).await?
+            }
+            done => done?,
+        };
         (span, reached) = (done.span, done.reached);
         if done.is_last {
             break;
@@ -152,9 +169,14 @@ fn is_by_number(backfill: &Backfill) -> bool {
     backfill.key == [ROW_NUMBER]
 }
 
+/// True when only a look at all rows tells whether it is done.
+fn has_rounds(backfill: &Backfill) -> bool {
+    is_by_number(backfill) || backfill.is_work_list()
+}
+
 /// How many rows still need it.
 fn left_over(here: &Here<'_>, backfill: &Backfill, _step: &str) -> Result<u64, Error> {
-    let needs = backfill.only_where.as_deref().unwrap_or("true");
+    let needs = backfill.only_where.as_deref().filter(|_| !backfill.is_work_list()).unwrap_or("true");
     let sql = format!("SELECT count(*) FROM {} WHERE {needs}", backfill.table);
     let count = here.connection.query_row(&sql, (), |row| row.get::<_, i64>(0));
     count.map(|rows| u64::try_from(rows).unwrap_or(0)).map_err(|error| here.meaning(&sql, &error))
@@ -182,6 +204,10 @@ fn prepare(here: &Here<'_>, backfill: &Backfill, step: &str) -> Result<Option<u6
             });
         }
     }
+    // A later error can then only be due to a row.
+    for sql in backfill.statements("1 = 0").iter().filter(|_| backfill.script.is_some()) {
+        here.connection.prepare(sql).map_err(|error| here.meaning(sql, &error))?;
+    }
     Ok(estimate(here, &backfill.table))
 }
 
@@ -201,16 +227,21 @@ struct Done {
     rows_took: Duration,
 }
 
-async fn batch(
-    run: &mut Run<'_>,
-    backfill: &Arc<Backfill>,
+/// A batch that is to be done.
+#[derive(Clone)]
+struct Next {
     span: Span<KeyValue>,
     reached: Reached,
     end: Option<End>,
+    /// How many rows it was meant to have.
     rows: u32,
-) -> Result<Done, Error> {
-    // Where rows may have got other numbers, only a look at all of them tells.
-    let is_end = |end: &End| !is_by_number(backfill) && (end.rows < u64::from(rows) || end.key == span.until);
+    /// True: only the ledger moves past its rows.
+    is_skipped: bool,
+}
+
+async fn batch(run: &mut Run<'_>, backfill: &Arc<Backfill>, next: Next) -> Result<Done, Error> {
+    let Next { span, reached, end, rows, is_skipped } = next;
+    let is_end = |end: &End| !has_rounds(backfill) && (end.rows < u64::from(rows) || end.key == span.until);
     let is_last = end.as_ref().is_none_or(is_end);
     let backfill = Arc::clone(backfill);
     run.attempts.next_transaction();
@@ -218,7 +249,8 @@ async fn batch(
         ledger::check_fence(here, job)?;
         let (mut span, mut next, begun) = (span.clone(), reached.clone(), Instant::now());
         if let Some(end) = &end {
-            next.rows_written += update(here, &backfill, &span.after, &end.key).map_err(|error| {
+            let written = if is_skipped { Ok(0) } else { update(here, &backfill, &span.after, &end.key) };
+            next.rows_written += written.map_err(|error| {
                 let (after, until) = (integers(&span.after), integers(&end.key));
                 let bounds = after.as_deref().zip(until.as_deref());
                 FailedBatch { backfill: &backfill, bounds, rows_before: reached.rows_done, rows: end.rows }
@@ -314,16 +346,20 @@ fn update(here: &Here<'_>, backfill: &Backfill, after: &[KeyValue], until: &[Key
     if !after.is_empty() {
         conditions.push(format!("({key}) > ({})", places(after.len(), 0)));
     }
-    let sql = backfill.statement(Some(&conditions.join(" AND ")));
-    let run = || {
-        let mut statement = here.connection.prepare_cached(&sql)?;
-        statement.execute(params_from_iter(after.iter().chain(until)))
-    };
-    let changed = match backfill.write {
-        RowWrite::Copy(_) => without_triggers(here.connection, run),
-        _ => run(),
-    };
-    changed.map(|rows| rows as u64).map_err(|error| here.meaning(&sql, &error))
+    let mut rows = 0;
+    for sql in backfill.statements(&conditions.join(" AND ")) {
+        let run = || {
+            let mut statement = here.connection.prepare_cached(&sql)?;
+            let values = after.iter().chain(until).take(statement.parameter_count());
+            statement.execute(params_from_iter(values))
+        };
+        let changed = match backfill.write {
+            RowWrite::Copy(_) => without_triggers(here.connection, run),
+            _ => run(),
+        };
+        rows = changed.map_err(|error| here.meaning(&sql, &error))?;
+    }
+    Ok(rows as u64)
 }
 
 /// Other connections keep their triggers.

@@ -107,7 +107,7 @@ fn decide_and_record(here: &Here<'_>, job: &Job) -> Result<Decision, Error> {
 }
 
 /// Statements, ledger row and fence check together.
-async fn one_transaction(run: &mut Run<'_>, statements: Vec<String>) -> Result<Measurement, Error> {
+pub(super) async fn one_transaction(run: &mut Run<'_>, statements: Vec<String>) -> Result<Measurement, Error> {
     check_statements(&run.job.step_name, &statements, Engine::Sqlite)?;
     if !statements.is_empty() {
         run.go_on().await?;

@@ -17,6 +17,7 @@ pub(crate) fn touch(batch_rows_max: u32) -> Backfill {
         write: RowWrite::Set("touched = touched + 1".to_owned()),
         only_where: None,
         batch_rows_max,
+        script: None,
     }
 }
 

@@ -248,6 +248,7 @@ pub(crate) async fn hostile_names_are_only_names(stand: Stand) {
         write: RowWrite::Set(format!("{column} = 'it''s'")),
         only_where: None,
         batch_rows_max: 1,
+        script: None,
     });
     let mut job = forward(1, fill);
     job.step_name = "'; DROP TABLE users; --".to_owned();

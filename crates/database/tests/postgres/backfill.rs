@@ -41,6 +41,7 @@ async fn a_table_without_a_key_is_gone_through_until_no_row_needs_it() {
         write: RowWrite::Set("seen = 1".to_owned()),
         only_where: Some("seen IS NULL".to_owned()),
         batch_rows_max: 50,
+        script: None,
     };
     let job = forward(1, Action::Backfill(fill.clone()));
     let database = stand.claimed().await;

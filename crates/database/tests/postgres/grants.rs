@@ -100,6 +100,7 @@ async fn the_listed_grants_are_enough() {
         write: RowWrite::Set("email = name".to_owned()),
         only_where: None,
         batch_rows_max: 2,
+        script: None,
     };
     let jobs = [
         (

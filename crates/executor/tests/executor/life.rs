@@ -30,6 +30,7 @@ pub(crate) fn backfill(set: &str, batch_rows_max: u32) -> Action {
         write: RowWrite::Set(set.to_owned()),
         only_where: None,
         batch_rows_max,
+        script: None,
     })
 }
 

@@ -62,7 +62,10 @@ fn plan_statements(
     catalog: &mut Catalog,
 ) -> Result<Plan, Error> {
     let script = Script { statements: statements.to_vec(), ..Script::default() };
-    plan::plan_script(target, name, name, &script, catalog)
+    catalog.has_no_journals = true;
+    let plan = plan::plan_script(target, name, name, &script, catalog);
+    catalog.has_no_journals = false;
+    plan
 }
 
 /// Gives the catalog the schema that a file has left on a copy.

@@ -60,6 +60,8 @@ pub struct Catalog {
     pub has_subscribers: bool,
     /// True: short steps become [substeps](lockstep_core::substep) of one. Only for PostgreSQL.
     pub merges_steps: bool,
+    /// True: a file of the upgrade runs as written, so nothing is known of the tables in which journals would be read later.
+    pub(crate) has_no_journals: bool,
     /// True: all agents can build the indexes of a table copy after its rows.
     pub can_defer_indexes: bool,
     /// Tables that this change makes: empty, and nobody uses them yet.

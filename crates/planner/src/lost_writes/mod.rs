@@ -13,6 +13,7 @@ use self::late_rows::LateRows;
 use self::updated_rows::PlainUpdate;
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Drafts, Role, add_missing};
+use crate::journal::Journals;
 use crate::name;
 use crate::rules::copied_rows::CopiedRows;
 use crate::rules::outline::Outline;
@@ -437,7 +438,7 @@ impl Copies {
     }
 
     /// Puts the steps that note the rows before each copy, and those that compare them before its first drop.
-    pub(crate) fn guard(&self, drafted: &mut Drafted<'_>, after: &Catalog) {
+    pub(crate) fn guard(&self, drafted: &mut Drafted<'_>, after: &Catalog, journals: &Journals) {
         self.guard_deletes(drafted);
         let waiting = self.await_old_release(drafted);
         for (number, source) in self.sources.iter().enumerate() {
@@ -469,7 +470,9 @@ impl Copies {
             };
             let late_rows = LateRows { source, loss, rows: &rows, after };
             let compares = !source.is_repeated && !(rows.columns.is_empty() && source.loses_other_table);
-            if !compares && !late_rows.are_possible() {
+            // The catch-up has seen to every write up to the deployment.
+            let is_caught_up = journals.covers(source.copy, &source.names[0]);
+            if !compares && (is_caught_up || !late_rows.are_possible()) {
                 continue;
             }
             let steps = &mut drafted[loss.drop].1.steps;
@@ -498,7 +501,9 @@ impl Copies {
 
             // No retention holds up a step between the switch and the first Contract step.
             let mut at_finish = Vec::from_iter(late_rows.are_possible().then(|| late_rows.check(!compares)));
-            if !compares {
+            if is_caught_up {
+                at_finish = rows.note_by(Phase::Validate, rows.fill(&loss.name)).to_vec();
+            } else if !compares {
                 at_finish.push(rows.discard(Phase::Validate));
             } else if waiting.is_some() && drafted[loss.drop].0.is_of_upgrade() {
                 at_finish.push(rows.first_check(loss.is_converted));
@@ -510,6 +515,9 @@ impl Copies {
             let at_finish = at_finish.into_iter().map(|draft| draft.role(Role::Hiding).can_follow_release());
             steps.splice(at..at, at_finish);
 
+            if is_caught_up {
+                continue;
+            }
             let steps = &mut drafted[source.copy].1.steps;
             let phase = steps[0].step.phase;
             steps.splice(0..0, if source.is_repeated { late_rows.note(phase) } else { rows.note(phase) });

@@ -3,8 +3,8 @@
 use super::{Explained, Plan};
 use crate::bookkeeping;
 use crate::draft::EVERYTHING;
-use crate::script::Directive;
-use crate::wording::Hazard;
+use crate::script::{Directive, Moment};
+use crate::wording::{Hazard, Notice};
 use lockstep_core::comparison::{Difference, Effect, Release};
 
 /// Where a difference may show.
@@ -69,6 +69,10 @@ fn causes(lost: &Difference) -> impl Iterator<Item = Difference> {
     })
 }
 
+fn is_late_write(difference: &Difference) -> bool {
+    difference.release == Release::Old && difference.effect == Effect::WriteLost
+}
+
 /// True when the new release had the right answer at the meeting point, and a later step has taken that away.
 fn is_regression(difference: &Difference) -> bool {
     difference.release == Release::New && difference.after_step.is_some()
@@ -83,7 +87,11 @@ impl Explained {
         let may_be_own = is_own || self.tables.iter().any(|table| table == EVERYTHING);
         let mut reaches =
             of_hazards.map(|reach| (reach, is_own)).chain(of_directives.map(|reach| (reach, may_be_own)));
-        reaches.any(|(reach, is_own)| reach == Reach::Anywhere || (reach == Reach::Own && is_own))
+        // The finish waits for an operator's answer, where the rehearsal keeps such rows as they are.
+        let asks =
+            self.notices.iter().any(|notice| matches!(notice, Notice::LateRowsAsk | Notice::LateRowsFollow));
+        (asks && is_late_write(difference))
+            || reaches.any(|(reach, is_own)| reach == Reach::Anywhere || (reach == Reach::Own && is_own))
             || self.redefines.iter().any(|redefinition| redefinition.explains(difference))
     }
 }
@@ -108,6 +116,11 @@ fn of_directive(directive: &Directive, difference: &Difference) -> Reach {
             (is_of_values && difference.is_of_rollback) || difference.effect == Effect::WriteLost,
             Reach::Own,
         ),
+        Directive::Run(Moment::Before) => reach(is_late_write(difference), Reach::Anywhere),
+        Directive::Run(Moment::After) => {
+            reach(is_of_values || matches!(difference.effect, Effect::WriteLost | Effect::Definition), Reach::Own)
+        }
+        Directive::Run(Moment::BeforeAndAfter) => reach(difference.effect == Effect::WriteLost, Reach::Own),
         Directive::As { .. } => reach(is_of_values || difference.effect == Effect::Fails, Reach::Own),
         _ => Reach::Nowhere,
     }

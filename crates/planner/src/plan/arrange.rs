@@ -103,6 +103,7 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
         && one.part == other.part
         && one.requires == other.requires
         && one.needs_approval == other.needs_approval
+        && one.follows_deployment == other.follows_deployment
         && one.is_scaffolding == other.is_scaffolding
         && one.is_housekeeping == other.is_housekeeping
         && one.restores_at_once == other.restores_at_once
@@ -139,7 +140,8 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
     // The hazards of a unique index depend on the place of its drop.
     let drops_key =
         after.index.as_ref().is_some_and(|work| work.is_drop && work.is_unique && is_helper(&work.name));
-    is_alike && fit && !needs_new_view && !restricts && !drops_key && one.job.is_none() && other.job.is_none()
+    let stands_alone = |draft: &Draft| draft.step.job.is_some() || draft.journaled.is_some();
+    is_alike && fit && !needs_new_view && !restricts && !drops_key && !stands_alone(before) && !stands_alone(after)
 }
 
 /// The name of a step must fit into the command that approves it, with the number that [`settle_names`] may add.

@@ -5,7 +5,7 @@ use crate::catalog::Catalog;
 use crate::draft::{Drafted, Drafts, Finish};
 use crate::name::joined;
 use crate::rules::outline::Outline;
-use crate::script::ScriptStatement;
+use crate::script::{Directive, ScriptStatement};
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::step::Action;
@@ -14,7 +14,7 @@ use lockstep_sql::postgres::{self, quote_if_needed};
 use lockstep_sql::token::{Reader, tokens};
 use lockstep_sql::{Write, is_mysql};
 
-/// Names an UPDATE of a column that the old release has. It never runs a second time: that would overwrite the new release's values.
+/// Names an UPDATE of a column that the old release has, and one of new columns that misses later rows.
 pub(super) fn warn_of_update(engine: Engine, statement: &ScriptStatement, catalog: &Catalog, drafts: &mut Drafts) {
     if !statement.is_of_upgrade() {
         return;
@@ -33,6 +33,18 @@ pub(super) fn warn_of_update(engine: Engine, statement: &ScriptStatement, catalo
             drafts.warn(hazard!(UpdatesNotFollowed { column }));
         }
     }
+}
+
+/// True when an UPDATE only gives new columns the constants that later rows get by default.
+pub(crate) fn only_sets_defaults(
+    engine: Engine,
+    statement: &ScriptStatement,
+    catalog: &Catalog,
+    table: &str,
+) -> bool {
+    let updated = updated(engine, statement, catalog);
+    updated.iter().flat_map(|(_, columns)| columns).all(|column| is_new(catalog, table, column))
+        && sets_defaults(engine, statement, catalog, table)
 }
 
 /// True when an UPDATE only assigns the constants that later rows get by default.
@@ -60,7 +72,10 @@ pub(super) fn spare_revert(engine: Engine, statement: &ScriptStatement, catalog:
         .parsed()
         .is_none_or(|typed| matches!(typed, postgres::Statement::Update(_) | postgres::Statement::Query(_)))
         && !drafts.hazards.iter().any(has_other_effect);
-    if !is_plain || !catalog.is_complete || !statement.directives.is_empty() {
+    if !is_plain
+        || !catalog.is_complete
+        || statement.directives.iter().any(|one| !matches!(one, Directive::Run(_)))
+    {
         return;
     }
     let only_updates =

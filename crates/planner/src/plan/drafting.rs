@@ -3,11 +3,12 @@
 use super::narrowed_view::OldViews;
 use super::own_objects::NamesInUse;
 use super::{
-    Target, compatible, data_hazards, ended_access, new_keys, parent_keys, precision, recreate_table,
+    Target, compatible, data_hazards, ended_access, moment, new_keys, parent_keys, precision, recreate_table,
     replace_index, replace_object, retention,
 };
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Drafts};
+use crate::journal::{DataStatement, Journals};
 use crate::lost_writes::{self, Copies, Names};
 use crate::name;
 use crate::rules;
@@ -53,6 +54,8 @@ pub(super) fn draft<'a>(
     let mut copies = Copies::new(target.engine, catalog);
     let old_views = OldViews::of(target.engine, catalog);
     let names_in_use = NamesInUse::of(target.engine, catalog);
+    let is_upgrade = statements.iter().any(ScriptStatement::is_of_upgrade);
+    let (before, mut data) = (is_upgrade.then(|| catalog.clone()), Vec::new());
     let mut rest = statements;
     while let Some(statement) = rest.first() {
         let boundary = Boundary::of(statement, catalog);
@@ -62,6 +65,7 @@ pub(super) fn draft<'a>(
         }
         let is_compatible = rest[..taken].iter().any(|statement| statement.says(&Directive::Compatible));
         let drafts = if is_compatible { drafts.map(compatible::apply) } else { drafts };
+        let drafts = drafts.and_then(|drafts| moment::apply(target.engine, &rest[..taken], &data, drafts));
         let mut drafts = drafts.map_err(|refused| Refusals {
             first: Box::new((statement.line.clone(), refused)),
             others: later_refusals(target, &rest[taken.max(1)..], catalog),
@@ -97,11 +101,14 @@ pub(super) fn draft<'a>(
         guard_irreversible_steps(statement, &mut drafts);
         judge_plain_index_drops(target.engine, statement, &mut drafts);
         drafts.extend_scaffolding();
+        data.extend(DataStatement::of(target.engine, (drafted.len(), &rest[..taken]), &drafts, catalog));
         drafted.push((statement, drafts));
         drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
         rest = &rest[taken..];
     }
-    copies.guard(&mut drafted, catalog);
+    let journals = Journals::of(&data, &drafted, [before.as_ref().unwrap_or(catalog), catalog]);
+    copies.guard(&mut drafted, catalog, &journals);
+    journals.attach(&data, &mut drafted);
     for (_, drafts) in &mut drafted {
         rules::cascade::apply(drafts);
     }

@@ -38,6 +38,8 @@ fn can_share(insert: &Draft, next: &Draft) -> bool {
         |Draft { step, .. }: &Draft| (step.phase, step.requires, step.needs_approval, step.revert.is_some());
     insert.inserts_values
         && next.inserts_values
+        && insert.journaled.is_none()
+        && next.journaled.is_none()
         && insert.step.part == next.step.part
         && gate(insert) == gate(next)
         && insert.statements.len() < STATEMENTS_MAX

@@ -15,6 +15,7 @@ mod explain;
 mod fleet;
 mod graph;
 mod insert_runs;
+mod moment;
 mod narrowed_view;
 mod new_keys;
 mod operation;
@@ -35,6 +36,7 @@ mod subscribers;
 
 pub use announced::Redefinition;
 pub(crate) use arrange::{settle_housekeeping, settle_names};
+pub(crate) use data_hazards::only_sets_defaults;
 pub(crate) use shared_columns::normalized;
 pub use subscribers::SubscriberSql;
 

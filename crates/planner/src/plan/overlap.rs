@@ -12,6 +12,7 @@ use super::schedule::{Schedule, Wait};
 use super::{Gap, Target, arrange, compatible};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Effect};
+use crate::journal;
 use crate::rules::rewrite;
 use crate::script::ScriptStatement;
 use crate::wording::{
@@ -80,14 +81,15 @@ fn attempt(
     statements: &[ScriptStatement],
     before: &Catalog,
 ) -> Result<(Candidate, Vec<ScriptStatement>), Refusals> {
-    let graph = Graph::of(target, statements, before)?;
+    let mut graph = Graph::of(target, statements, before)?;
     let schedule = graph.schedule();
     if let Some((function, Wait { blocker, blocked })) = schedule.function_replaced_too_late() {
         let refusal = refusal!(FunctionReplacedTooLate { function, line: statements[blocker].line });
         return Err((statements[blocked].line.clone(), refusal).into());
     }
-    let (steps, gaps) = (schedule.steps(), gaps(&graph.drafted, &schedule, [before, &graph.after]));
+    let (mut steps, gaps) = (schedule.steps(), gaps(&graph.drafted, &schedule, [before, &graph.after]));
     let rewritten = rewritten(target, statements, &schedule);
+    journal::add(&mut steps, &mut graph.drafted);
     let first_job = start_of_jobs(&graph.drafted, &steps);
     let mut candidate = Candidate::new(target, written, graph, steps, before);
     // Where no step waits for the old release, all of them run before the deployment.

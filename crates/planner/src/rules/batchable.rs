@@ -19,15 +19,15 @@ use std::collections::BTreeSet;
 use std::fmt::Display;
 
 /// Keywords whose value is fixed for one statement.
-const TIME_KEYWORDS: &str =
+pub(crate) const TIME_KEYWORDS: &str =
     "current_date current_time current_timestamp localtime localtimestamp utc_date utc_time utc_timestamp";
 
 /// Functions whose value is fixed for one statement or transaction.
-const PER_STATEMENT: &str =
+pub(crate) const PER_STATEMENT: &str =
     "curdate curtime now pg_current_xact_id statement_timestamp transaction_timestamp txid_current";
 
 /// Functions that give another value with each call. A subquery may call them once for all rows.
-const PER_CALL: &str = "clock_timestamp gen_random_bytes gen_random_uuid nextval rand random random_bytes randomblob sys_guid \
+pub(crate) const PER_CALL: &str = "clock_timestamp gen_random_bytes gen_random_uuid nextval rand random random_bytes randomblob sys_guid \
     sysdate timeofday uuid uuid_generate_v1 uuid_generate_v4 uuid_short uuidv4 uuidv7";
 
 /// Functions that give the time of the statement when they have no argument.
@@ -278,7 +278,7 @@ impl Written<'_> {
 }
 
 /// True when a trigger may assign the column of `NEW`, or all of `NEW`. A comparison by `=` counts, too.
-fn sets_in_new_row(code: &[Token], column: &str) -> bool {
+pub(crate) fn sets_in_new_row(code: &[Token], column: &str) -> bool {
     (0..code.len()).filter(|at| code[*at].is_name() && same(&code[*at].value, "new")).any(|at| {
         let mut next = Reader::new(&code[at + 1..]);
         if next.symbol(".") && next.name().is_some_and(|name| !same(&name, column)) {

@@ -88,7 +88,7 @@ fn begins_as_inert(words: &[String]) -> bool {
 }
 
 /// A function that may write, and that the words reach: directly, or through views and other functions.
-fn writer(engine: Engine, catalog: &Catalog, executed: Vec<String>) -> Option<String> {
+pub(crate) fn writer(engine: Engine, catalog: &Catalog, executed: Vec<String>) -> Option<String> {
     let (mut pending, mut seen) = (vec![executed], BTreeSet::new());
     while let Some(said) = pending.pop() {
         // `row.name` is a call, too. Behind FUNCTION, INTO and the like stands a name.

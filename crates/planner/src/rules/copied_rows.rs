@@ -289,18 +289,7 @@ impl CopiedRows<'_> {
 
     /// Of columns or other expressions.
     pub(crate) fn digest(&self, columns: impl Iterator<Item = String>) -> String {
-        let columns = Vec::from_iter(columns);
-        match self.engine {
-            // The helper's columns pad their values.
-            Engine::Mariadb | Engine::Mysql if columns.is_empty() => "CAST('-' AS binary(16))".to_owned(),
-            _ if columns.is_empty() => "'-'".to_owned(),
-            Engine::Postgres => format!("pg_catalog.md5(ROW({})::text)", columns.join(", ")),
-            Engine::Sqlite => joined(&columns, " || ',' || ", |column| format!("quote({column})")),
-            Engine::Mariadb | Engine::Mysql => {
-                let values = joined(&columns, ", ", |column| format!("IFNULL(SHA2({column}, 224), '-')"));
-                format!("UNHEX(LEFT(SHA2(CONCAT({values}), 224), 32))")
-            }
-        }
+        digest(self.engine, columns)
     }
 
     /// The new release leaves a placeholder in a required column. The old one may write the same value, but leaves the new columns unset.
@@ -335,6 +324,22 @@ impl CopiedRows<'_> {
         }
         conditions.extend(self.has_key().then(|| self.was_noted()));
         Some(format!("({})", conditions.join(" OR ")))
+    }
+}
+
+/// A digest of columns or other expressions.
+pub(crate) fn digest(engine: Engine, columns: impl Iterator<Item = String>) -> String {
+    let columns = Vec::from_iter(columns);
+    match engine {
+        // The helper's columns pad their values.
+        Engine::Mariadb | Engine::Mysql if columns.is_empty() => "CAST('-' AS binary(16))".to_owned(),
+        _ if columns.is_empty() => "'-'".to_owned(),
+        Engine::Postgres => format!("pg_catalog.md5(ROW({})::text)", columns.join(", ")),
+        Engine::Sqlite => joined(&columns, " || ',' || ", |column| format!("quote({column})")),
+        Engine::Mariadb | Engine::Mysql => {
+            let values = joined(&columns, ", ", |column| format!("IFNULL(SHA2({column}, 224), '-')"));
+            format!("UNHEX(LEFT(SHA2(CONCAT({values}), 224), 32))")
+        }
     }
 }
 

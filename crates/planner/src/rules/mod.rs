@@ -1,8 +1,8 @@
 //! The rule book: one folder an engine, one file a kind of DDL. What engines do alike is in [`strategy`], written once over a
 //! [`dialect::Dialect`].
 
-mod batchable;
-mod calls;
+pub(crate) mod batchable;
+pub(crate) mod calls;
 pub(crate) mod copied_rows;
 mod dialect;
 mod job;
@@ -17,22 +17,23 @@ pub(crate) mod rewrite;
 mod rule;
 pub(crate) mod sqlite;
 pub(crate) mod strategy;
-mod triggers;
+pub(crate) mod triggers;
 pub(crate) mod usage;
 
-pub(crate) use postgres::{before_row_security, has_replica_identity, set_up_undo_log};
+pub(crate) use postgres::{before_row_security, has_replica_identity, set_up_undo_log, table_key};
 pub(crate) use sqlite::cascade;
 
 use crate::catalog::Catalog;
 use crate::draft::EVERYTHING;
 use crate::name;
 use crate::plan::Target;
+use crate::rules::dialect::Dialect;
 use crate::rules::outline::Outline;
 use crate::rules::rule::Planned;
 use crate::script::ScriptStatement;
 use crate::wording::{Notice, refusal};
 use lockstep_core::Engine;
-use lockstep_core::schema::Column;
+use lockstep_core::schema::{Column, Table};
 use lockstep_sql::token::{Token, tokens};
 use lockstep_sql::{Kind, Piece, Write};
 use std::collections::BTreeSet;
@@ -96,6 +97,15 @@ pub(crate) fn is_self_contained(
 ) -> bool {
     postgres::is_self_contained(statement, earlier, catalog)
         || mysql::dynamic::is_self_contained(statement, earlier)
+}
+
+/// See [`Dialect::batch_key`].
+pub(crate) fn batch_key(engine: Engine, table: &Table) -> Option<Vec<String>> {
+    match engine {
+        Engine::Postgres => postgres::dialect::Postgres::batch_key(table),
+        Engine::Sqlite => sqlite::dialect::Sqlite::batch_key(table),
+        Engine::Mariadb | Engine::Mysql => mysql::dialect::Mysql::batch_key(table),
+    }
 }
 
 /// What a required column gets, as SQL, from a release that does not know it. `None`: it gets NULL, or has a default.

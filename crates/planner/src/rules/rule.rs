@@ -184,7 +184,14 @@ impl<D: Dialect> TableInfo<D> {
 
     /// Writes its rows in batches, in the order of the key.
     pub(crate) fn batches(&self, key: Vec<String>, write: RowWrite, only_where: Option<String>) -> Action {
-        Action::Backfill(Backfill { table: self.sql(), key, write, only_where, batch_rows_max: D::BATCH_ROWS_MAX })
+        Action::Backfill(Backfill {
+            table: self.sql(),
+            key,
+            write,
+            only_where,
+            batch_rows_max: D::BATCH_ROWS_MAX,
+            script: None,
+        })
     }
 
     /// Asserts that no row meets the condition.

@@ -171,7 +171,7 @@ fn is_rule_for(definition: &str, event: Event) -> bool {
 }
 
 /// True when the trigger fires for the event; `assigned` has the columns of an UPDATE. Their case is ignored, which errs on the side of yes.
-pub(super) fn fires(definition: &str, event: Event, assigned: &[String]) -> bool {
+pub(crate) fn fires(definition: &str, event: Event, assigned: &[String]) -> bool {
     trigger::fires(definition, event, |column| {
         assigned.iter().any(|name| name.to_lowercase() == column.to_lowercase())
     })

@@ -2,7 +2,7 @@
 
 use super::Error;
 use super::body::depth_after;
-use super::directive::{allowed, is_job};
+use super::directive::{allowed, is_job, is_moment};
 use super::limits::{Exceeded, NESTING_MAX, STATEMENT_BYTES_MAX, STATEMENTS_MAX};
 use lockstep_core::Engine;
 use lockstep_sql::{Kind, is_mysql};
@@ -75,7 +75,7 @@ impl<'a> Cutter<'a> {
         }
         if let Some(job) = comments.pop_if(|(_, text)| is_job(text)) {
             let (mut kept, others): (Vec<_>, Vec<_>) =
-                comments.into_iter().partition(|(line, text)| allowed(*line, text).is_some());
+                comments.into_iter().partition(|(line, text)| allowed(*line, text).is_some() || is_moment(text));
             refuse_directives(&others)?;
             let line = job.0;
             kept.push(job);

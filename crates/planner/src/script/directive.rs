@@ -16,6 +16,9 @@ const FORMS: &str = "
     revert STATEMENT                       the SQL that reverts the statement; several run in the order written
     irreversible                           accept that the statement cannot be reverted
     allow CODE, CODE                       accept these hazards of the statement
+    run before                             a data statement: it runs before the deployment, and is not repeated
+    run before and after                   the same, and it is repeated for all late rows, whichever release wrote them
+    run after                              a data statement, job or index: it runs only when the old release has left
     copy                                   MariaDB, MySQL: change a copy of the table, and swap the two
     compatible                             both releases work with and without the statement
     opaque                                 run the statement unchanged, though the planner does not understand it
@@ -71,6 +74,11 @@ pub(super) fn is_job(comment: &str) -> bool {
     text(comment).and_then(|text| text.split_whitespace().next()) == Some("job")
 }
 
+/// True for a comment `lockstep: run ...`, which may stand above a job.
+pub(super) fn is_moment(comment: &str) -> bool {
+    text(comment).and_then(|text| text.split_whitespace().next()) == Some("run")
+}
+
 /// The codes in a comment `lockstep: allow CODE, CODE`. It is no [`Directive`], so that it cannot change a plan.
 pub(super) fn allowed(line: usize, comment: &str) -> Option<Result<Vec<String>, Error>> {
     let (verb, list) = text(comment)?.split_once(char::is_whitespace)?;
@@ -108,6 +116,8 @@ pub enum Directive {
     Irreversible,
     /// `compatible`: both releases work with and without the statement.
     Compatible,
+    /// `run before`, `run before and after`, `run after`: when the statement runs.
+    Run(Moment),
     /// `copy`: an `ALTER TABLE` changes a copy of the table.
     Copy,
     /// `opaque`: the statement is run unchanged.
@@ -124,6 +134,17 @@ pub enum Directive {
         /// All tables that it reads or writes, as written. Empty: any.
         tables: Vec<String>,
     },
+}
+
+/// When a statement runs, relative to the deployment of its release.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Moment {
+    /// Once, before it.
+    Before,
+    /// Before it, and again for all late rows.
+    BeforeAndAfter,
+    /// Once, when the old release has left.
+    After,
 }
 
 impl Directive {
@@ -162,6 +183,12 @@ fn parse(engine: Engine, text: &str) -> Option<Directive> {
         }
         "revert" => Some(Directive::Revert { statement: filled(without_ending(engine, rest)?)? }),
         "irreversible" if rest.is_empty() => Some(Directive::Irreversible),
+        "run" => match Vec::from_iter(rest.split_whitespace())[..] {
+            ["before"] => Some(Directive::Run(Moment::Before)),
+            ["before", "and", "after"] => Some(Directive::Run(Moment::BeforeAndAfter)),
+            ["after"] => Some(Directive::Run(Moment::After)),
+            _ => None,
+        },
         "copy" if rest.is_empty() && lockstep_sql::is_mysql(engine) => Some(Directive::Copy),
         "compatible" if rest.is_empty() => Some(Directive::Compatible),
         "opaque" if rest.is_empty() => Some(Directive::Opaque),

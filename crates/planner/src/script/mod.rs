@@ -12,8 +12,8 @@ mod session_mysql;
 mod statement;
 mod time_zone;
 
-pub use directive::Directive;
 pub(crate) use directive::skip_reason;
+pub use directive::{Directive, Moment};
 pub(crate) use header::has_directive as asks_to_run_as_written;
 pub use line::Line;
 pub use session::LeftOut;

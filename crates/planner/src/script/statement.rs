@@ -1,7 +1,7 @@
 //! One statement: its text, its place, its directives, and what the parser makes of it.
 
 use super::cut::{Piece, directive_line};
-use super::{Directive, Error, Line, directive};
+use super::{Directive, Error, Line, Moment, directive};
 use crate::name::has_word;
 use crate::wording::Refused;
 use lockstep_core::Engine;
@@ -68,7 +68,7 @@ impl ScriptStatement {
             }
         }
         // No statement is rewritten across a job.
-        directives.extend(matches!(directives[..], [Directive::Job { .. }]).then_some(Directive::Opaque));
+        directives.extend(matches!(directives[..], [.., Directive::Job { .. }]).then_some(Directive::Opaque));
         let problems = directives.iter().filter_map(|directive| column_not_named(directive, &piece.sql));
         let expressions = directives.iter().flat_map(Directive::expressions);
         let mut problems = problems.chain(expressions.filter_map(|text| not_one_expression(engine, text)));
@@ -227,6 +227,14 @@ impl ScriptStatement {
     pub(crate) fn job(&self) -> Option<(&str, &[String])> {
         self.directives.iter().find_map(|directive| match directive {
             Directive::Job { name, tables } => Some((name.as_str(), &tables[..])),
+            _ => None,
+        })
+    }
+
+    /// When it runs, by directive.
+    pub(crate) fn moment(&self) -> Option<Moment> {
+        self.directives.iter().find_map(|directive| match directive {
+            Directive::Run(moment) => Some(*moment),
             _ => None,
         })
     }

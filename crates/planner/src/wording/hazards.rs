@@ -96,14 +96,13 @@ messages! {
     WidensEarly { column, from, to, rollback }: "{column} becomes {to} before the deployment, so that no value of the new \
          release is rounded to {from}. The running release must work with the new type{rollback}";
     WriteFiresTrigger { trigger, done }: "{trigger} fires for every row that is {done}";
-    UpdateOfColumnInUse { column }: "the old release sees the new values of {column} immediately, and the UPDATE misses \
-         rows that the old release writes later: if those rows need the UPDATE too, repeat it in the next release";
-    UpdatesNotFollowed { column }: "the UPDATE runs once: later writes by older releases do not reach {column}, except \
-         that NULLs are backfilled if the plan has a step for that";
+    UpdateOfColumnInUse { column }: "the old release sees the new values of {column} immediately, and must work with them";
+    UpdatesNotFollowed { column }: "later updates by older releases may not reach {column}: Lockstep cannot \
+         recompute it for every such row";
     VersionReplaced { table }: "{table} holds only the newest version. If the old release checks it at startup, it keeps \
          running, but cannot restart until a rollback";
-    WritesAfterCopyLost { what, line }: "the copy on line {line} misses later writes to {what}: the drop waits until you \
-         have copied such rows, or accepted their loss";
+    WritesAfterCopyLost { what, line }: "the copy on line {line} may miss later writes to {what}: the drop waits until such \
+         rows are copied, or you have accepted their loss";
 
     // PostgreSQL.
     AccessStays { what }: "until the finish, clients keep {what}. If the running release does not need that access, \
@@ -159,7 +158,7 @@ messages! {
          {parent} fails for a row that this key references";
     NullUntilRefilled { column }: "rows that older releases insert have NULL in {column} until those releases have left; \
          the UPDATE then runs again for rows with NULL, and misses rows that those releases updated";
-    OldRowsKeepDefault { column }: "rows that older releases write after this UPDATE do not get its value in {column}";
+    OldRowsKeepDefault { column }: "rows that older releases write after this UPDATE may not get its value in {column}";
     OnConflictFails { name }: "from this step on, an ON CONFLICT clause that relies on {name} fails";
     OtherRowsVisible: "under row-level security, clients may now see a different set of rows";
     OverlapsFail: "from this step on, a write fails if it violates the exclusion constraint";
@@ -313,8 +312,8 @@ messages! {
          afterwards: drop the index and create it again";
     GoesWithOldTable { kind, name }: "the migration rebuilds the table without {kind} {name}. If you still need it, create \
          it again afterwards";
-    InsertMissesWrites: "the migration's INSERT runs once, and misses rows that are written to its source tables later";
-    UpdateMissesWrites: "the UPDATE runs once, and misses rows that the old release writes later";
+    InsertMissesWrites: "the migration's INSERT may miss rows that are written to its source tables later";
+    UpdateMissesWrites: "the UPDATE may miss rows that the old release writes later";
     InsertsGetDefault { name }: "rows that clients insert without `{name}` get its default, not the backfill's value";
     PragmaIgnored { sql }: "`{sql}` is skipped: it affects only one connection, and the agent uses its own";
     QueriesScan: "queries that used the index will scan the table";

@@ -371,7 +371,7 @@ impl Hazard {
             }
             Self::ObjectLost { object } => of("a rollback cannot restore this object:", object),
             Self::OldRowsKeepDefault { column } => {
-                of("the UPDATE runs once, and does not reach rows that the old release writes afterwards:", column)
+                of("the UPDATE may not reach rows that the old release writes afterwards:", column)
             }
             Self::OnConflictFails { name } => {
                 of("an INSERT ... ON CONFLICT fails if it needs the dropped unique key:", name)
@@ -429,19 +429,18 @@ impl Hazard {
             ),
             Self::RowsLost { table } => of("the table is dropped with all its rows:", table),
             Self::TriggerFiresForAll { table } => of("the old release's writes also fire the new trigger:", table),
-            Self::UpdateOfColumnInUse { column } => of(
-                "the old release sees the updated values at once. Rows that it writes later are not updated:",
-                column,
-            ),
+            Self::UpdateOfColumnInUse { column } => {
+                of("the old release sees the updated values at once, and must work with them:", column)
+            }
             Self::UpdatesNotFollowed { column } => {
-                of("the UPDATE runs once, and misses what the old release writes later:", column)
+                of("the UPDATE may miss what the old release writes later:", column)
             }
             Self::ValuesLost { column } => of("the column is dropped with all its values:", column),
             Self::ViolationsFail { name } => {
                 of("once the new constraint exists, writes that violate it fail, in either release:", name)
             }
             Self::WritesAfterCopyLost { what, .. } => of(
-                "the migration copies this data elsewhere, then drops the original. The copy misses later writes of the old release. If there are any, Lockstep stops before the drop and tells you what to do:",
+                "the migration copies this data elsewhere, then drops the original. If the copy has missed a later write, Lockstep stops before the drop and tells you what to do:",
                 what,
             ),
 

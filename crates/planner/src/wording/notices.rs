@@ -1,4 +1,4 @@
-//! Why a statement is skipped or replaced. None of these needs a decision.
+//! Why a statement is skipped or replaced, or what is added to it. None of these needs a decision.
 
 use std::fmt::{self, Display};
 
@@ -9,7 +9,7 @@ impl Display for Notice {
 }
 
 messages! {
-    /// Why a statement is skipped or replaced.
+    /// Why a statement is skipped or replaced, or what is added to it.
     pub enum Notice[1];
 
     Absent { kind, name }: "{kind} {name} does not exist: skipped";
@@ -19,8 +19,14 @@ messages! {
     CreatedAgain { name, line }: "{name} is not dropped: line {line} recreates it unchanged";
     Exists { kind, name }: "{kind} {name} already exists: skipped";
     HasValue { name, value }: "type {name} already has {value}: skipped";
+    Journal { readers }: "a journal keeps the old values for a rollback, until the retention time after the finish has passed{readers}";
+    LateRowsAsk: "Lockstep cannot repeat the statement for single rows: if clients write its tables before the old release \
+         has left, the finish waits for your decision";
+    LateRowsFollow: "when the old release has left, the statement is repeated for the rows that it wrote meanwhile. The \
+         finish asks about rows that either release may have written";
     LogNotUsed { table, cause }: "{table} is changed with triggers instead of the binary log: {cause}";
     NoIdentity { column }: "{column} is not an identity column: skipped";
+    NoJournal { because }: "no journal can revert the statement: {because}";
     Recorded { statement }: "on a copy of the schema, the code executes {statement}, which is planned in its place";
     Superseded: "the statement is merged into another statement: skipped";
 }

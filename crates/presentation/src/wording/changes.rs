@@ -5,7 +5,10 @@ pub const BASELINE_UP_TO: &str =
     "--to CHANGE marks only those up to one; `lockstep change apply` then runs the others";
 pub const CHECK_NODES_FOR_REPAIR: &str = "lockstep node list shows whether a node has to be repaired";
 pub const JOBS_MISSED_WRITES: &str = "these jobs missed the rows that the old release wrote later. A rerun also processes converted rows and those of the new release, and can damage them. If a job is safe to repeat, rerun it once the old release has stopped:";
-pub const UPDATES_MISSED_WRITES: &str = "the old release may have written rows after these statements ran. If such rows need the same update, repeat the statement in a new migration:";
+pub const LATE_ROWS_OUTSTANDING: &str = "the rows that the old release wrote after `prepare` are not migrated yet: repeat this command once the step above can run";
+pub const LATE_ROWS_UNKNOWN: &str = "these rows were written after the statement ran, and Lockstep cannot tell by which release. One answer serves all nodes:";
+pub const LATE_ROWS_UNREPEATABLE: &str =
+    "Lockstep cannot migrate these rows. Correct them by hand where that is needed, on each node, then go on:";
 pub const WRITES_CAN_BLOCK_ROLLBACK: &str =
     "a later write, such as a duplicate or a value beyond the old type, can block a rollback at these steps:";
 pub const RETIRED_MAY_STILL_BLOCK: &str = "steps still wait until this release has disconnected";
@@ -59,6 +62,8 @@ sentences! {
     CatchUpFailed { columns, problem }: "warning: the old release's later rows may lack {columns}: {problem}\nhint: the finish waits for \
          those rows; fix the cause and repeat this command, or give them a value yourself";
     CatchUpIncomplete { job, node }: "job {job} has left NULLs on {node}; its values may be duplicates, or the old release still writes";
+    KeepLateRows { release, step }: "  leave them as they are: lockstep release finish {release} --late-rows keep --step {step}";
+    RepeatLateRows { release, step }: "  repeat the statement for them: lockstep release finish {release} --late-rows repeat --step {step}";
     RepeatJob { job }: "  lockstep change job {job} --again";
     Detached { name }:
         "detached: the change continues in the background\nhint: lockstep change watch {name} comes back to \

@@ -251,6 +251,7 @@ impl From<StepRecord> for v1::StepRecord {
             retry_of: record.retry_of.map(position),
             is_ordered: record.is_ordered,
             approval: record.approval.map(|Approval { by, at, now }| v1::Approval { by, at_ms: at.0, now }),
+            answer: record.answer.map(|answer| v1::LateRowsAnswer::from(answer).into()),
             status: Some(record.status.into()),
             measurements: unmap(record.measurements, |name| name),
         }
@@ -271,6 +272,10 @@ impl TryFrom<v1::StepRecord> for StepRecord {
                 at: Timestamp(at_ms),
                 now,
             }),
+            answer: record
+                .answer
+                .map(|answer| enumeration::<v1::LateRowsAnswer, _>("answer", answer))
+                .transpose()?,
             status: required("status", record.status)?,
             measurements: map("measurements", record.measurements, |name| name)?,
         })

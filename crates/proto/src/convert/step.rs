@@ -6,12 +6,16 @@ use crate::v1::action::Kind;
 use crate::v1::backfill_action::Write;
 use lockstep_core::Engine;
 use lockstep_core::ahead::Ahead;
+use lockstep_core::late_rows::{Answer, Question};
 use lockstep_core::node::Fingerprint;
-use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, Prediction, RowWrite, Step};
+use lockstep_core::step::{
+    Action, Assertion, Backfill, BatchScript, ClientRequirement, Phase, Prediction, RowWrite, Step,
+};
 use lockstep_core::substep::Substep;
 use lockstep_core::tenant_schema::Part;
 
 same_variants!(v1::Engine, Engine, Sqlite, Postgres, Mariadb, Mysql);
+same_variants!(v1::LateRowsAnswer, Answer, Repeat, Keep);
 same_variants!(v1::Phase, Phase, Expand, Backfill, Validate, SwitchWrites, SwitchReads, Contract);
 
 impl From<ClientRequirement> for v1::ClientRequirement {
@@ -62,7 +66,26 @@ impl From<Step> for v1::Step {
             approval_reason: step.approval_reason,
             prediction: step.prediction.map(Into::into),
             ahead: step.ahead.map(|ahead| (*ahead).into()),
+            follows_deployment: step.follows_deployment,
+            question: step.question.map(|question| (*question).into()),
+            drops_journals: step.drops_journals,
         }
+    }
+}
+
+impl From<Question> for v1::LateRowsQuestion {
+    fn from(Question { check, if_kept, is_repeatable }: Question) -> Self {
+        Self { check: Some(check.into()), if_kept: Some(if_kept.into()), is_repeatable }
+    }
+}
+
+impl TryFrom<v1::LateRowsQuestion> for Question {
+    type Error = Error;
+
+    fn try_from(
+        v1::LateRowsQuestion { check, if_kept, is_repeatable }: v1::LateRowsQuestion,
+    ) -> Result<Self, Error> {
+        Ok(Self { check: required("check", check)?, if_kept: required("if_kept", if_kept)?, is_repeatable })
     }
 }
 
@@ -143,6 +166,9 @@ impl TryFrom<v1::Step> for Step {
             approval_reason: step.approval_reason,
             prediction: step.prediction.map(Into::into),
             ahead: optional("ahead", step.ahead)?.map(Box::new),
+            follows_deployment: step.follows_deployment,
+            question: optional("question", step.question)?.map(Box::new),
+            drops_journals: step.drops_journals,
         })
     }
 }
@@ -193,6 +219,10 @@ impl From<Backfill> for v1::BackfillAction {
             }),
             only_where: backfill.only_where,
             batch_rows_max: backfill.batch_rows_max,
+            script: backfill.script.map(|BatchScript { statements, is_work_list }| v1::BatchScript {
+                statements: statements.into_iter().map(|parts| v1::BatchStatement { parts }).collect(),
+                is_work_list,
+            }),
         }
     }
 }
@@ -212,6 +242,10 @@ impl TryFrom<v1::BackfillAction> for Backfill {
             },
             only_where: backfill.only_where,
             batch_rows_max: backfill.batch_rows_max,
+            script: backfill.script.map(|v1::BatchScript { statements, is_work_list }| BatchScript {
+                statements: statements.into_iter().map(|statement| statement.parts).collect(),
+                is_work_list,
+            }),
         })
     }
 }

@@ -21,7 +21,12 @@ pub(super) struct Move<'a> {
 
 impl<'a> Move<'a> {
     fn action(self) -> &'a Action {
-        if self.is_revert { self.step.revert.as_ref().unwrap_or(&Action::Nothing) } else { &self.step.forward }
+        match &self.step.question {
+            _ if self.is_revert => self.step.revert.as_ref().unwrap_or(&Action::Nothing),
+            // Without an operator's answer, no row of the new release may change.
+            Some(question) => &question.if_kept,
+            None => &self.step.forward,
+        }
     }
 
     /// False for a switch or a check.

@@ -1,5 +1,5 @@
 -- Django adds a column with a default, drops the default, and fills the column.
--- hazard: updates_not_followed
+-- hazard: late_rows_follow
 CREATE TABLE tags (id int PRIMARY KEY, code varchar(20) NOT NULL DEFAULT '');
 INSERT INTO tags VALUES (1, 'a');
 -- file

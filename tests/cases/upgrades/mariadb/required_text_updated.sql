@@ -1,6 +1,6 @@
 -- A required text is added and filled, although MySQL cannot add it with a default.
 -- hazard: implicit_value
--- hazard: updates_not_followed
+-- hazard: late_rows_follow
 CREATE TABLE tags (id int PRIMARY KEY, code varchar(20) NOT NULL DEFAULT '');
 INSERT INTO tags VALUES (1, 'a');
 -- file

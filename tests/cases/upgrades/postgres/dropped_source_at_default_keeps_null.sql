@@ -1,6 +1,6 @@
 -- An old row with the source at its default looks like a new one with NULL, so the finish asks, and fills neither.
 -- hazard: follows_update
--- remedy: keep the rest as they are
+-- late rows: keep
 -- no hazard: null_until_refilled
 CREATE TABLE post (id int PRIMARY KEY, is_public boolean NOT NULL DEFAULT true);
 INSERT INTO post VALUES (1, true), (2, false);

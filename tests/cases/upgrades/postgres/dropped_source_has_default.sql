@@ -1,6 +1,6 @@
 -- The new release leaves the dropped source at its default, and an operator keeps its own value. The column gets its default afterwards.
 -- hazard: follows_update
--- remedy: keep the rest as they are
+-- late rows: keep
 CREATE TABLE post (id int PRIMARY KEY, is_public boolean NOT NULL DEFAULT true);
 INSERT INTO post VALUES (1, true), (2, false);
 -- file

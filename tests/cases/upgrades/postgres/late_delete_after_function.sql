@@ -4,6 +4,7 @@ CREATE TABLE ticket (id int PRIMARY KEY, number bigint);
 CREATE SEQUENCE numbers;
 INSERT INTO ticket VALUES (1, NULL);
 -- file
+-- lockstep: irreversible
 UPDATE ticket SET number = nextval('numbers') WHERE number IS NULL;
 DELETE FROM ticket WHERE number IS NULL;
 -- both releases

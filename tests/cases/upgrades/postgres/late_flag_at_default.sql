@@ -1,5 +1,6 @@
--- The old release's late row has the default of the dropped flag. The finish waits, and prints the statement that repairs it.
--- remedy: if the old release inserted all of them
+-- The old release's late row has the default of the dropped flag, and is migrated. A value that the new release has reset stays.
+-- late rows: repeat
+-- late rows: keep
 CREATE TABLE posts (id int NOT NULL PRIMARY KEY, is_public boolean NOT NULL DEFAULT false);
 INSERT INTO posts VALUES (1, true), (2, false);
 -- file

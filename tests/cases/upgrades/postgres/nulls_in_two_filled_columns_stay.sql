@@ -1,6 +1,7 @@
--- No trigger fills two columns. The finish waits for the old release's new row, and leaves the new release's NULLs alone.
+-- No trigger fills two columns. The old release's new row is migrated, and the new release's NULLs stay.
 -- hazard: writes_after_copy_lost
--- remedy: then
+-- late rows: repeat
+-- late rows: keep
 CREATE TABLE person (id int PRIMARY KEY, name text);
 INSERT INTO person VALUES (1, 'a b');
 -- file
@@ -10,7 +11,5 @@ ALTER TABLE person DROP name;
 -- both releases
 UPDATE person SET first = NULL, last = NULL WHERE id = 1;
 INSERT INTO person (id, name) VALUES (2, 'c d');
--- waits for
-UPDATE person SET first = 'c', last = 'd' WHERE id = 2;
 -- nowhere
 SELECT 1 FROM person WHERE (first IS NULL) <> (id = 1);

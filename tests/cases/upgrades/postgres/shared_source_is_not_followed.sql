@@ -1,5 +1,5 @@
 -- Both releases write the source, so a write to it leaves the new column alone.
--- hazard: old_rows_keep_default
+-- hazard: late_rows_follow
 CREATE TABLE users (id int PRIMARY KEY, prefs jsonb NOT NULL);
 INSERT INTO users VALUES (1, '{"theme": "dark"}'), (2, '{}');
 -- file

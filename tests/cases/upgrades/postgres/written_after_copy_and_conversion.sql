@@ -1,7 +1,7 @@
 -- The conversion rounds, and only the copy keeps the exact value. It waits as a drop does.
 -- hazard: writes_after_copy_lost
 -- The swap does not share a step with the restriction before it.
--- steps: 20
+-- steps: 24
 CREATE TABLE parcel (id int PRIMARY KEY, weight numeric(12, 2));
 INSERT INTO parcel VALUES (1, 1), (2, 2);
 -- file

@@ -1,5 +1,5 @@
--- The flag moves into a table. The drop waits for a late row that has its default, until an operator has seen to it.
--- remedy: keep the rest as they are
+-- The flag moves into a table, and so does a late row that has its default.
+-- late rows: repeat
 CREATE TABLE posts (id integer PRIMARY KEY, is_public boolean NOT NULL DEFAULT false);
 INSERT INTO posts VALUES (1, true), (2, false);
 -- file
@@ -8,5 +8,5 @@ INSERT INTO hidden_posts SELECT id FROM posts WHERE NOT is_public;
 ALTER TABLE posts DROP COLUMN is_public;
 -- both releases
 INSERT INTO posts (id) VALUES (3);
--- waits for
-INSERT INTO hidden_posts VALUES (3);
+-- nowhere
+VALUES (2), (3) EXCEPT SELECT post_id FROM hidden_posts;

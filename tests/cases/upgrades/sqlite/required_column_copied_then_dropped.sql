@@ -1,5 +1,5 @@
--- The new release can leave the old column out, and the drop waits for a write that the copy has missed.
--- remedy: then
+-- The new release can leave the old column out, and the old release's late row is migrated before the drop.
+-- late rows: repeat
 CREATE TABLE users (id integer PRIMARY KEY, path text NOT NULL);
 INSERT INTO users VALUES (1, 'a');
 -- file
@@ -9,7 +9,5 @@ ALTER TABLE users DROP COLUMN path;
 -- both releases
 INSERT INTO users (id, url) VALUES (2, 'u');
 INSERT INTO users (id, path) VALUES (3, 'c');
--- waits for
-UPDATE users SET url = 'file:' || path WHERE url IS NULL;
 -- nowhere
 SELECT 1 WHERE (SELECT group_concat(url) FROM users) IS NOT 'file:a,u,file:c';

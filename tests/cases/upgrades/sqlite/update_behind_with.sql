@@ -1,5 +1,5 @@
 -- A WITH clause computes the values of a new column.
--- hazard: updates_not_followed
+-- hazard: late_rows_follow
 -- no hazard: irreversible
 CREATE TABLE posts (id integer PRIMARY KEY);
 CREATE TABLE likes (id integer PRIMARY KEY, post integer);

@@ -52,7 +52,7 @@ pub(super) async fn await_end(
     }
     if found.change.gives_way() && !context.has_request_id() {
         context.output.say(&format!("{next} needs the column: dropping its hidden copy now"));
-        for record in found.change.steps.iter().filter(|record| record.is_unfinished()) {
+        for record in found.change.left_before_journals() {
             client
                 .approve_step(name, Some(record.step.name.clone()), Some(format!("makes room for {next}")))
                 .await?;

@@ -38,6 +38,12 @@ pub(crate) struct Arguments {
     /// Confirm that older releases have stopped everywhere, and retire them. One that is still connected, or marked as released, still blocks
     #[arg(long)]
     old_release_stopped: bool,
+    /// What becomes of rows that a data statement has missed, and that either release may have written
+    #[arg(long, value_name = "ANSWER")]
+    late_rows: Option<late_writes::Answer>,
+    /// Give the answer of `--late-rows` only to this step
+    #[arg(long, value_name = "NAME", requires = "late_rows")]
+    step: Option<String>,
     /// Ask nothing. This does not confirm that the old release has stopped: --old-release-stopped does
     #[arg(short, long)]
     yes: bool,
@@ -55,10 +61,13 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
     let mut changes = needed_changes(&client, release).await?;
     // An approved step may hide a column that a job reads.
-    let mut missed = late_writes::catch_up(&client, &changes, &name, context).await?;
-    changes.retain(missing::is_unfinished);
+    let mut jobs = late_writes::catch_up_jobs(&client, &changes, &name, context).await?;
+    changes.retain(|change| missing::is_unfinished(change) || keeps_journals(change));
     changes.reverse();
-    changes.iter().try_for_each(refuse_stopped)?;
+    changes.iter().filter(|change| !keeps_journals(change)).try_for_each(refuse_stopped)?;
+    if let Some(answer) = arguments.late_rows {
+        late_writes::answer(&client, &changes, answer, arguments.step.as_deref()).await?;
+    }
 
     // Approvals come first: if they take a second person, the way back stays open.
     let mut approved = Vec::new();
@@ -76,7 +85,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let (stopped, unconfirmed) =
         confirm_stopped(arguments, &client, release, &releases[position + 1..], has_shared_users).await?;
     if unconfirmed.is_empty() && !arguments.yes {
-        missed.jobs = job::offer_repeats(missed.jobs, context).await?;
+        jobs = job::offer_repeats(jobs, context).await?;
     }
     // A rollback may have begun meanwhile, and needs the older release.
     refuse_overtaken(&client, release, &changes).await?;
@@ -94,6 +103,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     }
 
     let (mut waiting, mut at_risk, mut needs_repair) = (Vec::new(), Vec::new(), false);
+    let mut late_rows = None;
     for ChangeSummary { name, .. } in &changes {
         await_recheck(&client, name).await?;
         let exit = Follow { name, target: Target::Parked, is_new: false, shows: Shows::OnlyProgress }
@@ -103,17 +113,25 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
             return Ok(exit);
         }
         let change = client.change(name).await?;
-        needs_repair |= change.in_flight.is_some_and(|flight| has_violations(&flight.stage));
-        waiting.extend(change.gate);
+        let is_violated = change.in_flight.is_some_and(|flight| has_violations(&flight.stage));
+        needs_repair |= is_violated;
+        late_rows = late_rows.or(late_writes::outstanding(&change.change, is_violated));
+        waiting.extend(change.gate.filter(|_| is_violated || change.status != Status::Settled));
         at_risk.extend(at_risk_in(&change.change));
     }
     refuse_overtaken(&client, release, &changes).await?;
     let connections = if waiting.is_empty() { Vec::new() } else { client.connections().await?.connections };
     let unknown = connections.into_iter().filter(Connections::are_unknown).map(|unknown| unknown.login).collect();
-    let finished = Finished { release: name, approved, retired, unconfirmed, unknown, missed, at_risk, waiting };
+    let finished =
+        Finished { release: name, approved, retired, unconfirmed, unknown, jobs, late_rows, at_risk, waiting };
     context.output.print(&finished, |look| render::finished(&finished, look, now()))?;
     left_out::warn(context, &client).await;
-    Ok(if needs_repair { Exit::Blocked } else { Exit::Ok })
+    Ok(if needs_repair || finished.late_rows.is_some() { Exit::Blocked } else { Exit::Ok })
+}
+
+/// True for a change that has settled, apart from the step that drops its journals.
+fn keeps_journals(change: &ChangeSummary) -> bool {
+    change.status == Status::Settled && change.steps_settled < change.steps_total
 }
 
 /// None if the change cannot be rolled back any more.

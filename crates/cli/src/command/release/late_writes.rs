@@ -1,44 +1,94 @@
-//! Data steps run before the deployment, and miss what the old release writes afterwards.
+//! Data statements and jobs run before the deployment, and miss what the old release writes afterwards.
 
 use crate::command::change::job;
 use crate::context::Context;
+use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::view::{Missed, Update};
+use crate::view::{LateRows, StepName};
 use lockstep_client::Client;
-use lockstep_core::Step;
+use lockstep_core::change::{Change, StepRecord, StepStatus};
+use lockstep_core::late_rows::{self, Question};
 use lockstep_core::release::ReleaseName;
-use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_proto::view::ChangeSummary;
 
-/// Fills what can be filled safely, and returns the release's other data steps, in their order. `changes` begin with the newest.
-pub(super) async fn catch_up(
+#[derive(clap::ValueEnum, Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Answer {
+    /// Repeat the statement for them, even if the new release wrote them
+    Repeat,
+    /// Leave them as they are
+    Keep,
+}
+
+/// Fills what jobs can fill safely, and returns the release's other jobs, in their order. `changes` begin with the newest.
+pub(super) async fn catch_up_jobs(
     client: &Client,
     changes: &[ChangeSummary],
     release: &ReleaseName,
     context: &Context,
-) -> Result<Missed, Failure> {
-    let (mut missed, release) = (Missed::default(), Some(release.to_string()));
+) -> Result<Vec<String>, Failure> {
+    let (mut jobs, release) = (Vec::new(), Some(release.to_string()));
     for summary in changes.iter().rev().filter(|summary| summary.release == release) {
         let change = client.change(&summary.name).await?.change;
-        missed.jobs.extend(job::fill_required(&change, client, context).await?);
-        let settled =
-            job::early_steps(&change).filter(|record| job::is_settled(record)).map(|record| &record.step);
-        missed.updates.extend(settled.filter_map(update_of_old_columns));
+        jobs.extend(job::fill_required(&change, client, context).await?);
     }
-    Ok(missed)
+    Ok(jobs)
 }
 
-/// An UPDATE of new columns alone can be reverted. A stored step has its statements only as text.
-fn update_of_old_columns(step: &Step) -> Option<Update> {
-    let is_update =
-        |sql: &&String| sql.split_whitespace().next().is_some_and(|word| word.eq_ignore_ascii_case("update"));
-    let sql = match &step.forward {
-        Action::Backfill(Backfill { table, write: RowWrite::Set(assignments), only_where, .. }) => {
-            let condition = only_where.as_ref().map(|condition| format!(" WHERE {condition}"));
-            Some(format!("UPDATE {table} SET {assignments}{}", condition.unwrap_or_default()))
+/// Answers the question of one step, or else each open question that allows this answer.
+pub(super) async fn answer(
+    client: &Client,
+    changes: &[ChangeSummary],
+    answer: Answer,
+    step: Option<&str>,
+) -> Result<(), Failure> {
+    let answer = if answer == Answer::Repeat { late_rows::Answer::Repeat } else { late_rows::Answer::Keep };
+    let is_meant = |record: &&StepRecord| match (step, record.pending_question()) {
+        (Some(step), _) => record.step.name == step && record.step.question.is_some(),
+        (None, Some(question)) => {
+            record.answer.is_none() && (question.is_repeatable || answer == late_rows::Answer::Keep)
         }
-        Action::Statements { statements, .. } => statements.iter().find(is_update).cloned(),
-        Action::Backfill(_) | Action::Nothing | Action::Assert { .. } => None,
+        (None, None) => false,
     };
-    sql.filter(|_| step.blocks_rollback()).map(|sql| Update { step: step.name.clone(), sql })
+    let mut is_known = step.is_none();
+    for ChangeSummary { name, .. } in changes {
+        for record in client.change(name).await?.change.steps.iter().filter(is_meant) {
+            is_known = true;
+            match client.answer_late_rows(name, &record.step.name, answer).await {
+                // It has found no such rows meanwhile.
+                Err(_) if step.is_none() && has_begun(client, name, &record.step.name).await? => {}
+                answered => drop(answered?),
+            }
+        }
+    }
+    match step.filter(|_| !is_known) {
+        Some(step) => {
+            Err(Failure::new(Exit::Failed, format!("no step `{step}` of this release asks about late rows")))
+        }
+        None => Ok(()),
+    }
+}
+
+async fn has_begun(client: &Client, change: &str, step: &str) -> Result<bool, Failure> {
+    let found = client.change(change).await?;
+    let is_confirmed = found.in_flight.is_some_and(|flight| flight.stage.is_confirmed());
+    let has_begun = |record: &StepRecord| match record.status {
+        StepStatus::InFlight { .. } => is_confirmed,
+        _ => !record.is_unfinished(),
+    };
+    Ok(found.change.steps.iter().any(|record| record.step.name == step && has_begun(record)))
+}
+
+/// `None` when no late row can be left. `has_violations` is true when rows hold up the step that is in flight.
+pub(super) fn outstanding(change: &Change, has_violations: bool) -> Option<LateRows> {
+    let is_due = |record: &&StepRecord| {
+        !(record.answer.is_some() && record.pending_question().is_some_and(Question::is_about_return))
+    };
+    let (record, question) =
+        change.steps.iter().filter(is_due).find_map(|record| Some((record, record.pending_question()?)))?;
+    let is_in_flight = matches!(record.status, StepStatus::InFlight { .. });
+    Some(LateRows {
+        step: StepName { change: change.name.clone(), step: record.step.name.clone() },
+        asks: record.answer.is_none() && ((is_in_flight && has_violations) || question.is_about_return()),
+        is_repeatable: question.is_repeatable,
+    })
 }

@@ -35,9 +35,10 @@ pub(crate) async fn run(name: &Name, mark: Mark, reason: &str, context: &Context
     took_effect(context, &mark.to_string(), format!("release {release}"), revision, &next)
 }
 
-/// The new release may fail on the rows that a data step has missed, long before the finish. Returns advice for those that are left.
+/// The new release may fail on the rows that a job has missed, long before the finish. Returns advice for those that are left.
 async fn catch_up(client: &Client, release: &ReleaseName, context: &Context) -> Result<String, Failure> {
     let (releases, position) = lineage(client, release).await?;
     let changes = needed_changes(client, &releases[position]).await?;
-    Ok(render::missed(&late_writes::catch_up(client, &changes, release, context).await?, Look::PLAIN).join("\n"))
+    Ok(render::missed_by_jobs(&late_writes::catch_up_jobs(client, &changes, release, context).await?, Look::PLAIN)
+        .join("\n"))
 }

@@ -94,7 +94,8 @@ impl Kept {
     /// Drops what the change has kept.
     pub(super) async fn end(&self, context: &Context, client: &Client) -> Result<(), Failure> {
         let name = &self.change.name;
-        for step in approve::waiting(&self.change, true) {
+        let is_in_the_way = |step: &str| self.change.left_before_journals().any(|record| record.step.name == step);
+        for step in approve::waiting(&self.change, true).into_iter().filter(|step| is_in_the_way(step)) {
             client
                 .approve_step(name, Some(step.to_owned()), Some("a later release needs the room".to_owned()))
                 .await?;
@@ -116,7 +117,7 @@ pub(super) async fn giving_way(client: &Client, plan: &Plan) -> Result<Vec<Strin
 }
 
 fn is_finished(change: &lockstep_core::change::Change) -> bool {
-    !change.steps.iter().any(StepRecord::awaits_approval)
+    !change.left_before_journals().any(StepRecord::awaits_approval)
 }
 
 /// Gives a change a moment to run the steps that it can. A node may not have noticed yet that its drift is gone.

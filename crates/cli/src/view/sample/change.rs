@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 pub(crate) fn change_view() -> Change {
     let spec = spec();
     let record = |(index, step): (usize, lockstep_core::Step)| StepRecord {
+        answer: None,
         retry_of: None,
         is_ordered: false,
         rollback_of: None,

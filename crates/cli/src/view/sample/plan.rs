@@ -145,6 +145,7 @@ fn steps() -> Vec<(Step, Note)> {
         write: RowWrite::Set("team = 1".to_owned()),
         only_where: Some("team IS NULL".to_owned()),
         batch_rows_max: 1_000,
+        script: None,
     });
     let fill = Step::new("fill users.team", Phase::Backfill, fill, Some(Action::Nothing));
     let validate = Step::new(

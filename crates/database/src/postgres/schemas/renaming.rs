@@ -4,13 +4,14 @@
 
 use crate::postgres::Server;
 use lockstep_core::{Engine, Schema};
+use lockstep_sql::kept::JOURNAL_PREFIX;
 use lockstep_sql::postgres::quote_if_needed;
 use lockstep_sql::postgres::template::{self, mentions, occurrences};
 use lockstep_sql::{Kind, Piece, pieces};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// The planner's tables of digests, of which each tenant needs its own.
-const DIGESTS: &str = ".\"lockstep_copied_";
+/// The planner's tables of digests, and its journals. Each tenant needs its own.
+const HELPERS: [&str; 2] = ["lockstep_copied_", JOURNAL_PREFIX];
 
 /// The two may be the same.
 #[derive(Clone, Copy)]
@@ -26,7 +27,9 @@ impl<'a> Renaming<'a> {
     }
 
     pub(in crate::postgres) fn to_tenant(self, sql: &str) -> String {
-        let sql = sql.replace(&format!("lockstep{DIGESTS}"), &format!("{}{DIGESTS}", self.template));
+        let sql = HELPERS.iter().fold(sql.to_owned(), |sql, prefix| {
+            sql.replace(&format!("lockstep.\"{prefix}"), &format!("{}.\"{prefix}", self.template))
+        });
         let positions = BTreeSet::from_iter(mentions(&sql, self.template).map(|mention| mention.start));
         let printed = quote_if_needed(self.tenant);
         replace_word(&sql, self.template, |before, after| {

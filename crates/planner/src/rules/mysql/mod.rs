@@ -8,7 +8,7 @@
 mod algorithm;
 pub(crate) mod column;
 mod constraint;
-mod dialect;
+pub(super) mod dialect;
 mod dml;
 pub(super) mod dynamic;
 mod index;

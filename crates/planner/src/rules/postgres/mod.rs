@@ -5,7 +5,7 @@ mod column;
 mod computed_update;
 mod constraint;
 mod dependents;
-mod dialect;
+pub(super) mod dialect;
 mod dml;
 mod do_block;
 mod index;
@@ -69,7 +69,7 @@ pub(crate) fn plan(target: Target, rest: &[ScriptStatement], catalog: &mut Catal
 }
 
 /// The catalog's name of a table as a statement would write it.
-pub(super) fn table_key(written: &str) -> Option<String> {
+pub(crate) fn table_key(written: &str) -> Option<String> {
     match sql::parse(&format!("TRUNCATE {written}")).ok()? {
         sql::Statement::Truncate { tables, .. } => Some(Name::of(tables.first()?).key()),
         _ => None,

@@ -36,7 +36,8 @@ pub(crate) fn simplified(
         }
     };
     for statement in &mut simplified {
-        statement.deletes_late = statement.is_of_upgrade() && !statement.says(&Directive::Compatible);
+        statement.deletes_late =
+            statement.is_of_upgrade() && !statement.says(&Directive::Compatible) && statement.moment().is_none();
     }
     simplified
 }

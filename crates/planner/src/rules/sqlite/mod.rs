@@ -6,7 +6,7 @@
 mod analyze;
 pub(crate) mod cascade;
 mod column;
-mod dialect;
+pub(super) mod dialect;
 mod dml;
 mod full_text;
 mod index;

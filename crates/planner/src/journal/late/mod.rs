@@ -1,0 +1,381 @@
+//! Late rows: those that clients write after a data statement has run, and that it would have changed.
+//!
+//! When the old release is gone, one step lists them in a table, and another migrates them. A row that the new release may have
+//! written needs an operator's answer first. Where a statement cannot be repeated for single rows, its tables are only [watched](watch).
+
+mod inserted;
+mod updated;
+mod watch;
+
+use super::statement::DataStatement;
+use super::steps::{Tables, creating, discarding};
+use super::table::{Journal, STATE};
+use super::{Journaled, Writer, runs_once, scripted, unbatched};
+use crate::catalog::Catalog;
+use crate::draft::{Draft, Drafted, Drafts, Role, assertion, one_by_one, together};
+use crate::name::joined;
+use crate::script::{Directive, Moment};
+use crate::wording::{Hazard, Notice};
+use inserted::Inserted;
+use lockstep_core::Engine;
+use lockstep_core::late_rows::Question;
+use lockstep_core::schema::Column;
+use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, RowWrite};
+use lockstep_core::tenant_schema::Part;
+use lockstep_core::text::cut;
+use lockstep_sql::Write;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use updated::Updated;
+use watch::{Start, Watch};
+
+/// The states of a late row: either release may have written it; only the old one can have; the statement cannot be repeated for it.
+const UNKNOWN: u8 = 0;
+const SURE: u8 = 1;
+const UNREPEATABLE: u8 = 2;
+
+/// How much of a statement a question shows.
+const SHOWN_CHARS_MAX: usize = 120;
+
+/// One data statement among those of its upgrade.
+pub(super) struct Upgrade<'a, 'b> {
+    pub(super) all: &'a [DataStatement<'b>],
+    /// One for each of these. The earlier ones have their followers.
+    pub(super) journaled: &'a [Journaled],
+    pub(super) position: usize,
+    pub(super) drafted: &'a Drafted<'b>,
+    /// Before and after the upgrade.
+    pub(super) catalogs: [&'a Catalog; 2],
+}
+
+impl<'a, 'b> Upgrade<'a, 'b> {
+    fn data(&self) -> &'a DataStatement<'b> {
+        &self.all[self.position]
+    }
+
+    fn origin(&self) -> String {
+        self.data().origin(&self.all[..self.position])
+    }
+
+    /// The later statements that run before the deployment too.
+    fn later(&self) -> impl Iterator<Item = (&'a DataStatement<'b>, &'a Journaled)> {
+        let is_early = |(data, _): &(&DataStatement<'_>, _)| {
+            let Drafts { steps, hazards, .. } = &self.drafted[data.at].1;
+            steps.first().is_none_or(|first| first.step.requires == ClientRequirement::Nothing)
+                && !hazards.iter().any(|hazard| matches!(hazard, Hazard::RowsDeletedLate { .. }))
+        };
+        self.all.iter().zip(self.journaled).skip(self.position + 1).filter(is_early)
+    }
+
+    /// True when a later DELETE may count on the statement to have copied its rows.
+    fn is_source_emptied(&self) -> bool {
+        let data = self.data();
+        let is_source = |table: &String| data.named.contains(table) && !data.may_insert(table);
+        let mut guarded =
+            self.all[self.position + 1..].iter().filter(|later| !later.statement.says(&Directive::Compatible));
+        guarded.any(|later| matches!(later.write(), Some((table, Write::Delete)) if is_source(table)))
+    }
+
+    /// The column after the upgrade, if it has the same name and type there.
+    fn in_the_end(&self, table: &str, column: &Column) -> Option<&'a Column> {
+        let columns = &self.catalogs[1].schema.tables.get(table)?.columns;
+        columns.iter().find(|last| self.data().is_alike(column, last))
+    }
+
+    /// True when a column is still there, with the same meaning, while both releases can run.
+    fn stays(&self, table: &str, column: &Column) -> bool {
+        let data = self.data();
+        let is_new = data.new_tables.contains(table) || data.is_new_column(table, &column.name);
+        match self.catalogs[0].schema.tables.get(table) {
+            Some(_) if data.new_tables.contains(table) => false,
+            Some(old) if !is_new && let Some(own) = data.column(old, &column.name) => data.is_alike(own, column),
+            Some(old) if data.column(old, &column.name).is_some() => false,
+            _ => self.in_the_end(table, column).is_some(),
+        }
+    }
+
+    /// True when the statement means the same after the deployment as at its own turn.
+    fn can_run_again(&self) -> bool {
+        let data = self.data();
+        let is_there = |table: &String| {
+            let mut named = data.tables[table].columns.iter().filter(|column| data.names(&column.name));
+            data.tables[table].columns.iter().any(|column| self.stays(table, column))
+                && named.all(|column| self.stays(table, column))
+        };
+        let is_kept = |(kind, name, definition): &(String, String, String)| {
+            kind != "view" && self.catalogs[1].object(kind, name) == Some(definition)
+        };
+        let has_effects =
+            self.drafted[data.at].1.hazards.iter().any(|one| matches!(one, Hazard::CallMayWrite { .. }));
+        data.named.iter().all(is_there)
+            && data.objects.iter().filter(|(_, name, _)| data.names(crate::name::bare(name))).all(is_kept)
+            && data.statement.time_zone.is_none()
+            && !has_effects
+            && !data.reads_unknown_table
+            && !data.tokens.iter().any(|token| token.is_word("over") || token.text.starts_with('@'))
+    }
+}
+
+/// How the late rows of one statement are found and migrated.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Follower {
+    way: Way,
+    /// The statement and its place, for messages.
+    shown: String,
+    /// True when the author has said that it is repeated, whoever wrote the row.
+    needs_no_answer: bool,
+    /// True when it may use what an earlier statement writes for late rows.
+    is_dependent: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Way {
+    Updated(Updated),
+    Inserted(Inserted),
+    Watched(Vec<Watch>),
+}
+
+/// The work of the two steps for one statement.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Repetition {
+    /// Lists the late rows.
+    list: Journal,
+    /// The statements that fill it.
+    search: Vec<String>,
+    /// The statements that migrate those of a batch: all that can be, and only the [`SURE`] ones.
+    migrate: [Vec<String>; 2],
+    /// The tables of which it notices every write that matters.
+    covered: BTreeSet<String>,
+    /// True when those are all that it reads.
+    is_complete: bool,
+}
+
+impl Follower {
+    pub(super) fn of(upgrade: &Upgrade<'_, '_>) -> Option<Self> {
+        let data = upgrade.data();
+        if runs_once(data) || data.statement.only_converts || data.sets_defaults {
+            return None;
+        }
+        let repeated = match (&upgrade.journaled[upgrade.position].writer, data.write()?) {
+            (_, (_, Write::Delete | Write::Truncate)) => return None,
+            // The guard of that DELETE asks about the rows that the copy has missed.
+            (_, (_, Write::Insert { .. })) if upgrade.is_source_emptied() => return None,
+            _ if !upgrade.can_run_again() => None,
+            (Some(Writer::Update(update, change)), _) => Updated::of(upgrade, update, change).map(Way::Updated),
+            (_, (_, Write::Insert { .. })) => Inserted::of(upgrade).map(Way::Inserted),
+            _ => None,
+        };
+        let way =
+            repeated.or_else(|| Some(Watch::all(upgrade)).filter(|all| !all.is_empty()).map(Way::Watched))?;
+
+        let earlier = upgrade.all.iter().zip(upgrade.journaled).take(upgrade.position);
+        let is_repeated = |one: &Journaled| one.follower.as_ref().is_some_and(|own| own.repetition().is_some());
+        let (line, words) = (&data.statement.line, Vec::from_iter(data.statement.sql.split_whitespace()));
+        Some(Self {
+            way,
+            shown: format!("line {line} ({})", cut(&words.join(" "), SHOWN_CHARS_MAX)),
+            needs_no_answer: data.statement.moment() == Some(Moment::BeforeAndAfter),
+            is_dependent: earlier.filter(|(_, one)| is_repeated(one)).any(|(other, _)| other.affects(data)),
+        })
+    }
+
+    fn repetition(&self) -> Option<&Repetition> {
+        match &self.way {
+            Way::Updated(Updated { repetition, .. }) | Way::Inserted(Inserted { repetition, .. }) => {
+                Some(repetition)
+            }
+            Way::Watched(_) => None,
+        }
+    }
+
+    pub(super) fn covers(&self, table: &str) -> bool {
+        self.repetition().is_some_and(|repetition| repetition.covered.contains(table))
+    }
+
+    pub(super) fn needs_journal(&self) -> bool {
+        matches!(&self.way, Way::Updated(_))
+    }
+
+    /// Prepares the statement's own step, and returns the steps that must run before it.
+    pub(super) fn begin(&self, draft: &mut Draft, drafts: &mut Drafts, tables: &mut Tables) -> Vec<Draft> {
+        tables.late.extend(self.repetition().map(|repetition| repetition.list.clone()));
+        let has_trigger = drafts.steps.iter().any(|one| one.step.is_scaffolding);
+        if self.repetition().is_some_and(|repetition| repetition.is_complete) {
+            drafts.hazards.retain(|hazard| match hazard {
+                // The rows that a trigger fills are in no journal.
+                Hazard::UpdatesNotFollowed { .. } => has_trigger,
+                Hazard::OldRowsKeepDefault { .. }
+                | Hazard::BatchesMissWrites
+                | Hazard::InsertMissesWrites
+                | Hazard::UpdateMissesWrites => false,
+                _ => true,
+            });
+        }
+        drafts.notices.push(if self.repetition().is_some() {
+            Notice::LateRowsFollow
+        } else {
+            Notice::LateRowsAsk
+        });
+        match &self.way {
+            Way::Updated(_) => Vec::new(),
+            Way::Inserted(inserted) => {
+                tables.working.push(inserted.seen.clone());
+                draft.step.forward = together(unbatched(&inserted.first_run));
+                Vec::new()
+            }
+            Way::Watched(watches) => {
+                tables.working.extend(watches.iter().map(|watch| watch.journal.clone()));
+                self.watching(draft, Start::Statement)
+                    .map(|step| Draft { journaled: draft.journaled.clone(), ..step })
+                    .collect()
+            }
+        }
+    }
+
+    /// The steps that note the watched rows at this moment.
+    fn watching(&self, first: &Draft, start: Start) -> impl Iterator<Item = Draft> {
+        let watches = if let Way::Watched(watches) = &self.way { &watches[..] } else { &[] };
+        watches.iter().filter(move |watch| watch.start == start).map(|watch| beside(first, watch.step()))
+    }
+
+    /// The steps after the last one that the new release needs.
+    pub(super) fn at_end_of_prepare(&self, first: &Draft) -> impl Iterator<Item = Draft> {
+        self.watching(first, Start::EndOfPrepare)
+    }
+
+    /// The step that lists the late rows. `first` is the statement's own step.
+    fn search(&self, first: &Draft) -> Option<Draft> {
+        let Repetition { list, search, .. } = self.repetition()?;
+        let forward = match &first.step.forward {
+            Action::Backfill(batches) if matches!(&self.way, Way::Updated(updated) if updated.is_row_by_row) => {
+                let write = list.described();
+                scripted(Backfill { write, only_where: None, ..batches.clone() }, search, false)
+            }
+            _ => together(unbatched(search)),
+        };
+        let name = format!("look for late rows: {}", first.step.name);
+        let draft = Draft::traceless(name, Phase::Backfill, forward)
+            .goes_through(first.impact.rows_estimate)
+            .why("Clients have written rows since the statement ran. No row is locked or changed.");
+        Some(beside(first, draft))
+    }
+
+    /// The step that migrates them. `asks` is false where the new release has not started yet.
+    fn migration(&self, first: &Draft, asks: bool) -> Option<Draft> {
+        let Repetition { list, migrate, .. } = self.repetition()?;
+        let [forward, if_kept] =
+            migrate.each_ref().map(|statements| scripted(list.batches(RowWrite::Delete), statements, true));
+        let mut draft = Draft::traceless(
+            format!("migrate late rows: {}", first.step.name),
+            Phase::Backfill,
+            forward,
+        )
+        .goes_through(Some(0))
+        .why(
+            "Each gets the values that the statement would have given it, unless a client has changed them since.",
+        );
+        draft.add_targets(&first.step.targets);
+        draft.impact.locks.clone_from(&first.impact.locks);
+        let check = assertion(
+            format!("{} has missed no row that either release may have written", self.shown),
+            format!("SELECT * FROM {} WHERE {STATE} = {UNKNOWN}", list.sql()),
+        );
+        draft.step.question =
+            (asks && !self.needs_no_answer).then(|| Question { check, if_kept, is_repeatable: true }.into());
+        Some(beside(first, draft))
+    }
+
+    /// The step that waits while the tables of a statement that cannot be repeated have changed.
+    fn comparison(&self, first: &Draft) -> Option<Draft> {
+        let Way::Watched(watches) = &self.way else { return None };
+        let check = assertion(
+            format!("no row was written that {} may have missed", self.shown),
+            joined(watches, " UNION ALL ", Watch::written_rows),
+        );
+        let why = "Lockstep cannot repeat the statement for single rows, so it only notices such rows.";
+        Some(beside(first, unrepeatable(format!("look for late rows: {}", first.step.name), check).why(why)))
+    }
+}
+
+/// Gives a step the statement and the part of the `first` one.
+fn beside(first: &Draft, mut draft: Draft) -> Draft {
+    draft.step.part.clone_from(&first.step.part);
+    Draft { statements: first.statements.clone(), ..draft }.role(Role::RowWrite)
+}
+
+/// A step that waits until the check holds, or an operator keeps the rows as they are.
+fn unrepeatable(name: String, check: Assertion) -> Draft {
+    let mut draft = Draft::traceless(name, Phase::Backfill, Action::Nothing);
+    draft.step.question = Some(Question { check, if_kept: Action::Nothing, is_repeatable: false }.into());
+    draft
+}
+
+/// The steps between the deployment and the `later` ones. `followed` has each statement with its own step.
+pub(super) fn steps(
+    engine: Engine,
+    followed: &[(Arc<Journaled>, Draft)],
+    parts: &BTreeMap<Option<Part>, Tables>,
+    later: &[Draft],
+) -> Vec<Draft> {
+    let followed =
+        Vec::from_iter(followed.iter().filter_map(|(one, first)| Some((one.follower.as_ref()?, first))));
+    let of_part =
+        |part: &Option<Part>| Vec::from_iter(followed.iter().filter(|(_, first)| first.step.part == *part));
+    // The new release starts only after the old one has stopped, so it has written no row.
+    let has_gap = later.iter().any(|draft| draft.step.is_needed_by_new_release());
+
+    let mut steps = Vec::new();
+    for (part, tables) in parts.iter().filter(|(part, _)| !of_part(part).is_empty()) {
+        // After a rollback of the finish, the journals may be gone.
+        let forward = creating(engine, tables.late.iter().chain(tables.early()));
+        let revert = discarding(engine, tables.late.iter()).map_or(Action::Nothing, one_by_one);
+        let mut draft =
+            Draft::new("wait until no older release writes rows", Phase::Backfill, forward, Some(revert))
+                .role(Role::RowWrite)
+                .why("From this step on, every write is the new release's.");
+        let step = &mut draft.step;
+        step.part.clone_from(part);
+        step.requires = if has_gap { later[0].step.requires } else { ClientRequirement::Upgraded };
+        if !has_gap {
+            (step.needs_approval, step.follows_deployment) = (true, true);
+            "`lockstep release deployed` approves it".clone_into(&mut step.approval_reason);
+        }
+        steps.push(Draft { statements: tables.statements.clone(), ..draft });
+    }
+
+    // A question may stay open for hours, while the new release writes. So each search runs as early as it can.
+    let independent = followed.iter().filter(|(follower, _)| !follower.is_dependent);
+    steps.extend(independent.filter_map(|(follower, first)| follower.search(first)));
+    steps.extend(followed.iter().filter_map(|(follower, first)| follower.comparison(first)));
+    for (follower, first) in &followed {
+        steps.extend(follower.is_dependent.then(|| follower.search(first)).flatten());
+        steps.extend(follower.migration(first, !has_gap));
+    }
+    steps.extend(parts.keys().filter_map(|part| left_over(&of_part(part))));
+    steps.into_iter().map(|draft| if has_gap { draft } else { draft.can_follow_release() }).collect()
+}
+
+/// The step that waits while a late row is not migrated.
+fn left_over(followed: &[&(&Follower, &Draft)]) -> Option<Draft> {
+    let lists =
+        Vec::from_iter(followed.iter().filter_map(|(one, first)| Some((one, &one.repetition()?.list, *first))));
+    let places = joined(&lists, "; ", |(follower, list, _)| format!("{} for {}", list.sql(), follower.shown));
+    let check = assertion(
+        format!(
+            "every late row is migrated (its source has changed, the server has rejected the write, or the statement is not safe to repeat. \
+             The agent's user finds their keys in {places})"
+        ),
+        joined(&lists, " UNION ALL ", |(_, list, _)| format!("SELECT 1 AS late_row FROM {}", list.sql())),
+    );
+    let draft = unrepeatable("check that no late row is left".to_owned(), check)
+        .why("A late row may violate a key, have been copied before it changed, or hold a value that is converted already.");
+    let statements = lists.iter().flat_map(|(.., first)| first.statements.clone()).collect();
+    Some(Draft { statements, ..beside(lists.first()?.2, draft) })
+}
+
+/// Conditions on a late row: that a migration writes it, and that it is done with it. One pair for each of [`Repetition::migrate`].
+fn answers(list: &Journal) -> [[String; 2]; 2] {
+    let state = format!("{}.{STATE}", list.row());
+    let is_repeatable = format!("{state} <> {UNREPEATABLE}");
+    [[is_repeatable.clone(), is_repeatable.clone()], [format!("{state} = {SURE}"), is_repeatable]]
+}

@@ -1,0 +1,379 @@
+//! The late rows of an UPDATE.
+//!
+//! The search notes the values that a row has, and those that the statement would give it. The migration writes them only if the row
+//! still has the former, so a later write of the new release wins.
+
+use super::super::clauses::Change;
+use super::super::table::{BATCH, Field, Images, Journal, ROW, STATE, all, new, update_from};
+use super::super::update::{self, Update};
+use super::super::{Writer, volatile};
+use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, answers};
+use crate::name::{has_word, joined};
+use crate::rules::copied_rows::constant_default;
+use crate::rules::{placeholder, usage};
+use lockstep_core::Engine;
+use lockstep_core::schema::{Column, ConstraintKind};
+use lockstep_sql::kept::is_same;
+use lockstep_sql::token::{Reader, tokens};
+use lockstep_sql::{Write, is_mysql, quote};
+use std::collections::BTreeSet;
+
+/// An UPDATE that can be repeated for single rows.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Updated {
+    pub(super) repetition: Repetition,
+    /// True when a batch of the search costs no more than its rows.
+    pub(super) is_row_by_row: bool,
+}
+
+struct Search<'a, 'b> {
+    upgrade: &'a Upgrade<'a, 'b>,
+    update: &'a Update,
+    change: &'a Change,
+    /// What is assigned to each column, as the journal stores it.
+    values: Vec<String>,
+    list: Journal,
+    /// The columns of the table that exist while both releases can run.
+    columns: Vec<&'a Column>,
+    /// Conditions that no later statement has written [`ROW`].
+    is_own: Vec<String>,
+}
+
+impl Updated {
+    /// `None` if a row's result may depend on what the upgrade itself has written.
+    pub(super) fn of(upgrade: &Upgrade<'_, '_>, update: &Update, change: &Change) -> Option<Self> {
+        let (data, journal) = (upgrade.data(), &update.journal);
+        let fields = journal.values[..update.assigned].to_vec();
+        let value = |(field, at): (&Field, usize)| {
+            Some(field.stored(&field.assigned(change.assignments.get(at)?.value.as_ref()?)))
+        };
+        let values: Vec<String> = fields.iter().zip(0..).map(value).collect::<Option<_>>()?;
+        if change.assignments.len() != update.assigned || !is_independent(upgrade, update, change) {
+            return None;
+        }
+
+        let is_assigned = |name: &String| fields.iter().any(|field| field.column.name.eq_ignore_ascii_case(name));
+        let known = &data.tables[&update.table];
+        let reads_other_columns = data.named.len() > 1
+            || data.reads_whole_rows()
+            || known.columns.iter().any(|column| data.names(&column.name) && !is_assigned(&column.name))
+            || data.tokens.iter().filter(|token| token.names(&lockstep_sql::unquoted(&change.target.row))).count()
+                > 1;
+        let stable = update::stable(data, change);
+
+        let is_own = later_writes(upgrade, update)?;
+        let search = Search {
+            upgrade,
+            update,
+            change,
+            values,
+            list: Journal::new(
+                data.engine,
+                &[&update.table, &upgrade.origin(), "late"],
+                journal.key.clone(),
+                fields,
+                Images::Both,
+            ),
+            columns: known.columns.iter().filter(|column| upgrade.stays(&update.table, column)).collect(),
+            is_own,
+        };
+        let can_compare = journal.images == Images::Both && !volatile::is_in(data, &change.filter.condition);
+        let mut statements = vec![search.missed(stable.len() == update.assigned)];
+        if reads_other_columns && can_compare {
+            statements.extend(search.outdated(&stable));
+        }
+        statements.push(search.list.delete(&all((0..update.assigned).map(|at| search.is_unchanged(at)))));
+        statements.extend(search.reset());
+        statements.extend(search.sure());
+        statements.extend(update::builds_on_old_values(data.engine, change).then(|| search.unrepeatable()));
+
+        let is_complete =
+            !reads_other_columns || (can_compare && stable.len() == update.assigned && search.is_own.is_empty());
+        let repetition = Repetition {
+            migrate: answers(&search.list).map(|[is_due, is_done]| search.migration(&is_due, &is_done)),
+            search: statements,
+            covered: if is_complete { data.named.clone() } else { BTreeSet::new() },
+            is_complete,
+            list: search.list,
+        };
+        let is_computed_once = upgrade.drafted[data.at].1.steps[0].impact.scans;
+        Some(Self { repetition, is_row_by_row: !is_computed_once })
+    }
+}
+
+/// False when the statement reads what it writes in other rows, or cannot be read with a query in its table's place.
+fn is_independent(upgrade: &Upgrade<'_, '_>, update: &Update, change: &Change) -> bool {
+    let data = upgrade.data();
+    let times = |name: &str| {
+        data.tokens.iter().filter(|token| token.is_name() && token.value.eq_ignore_ascii_case(name)).count()
+    };
+    let as_relation = data
+        .tokens
+        .windows(2)
+        .filter(|pair| pair[0].names(&usage::own_name(data.engine, &update.table)) && !pair[1].is_symbol("."));
+    let reads_own_writes = as_relation.count() > 1 && change.assignments.iter().any(|one| times(&one.column) > 1);
+    // There, an assignment sees the results of those before it.
+    let builds_on_earlier = is_mysql(data.engine)
+        && change.assignments.iter().enumerate().any(|(at, one)| {
+            let reads = |earlier: &super::super::clauses::Assignment| {
+                update::reads(data.engine, change, one.value.as_deref().unwrap_or_default(), &earlier.column)
+            };
+            change.assignments[..at].iter().any(reads)
+        });
+    let has_long_name = data.tokens.windows(3).any(|three| three[0].is_symbol(".") && three[2].is_symbol("."));
+    let has_system_column = ["ctid", "rowid", "_rowid_", "tableoid", "xmin"].iter().any(|name| times(name) > 0);
+    !(reads_own_writes || builds_on_earlier || has_long_name || has_system_column || change.ignores_errors)
+}
+
+/// Conditions that [`ROW`] does not have the values of a later statement. `None` if no journal tells.
+fn later_writes(upgrade: &Upgrade<'_, '_>, update: &Update) -> Option<Vec<String>> {
+    let mut conditions = Vec::new();
+    for (later, journaled) in upgrade.later().filter(|(later, _)| later.affects(upgrade.data())) {
+        let (table, write) = later.write().filter(|(table, _)| *table == update.table)?;
+        let journal = match (&journaled.writer, write) {
+            (_, Write::Delete) if upgrade.data().named.len() == 1 => continue,
+            (Some(Writer::Update(other, _)), _) => (&other.journal, other.assigned),
+            (Some(Writer::Insert(insert)), _) if journaled.restores() => (&insert.journal, 0),
+            _ => return None,
+        };
+        let stays = |field: &Field| upgrade.stays(table, &field.column);
+        (journal.0.key == update.journal.key && journal.0.values[..journal.1].iter().all(stays)).then_some(())?;
+        conditions.push(format!("NOT {}", journal.0.has_in_batch(ROW, &journal.0.is_intact(ROW, 0..journal.1))));
+    }
+    Some(conditions)
+}
+
+impl Search<'_, '_> {
+    fn engine(&self) -> Engine {
+        self.list.engine
+    }
+
+    fn is_unchanged(&self, at: usize) -> String {
+        is_same(self.engine(), &self.list.old(at), &self.list.new_value(at))
+    }
+
+    /// A query for the rows of a batch that meet conditions on [`ROW`].
+    fn rows(&self, conditions: impl IntoIterator<Item = String>) -> String {
+        // The server must not compute the statement's values for other rows, where that may fail.
+        let fence = match self.engine() {
+            Engine::Postgres => " OFFSET 0",
+            Engine::Mariadb | Engine::Mysql => " LIMIT 18446744073709551615",
+            Engine::Sqlite => "",
+        };
+        let columns = joined(&self.columns, ", ", |column| quote(self.engine(), &column.name));
+        let conditions = all([BATCH.to_owned()].into_iter().chain(conditions));
+        format!("SELECT {columns} FROM {} AS {ROW} WHERE {conditions}{fence}", self.update.table_sql)
+    }
+
+    /// A query for the rows of a batch that `journal` has. Their assigned columns have `values`, and `lockstep_new_N` are the journal's.
+    fn rows_with(&self, journal: &Journal, values: fn(&Journal, usize) -> String, condition: &str) -> String {
+        let column =
+            |column: &&Column| match self.list.values.iter().position(|field| field.column.name == column.name) {
+                Some(at) => format!(
+                    "{} AS {}",
+                    self.list.values[at].loaded(&values(journal, at)),
+                    self.list.values[at].sql()
+                ),
+                None => format!("{ROW}.{}", quote(self.engine(), &column.name)),
+            };
+        let news = joined(0..self.update.assigned, "", |at| format!(", {}", journal.new_value(at)));
+        let (rows, is_of) = (self.rows(self.is_own.clone()), journal.is_of(ROW));
+        format!(
+            "SELECT {}{news} FROM ({rows}) AS {ROW}, {} WHERE {is_of} AND {condition}",
+            joined(&self.columns, ", ", column),
+            journal.batch()
+        )
+    }
+
+    /// A query over those of these `rows` that the statement finds, and for which `differs` holds.
+    fn found(&self, list: &str, rows: &str, differs: &str) -> String {
+        let condition = &self.change.filter.condition;
+        let condition = format!("({condition}) AND CASE WHEN ({condition}) THEN {differs} END");
+        self.change.filter.select_from(list, &self.change.with_query(rows), &condition)
+    }
+
+    /// A condition that the statement gives one of these columns another value than `present` has for it.
+    fn differs(&self, positions: &[usize], present: impl Fn(usize) -> String) -> String {
+        format!(
+            "NOT ({})",
+            all(positions.iter().map(|at| is_same(self.engine(), &self.values[*at], &present(*at))))
+        )
+    }
+
+    /// Lists the rows that the statement finds, and to which it has not given their present values.
+    fn missed(&self, is_stable: bool) -> String {
+        let (journal, row) = (&self.update.journal, &self.change.target.row);
+        let is_missed =
+            format!("NOT {}", journal.has_in_batch(ROW, &journal.is_intact(ROW, 0..self.update.assigned)));
+        let new_columns = (0..self.update.assigned).filter_map(|at| self.is_left_to_old_release(at));
+        let rows = self.rows([is_missed].into_iter().chain(new_columns).chain(self.is_own.clone()));
+        let present = |at: usize| self.list.values[at].stored(&self.list.values[at].of_row(row));
+        let differs = if is_stable {
+            self.differs(&Vec::from_iter(0..self.values.len()), present)
+        } else {
+            "1 = 1".to_owned()
+        };
+        let list = format!(
+            "{}, {UNKNOWN}{}, {}",
+            self.list.key_of(row),
+            self.list.values_of(row),
+            self.values.join(", ")
+        );
+        self.list.upsert(&self.found(&list, &rows, &differs), &[])
+    }
+
+    /// For a new column, a condition that [`ROW`] has a value which the old release or the upgrade has left there. Any other is the new
+    /// release's. `None`: every value may be the old release's.
+    fn is_left_to_old_release(&self, at: usize) -> Option<String> {
+        let (field, table, data) = (&self.list.values[at], &self.update.table, self.upgrade.data());
+        data.is_new_column(table, &field.column.name).then_some(())?;
+        let mut defaults = Vec::new();
+        for column in [&field.column, self.upgrade.in_the_end(table, &field.column)?] {
+            defaults.extend(match &column.default {
+                Some(default) if !default.eq_ignore_ascii_case("null") => {
+                    Some(constant_default(column)?.to_owned())
+                }
+                _ => placeholder(self.engine(), column),
+            });
+        }
+        defaults.dedup();
+        let value = field.of_row(ROW);
+        let is_default = |default: &String| match self.engine() {
+            Engine::Postgres => is_same(self.engine(), &value, &field.assigned(default)),
+            _ => format!("{value} = {default}"),
+        };
+        let mut ways =
+            Vec::from_iter([format!("{value} IS NULL")].into_iter().chain(defaults.iter().map(is_default)));
+
+        let earlier = self.upgrade.all.iter().zip(self.upgrade.journaled).take(self.upgrade.position + 1);
+        for (other, journaled) in earlier.filter(|(other, _)| other.may_assign(table, &field.column.name)) {
+            let has_journal = other.at == data.at || journaled.needs_journal();
+            let Some(Writer::Update(Update { journal, .. }, _)) =
+                journaled.writer.as_ref().filter(|_| has_journal)
+            else {
+                return None;
+            };
+            let own = journal.values.iter().position(|one| one.column.name == field.column.name)?;
+            ways.push(journal.has_in_batch(ROW, &journal.is_intact(ROW, [own])));
+        }
+        Some(format!("({})", ways.join(" OR ")))
+    }
+
+    /// Lists the rows that still have the statement's values, but would get others now, or none. `stable` columns can be compared.
+    fn outdated(&self, stable: &[usize]) -> Vec<String> {
+        let (journal, row, assigned) = (&self.update.journal, &self.change.target.row, self.update.assigned);
+        let rows = self.rows_with(journal, Journal::old, &journal.is_intact(ROW, 0..assigned));
+        let present = |at: usize| format!("{row}.{}", new(at));
+        let next = |at: usize| if stable.contains(&at) { self.values[at].clone() } else { present(at) };
+        let head = format!("{}, {UNKNOWN}, {}", self.list.key_of(row), joined(0..assigned, ", ", present));
+        let changed = self.found(
+            &format!("{head}, {}", joined(0..assigned, ", ", next)),
+            &rows,
+            &self.differs(stable, present),
+        );
+
+        let filter = &self.change.filter;
+        let keys = joined(self.list.key.iter().zip(1..), ", ", |(field, number)| {
+            format!("{} AS lockstep_key_{number}", field.of_row(row))
+        });
+        let found = filter.select_from(&keys, &self.change.with_query(&rows), &filter.condition);
+        let is_found = all(self
+            .list
+            .key
+            .iter()
+            .zip(1..)
+            .map(|(field, number)| format!("lockstep_key_{number} = {}", field.of_row(row))));
+        let lost = format!(
+            "SELECT {head}{} FROM ({rows}) AS {row} LEFT JOIN ({found}) AS lockstep_found ON {is_found} WHERE lockstep_key_1 IS NULL",
+            self.list.values_of(row)
+        );
+        let finds_all =
+            filter.condition == super::super::clauses::Filter::ALL_ROWS && !self.change.has_other_sources();
+        let queries = [(!stable.is_empty()).then_some(changed), (!finds_all).then_some(lost)];
+        queries.into_iter().flatten().map(|query| self.list.upsert(&query, &[])).collect()
+    }
+
+    /// Marks the rows whose new columns had the statement's values, and have lost them. Either the new release has reset them, or the
+    /// old one has inserted a row with a used key: no single answer is right for both.
+    fn reset(&self) -> Option<String> {
+        let (Update { journal, table, assigned, .. }, upgrade) = (self.update, self.upgrade);
+        let is_own = |Field { column, .. }: &Field| {
+            let mut earlier = upgrade.all[..upgrade.position].iter();
+            upgrade.data().is_new_column(table, &column.name)
+                && !earlier.any(|other| other.may_assign(table, &column.name))
+        };
+        let has_own =
+            all((0..*assigned).map(|at| is_same(self.engine(), &self.list.old(at), &journal.new_value(at))));
+        let is_reset = journal.has(&self.list.row(), &format!("NOT ({has_own})"));
+        let mark = format!("UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND {is_reset}", self.list.sql());
+        self.list.values.iter().all(is_own).then_some(mark)
+    }
+
+    /// Marks the rows that break a rule of the new schema. The new release cannot mean that.
+    fn sure(&self) -> Option<String> {
+        let (table, table_sql) = (&self.update.table, &self.update.table_sql);
+        let last = self.upgrade.catalogs[1].schema.tables.get(table)?;
+        let is_required =
+            |field: &&Field| self.upgrade.in_the_end(table, &field.column).is_some_and(|column| !column.nullable);
+        let mut broken = Vec::from_iter(
+            self.list.values.iter().filter(is_required).map(|field| format!("{} IS NULL", field.sql())),
+        );
+        for check in last.constraints.values().filter(|one| one.kind == ConstraintKind::Check) {
+            let mut used = last.columns.iter().filter(|column| has_word(&check.definition, &column.name));
+            let is_assigned =
+                |column: &Column| self.list.values.iter().any(|field| field.column.name == column.name);
+            if used.clone().any(is_assigned)
+                && used.all(|column| self.columns.iter().any(|own| own.name == column.name))
+            {
+                let tokens = tokens(self.engine(), &check.definition);
+                broken.extend(
+                    Reader::new(&tokens)
+                        .after("check")
+                        .and_then(|mut rest| rest.group())
+                        .map(|rule| format!("NOT ({})", rule.text())),
+                );
+            }
+        }
+        let is_broken = format!(
+            "SELECT 1 FROM {table_sql} AS {ROW} WHERE {} AND ({})",
+            self.list.is_of(ROW),
+            broken.join(" OR ")
+        );
+        (!broken.is_empty()).then(|| {
+            format!("UPDATE {} SET {STATE} = {SURE} WHERE {BATCH} AND EXISTS ({is_broken})", self.list.sql())
+        })
+    }
+
+    /// Marks the rows whose value a client may have derived from the statement's own, unless a second run would change nothing.
+    fn unrepeatable(&self) -> String {
+        let (journal, row, assigned) = (&self.update.journal, &self.change.target.row, self.update.assigned);
+        let is_rewritten = journal.has(ROW, &format!("NOT ({})", journal.is_intact(ROW, 0..assigned)));
+        let rows = self.rows_with(&self.list, Journal::new_value, &is_rewritten);
+        let differs = self.differs(&Vec::from_iter(0..assigned), |at| format!("{row}.{}", new(at)));
+        let keys = Journal { values: Vec::new(), ..self.list.clone() };
+        let query = self.found(&format!("DISTINCT {}, {UNREPEATABLE}", keys.key_of(row)), &rows, &differs);
+        keys.upsert(&query, &[(STATE.to_owned(), UNREPEATABLE.to_string())])
+    }
+
+    /// The statements that write the rows of a batch that are due, and take those off the list that are done.
+    fn migration(&self, is_due: &str, is_done: &str) -> Vec<String> {
+        let Self { list, update, .. } = self;
+        let has_old = all(
+            (0..update.assigned).map(|at| is_same(self.engine(), &list.values[at].of_row(ROW), &list.old(at)))
+        );
+        let is_due = format!("{is_due} AND {has_old}");
+        let sets = Vec::from_iter(
+            list.values.iter().enumerate().map(|(at, field)| (field.sql(), field.loaded(&list.new_value(at)))),
+        );
+        let write = update_from(
+            self.engine(),
+            (&update.table_sql, ROW),
+            &sets,
+            &list.batch(),
+            &format!("{} AND {is_due}", list.is_of(ROW)),
+        );
+        let listed = format!("({}) IN (SELECT {0} FROM {} WHERE {BATCH})", list.key_list(), list.sql());
+        let [note, seal] = update.around(&list.has(ROW, &is_due)).map(|sql| sql.replace(BATCH, &listed));
+        vec![note, write, seal, list.delete(is_done)]
+    }
+}

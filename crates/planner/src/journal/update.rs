@@ -1,0 +1,242 @@
+//! The journal of an UPDATE: the old and the new values of the columns that it changes.
+
+use super::clauses::Change;
+use super::statement::{Because, DataStatement};
+use super::table::{BATCH, Field, Images, Journal, ROW, STATE, all, locking, new, old, update_from};
+use super::triggers::Triggers;
+use super::{Undo, volatile};
+use crate::catalog::Catalog;
+use crate::catalog::trigger::Event;
+use crate::name::joined;
+use lockstep_core::Engine;
+use lockstep_core::step::RowWrite;
+use lockstep_sql::kept::is_same;
+use lockstep_sql::token::{Token, tokens};
+
+/// The state of a row between its note and its write.
+const PENDING: u8 = 1;
+
+/// An UPDATE and its journal.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Update {
+    /// As the catalog names it, and as SQL.
+    pub(super) table: String,
+    pub(super) table_sql: String,
+    /// Its first values are the assigned columns. The others are changed by triggers, or by `ON UPDATE`.
+    pub(super) journal: Journal,
+    pub(super) assigned: usize,
+    /// True when a second run would change a row again, as `n = n * 100` does. Rows that the journal has are then left out.
+    pub(super) skips_noted: bool,
+}
+
+impl Update {
+    /// Also returns its revert. `keeps_old` is false for a statement that is to erase values for good.
+    pub(super) fn of(
+        data: &DataStatement<'_>,
+        before: &Catalog,
+        origin: &str,
+        (change, keeps_old): (&Change, bool),
+    ) -> Result<(Self, Result<Undo, Because>), Because> {
+        let (engine, table) = (data.engine, &data.write().ok_or_else(Because::new)?.0);
+        let known = &data.tables[table];
+        let key = data.key(table, known)?;
+        let mut names = Vec::from_iter(change.assignments.iter().map(|one| one.column.clone()));
+        names.dedup();
+        let assigned = names.len();
+        let triggers = Triggers::of(data, before, table, (Event::Update, &names));
+        let others = triggers.iter().flat_map(|triggers| &triggers.columns);
+        let others =
+            known.columns.iter().filter(|column| others.clone().any(|other| *other == column.name.to_lowercase()));
+        let is_key = |name: &String| key.iter().any(|part| part.column.name.eq_ignore_ascii_case(name));
+        let others = others.map(|column| column.name.clone()).filter(|other| !is_key(other));
+        crate::draft::add_missing(&mut names, Vec::from_iter(others));
+        if let Some(column) = names.iter().find(|name| is_key(name)) {
+            return Err(format!("it changes {column}, the key of its rows"));
+        }
+
+        let field = |name: &String| Some(Field::of(engine, known, data.column(known, name)?));
+        let values = names.iter().map(field).collect::<Option<_>>().ok_or("it sets an unknown column")?;
+        let images = if keeps_old { Images::Both } else { Images::New };
+        let journal = Journal::new(engine, &[table, origin], key, values, images);
+        if !journal.fits() {
+            return Err("the rows of its journal would be too large".to_owned());
+        }
+        let update = Self {
+            table: table.clone(),
+            table_sql: data.table_sql(table),
+            journal,
+            assigned,
+            // The author's revert leaves the journal as it is.
+            skips_noted: builds_on_old_values(engine, change) && data.statement.reverts().is_empty(),
+        };
+        let undo = triggers.and_then(|triggers| update.undo(data, before, triggers));
+        Ok((update, undo))
+    }
+
+    /// The statements before and after another write to those rows of a batch that meet a condition on [`ROW`].
+    pub(super) fn around(&self, condition: &str) -> [String; 2] {
+        [self.note(&format!("{} AS {ROW}", self.table_sql), ROW, &format!("{BATCH} AND {condition}")), self.seal()]
+    }
+
+    /// The statements of a batch. `set` and `condition` use the table's own name.
+    pub(super) fn in_batch(&self, set: &str, condition: &str) -> Vec<String> {
+        let Self { table_sql: table, journal, .. } = self;
+        let rows = format!("{BATCH} AND ({condition}){}", self.unless_noted(""));
+        if journal.engine != Engine::Postgres {
+            let is_pending = journal.has(table, &format!("{STATE} = {PENDING}"));
+            let write = format!("UPDATE {table} SET {set} WHERE {BATCH} AND {is_pending}");
+            return vec![self.note(table, table, &rows), write, self.seal()];
+        }
+
+        // One statement writes each row of the journal only once.
+        let keys = || (1..).map(|number| format!("lockstep_key_{number}")).zip(&journal.key);
+        let olds = || (0..).map(old).zip(&journal.values).filter(|_| journal.images == Images::Both);
+        let locked = format!(
+            "SELECT {}{} FROM {table} WHERE {rows}{}",
+            joined(keys(), ", ", |(name, field)| format!("{} AS {name}", field.sql())),
+            joined(olds(), "", |(name, field)| format!(", {} AS {name}", field.stored(&field.sql()))),
+            locking(journal.engine, true)
+        );
+        let write = format!(
+            "UPDATE {table} SET {set} FROM ({locked}) AS lockstep_locked WHERE {BATCH} AND {} RETURNING {}, 0{}{}",
+            joined(keys(), " AND ", |(name, field)| format!("{} = {name}", field.sql())),
+            journal.key_list(),
+            joined(olds(), "", |(name, _)| format!(", {name}")),
+            joined(&journal.values, "", |field| format!(", {}", field.stored(&field.sql())))
+        );
+        let news = (0..journal.values.len()).map(|at| (new(at), journal.offered(&new(at))));
+        let upsert =
+            journal.upsert("SELECT * FROM lockstep_written", &Vec::from_iter(self.first_olds().chain(news)));
+        vec![format!("WITH lockstep_written AS ({write}) {upsert}")]
+    }
+
+    /// The statements for all rows at once.
+    pub(super) fn at_once(&self, change: &Change) -> Vec<String> {
+        let (journal, row) = (&self.journal, &change.target.row);
+        let found = change.filter.select(&journal.key_of(row), "1 = 1");
+        let rows = format!("({}) IN ({found}){}", journal.key_of(ROW), self.unless_noted(&format!("{ROW}.")));
+        let pending = format!("SELECT {} FROM {} WHERE {STATE} = {PENDING}", journal.key_list(), journal.sql());
+        let write = change.filter.restricted(&format!("({}) IN ({pending})", journal.key_of(row)));
+        vec![self.note(&format!("{} AS {ROW}", self.table_sql), ROW, &rows), write, self.seal()]
+    }
+
+    fn unless_noted(&self, qualifier: &str) -> String {
+        let journal = &self.journal;
+        let key = joined(&journal.key, ", ", |field| format!("{qualifier}{}", field.sql()));
+        match self.skips_noted {
+            true => {
+                format!(" AND ({key}) NOT IN (SELECT {} FROM {} WHERE {BATCH})", journal.key_list(), journal.sql())
+            }
+            false => String::new(),
+        }
+    }
+
+    /// Locks the rows, and notes their old values.
+    fn note(&self, from: &str, row: &str, condition: &str) -> String {
+        let journal = &self.journal;
+        let olds = if journal.images == Images::Both { journal.values_of(row) } else { String::new() };
+        let query = format!(
+            "SELECT {}, {PENDING}{olds}{} FROM {from} WHERE {condition}{}",
+            journal.key_of(row),
+            ", NULL".repeat(journal.values.len()),
+            locking(journal.engine, true)
+        );
+        journal.upsert(&query, &Vec::from_iter(self.first_olds().chain([(STATE.to_owned(), PENDING.to_string())])))
+    }
+
+    /// For a row that the statement writes again: a value that it gave the row itself is no old one.
+    fn first_olds(&self) -> impl Iterator<Item = (String, String)> {
+        let journal = &self.journal;
+        (0..journal.values.len()).filter(|_| journal.images == Images::Both).map(|at| {
+            let offered = journal.offered(&old(at));
+            let is_own = is_same(journal.engine, &journal.new_value(at), &offered);
+            (old(at), format!("CASE WHEN {is_own} THEN {} ELSE {offered} END", journal.old(at)))
+        })
+    }
+
+    /// Notes the new values.
+    fn seal(&self) -> String {
+        let journal = &self.journal;
+        let columns = joined(journal.key.iter().chain(&journal.values), ", ", Field::sql);
+        let written = format!("(SELECT {columns} FROM {} WHERE {BATCH}) AS {ROW}", self.table_sql);
+        let news =
+            journal.values.iter().enumerate().map(|(at, field)| (new(at), field.stored(&field.of_row(ROW))));
+        let sets = Vec::from_iter(news.chain([(STATE.to_owned(), "0".to_owned())]));
+        let condition = format!("{} AND {STATE} = {PENDING}", journal.is_of(ROW));
+        update_from(journal.engine, (&journal.sql(), &journal.row()), &sets, &written, &condition)
+    }
+
+    /// Restores each row that still has what the statement wrote into its existing columns. A rollback drops the others.
+    fn undo(&self, data: &DataStatement<'_>, before: &Catalog, triggers: Triggers) -> Result<Undo, Because> {
+        let journal = &self.journal;
+        let existing = || {
+            (0..journal.values.len())
+                .filter(|at| !data.is_new_column(&self.table, &journal.values[*at].column.name))
+        };
+        for at in existing() {
+            let column = &journal.values[at].column.name;
+            let children = data.tables.iter().chain(&before.schema.tables);
+            let mut keys =
+                children.flat_map(|(_, child)| super::statement::keys_to(data.engine, child, &self.table));
+            if keys.any(|(_, key)| key.follows_updates && key.parent_columns.contains(column)) {
+                return Err(format!("a foreign key passes the change of {column} on to other rows"));
+            }
+        }
+
+        let decisive = || existing().filter(|at| *at < self.assigned);
+        let restored = |at: usize| {
+            let (field, old) = (&journal.values[at], journal.values[at].loaded(&journal.old(at)));
+            // A later write has moved such a column too, and keeps it.
+            let value = match at < self.assigned {
+                true => old,
+                false => {
+                    format!("CASE WHEN {} THEN {old} ELSE {} END", journal.is_intact(ROW, [at]), field.of_row(ROW))
+                }
+            };
+            (field.sql(), value)
+        };
+        let sets = Vec::from_iter(existing().map(restored));
+        let is_intact = format!("{} AND {}", journal.is_of(ROW), journal.is_intact(ROW, decisive()));
+        let restore = update_from(data.engine, (&self.table_sql, ROW), &sets, &journal.batch(), &is_intact);
+
+        let has_old =
+            all(decisive().map(|at| is_same(data.engine, &journal.values[at].of_row(ROW), &journal.old(at))));
+        let differs =
+            format!("SELECT 1 FROM {} AS {ROW} WHERE {} AND NOT ({has_old})", self.table_sql, journal.is_of(ROW));
+        let was_unchanged =
+            all(decisive().map(|at| is_same(data.engine, &journal.old(at), &journal.new_value(at))));
+        let described =
+            RowWrite::Set(joined(existing(), ", ", |at| format!("{} = {}", journal.values[at].sql(), old(at))));
+        Ok(Undo {
+            described,
+            writes: vec![restore],
+            cleanup: vec![journal.delete(&format!("(({was_unchanged}) OR NOT EXISTS ({differs}))"))],
+            triggers,
+        })
+    }
+}
+
+/// True when a new value may depend on the old value of an assigned column.
+pub(super) fn builds_on_old_values(engine: Engine, change: &Change) -> bool {
+    let mut values = change.assignments.iter().map(|assignment| assignment.value.as_deref());
+    values.any(|value| {
+        value.is_none_or(|value| change.assignments.iter().any(|one| reads(engine, change, value, &one.column)))
+    })
+}
+
+/// True when an expression may read this column of the written row, and not its namesake in another table.
+pub(super) fn reads(engine: Engine, change: &Change, expression: &str, column: &str) -> bool {
+    let (tokens, row) = (tokens(engine, expression), lockstep_sql::unquoted(&change.target.row));
+    let is_own = |before: &[Token]| match before {
+        [.., table, dot] if dot.is_symbol(".") => table.value.eq_ignore_ascii_case(&row),
+        _ => true,
+    };
+    (0..tokens.len()).any(|at| tokens[at].names(column) && is_own(&tokens[..at]))
+}
+
+/// The positions of the assigned columns whose values are the same whenever they are computed.
+pub(super) fn stable(data: &DataStatement<'_>, change: &Change) -> Vec<usize> {
+    let is_stable =
+        |at: &usize| change.assignments[*at].value.as_ref().is_some_and(|value| !volatile::is_in(data, value));
+    (0..change.assignments.len()).filter(is_stable).collect()
+}
