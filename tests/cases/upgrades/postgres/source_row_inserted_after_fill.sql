@@ -1,5 +1,5 @@
--- The drop waits for a new source row, whose parent has got the fallback already.
--- remedy: then
+-- A new source row is copied before the drop, although its parent has got the fallback already.
+-- late rows: repeat
 CREATE TABLE users (id int PRIMARY KEY, name text);
 CREATE TABLE profiles (user_id int PRIMARY KEY, nick text);
 INSERT INTO users VALUES (1, 'a'), (2, 'b');
@@ -11,7 +11,5 @@ UPDATE users SET handle = name WHERE handle IS NULL;
 ALTER TABLE profiles DROP nick;
 -- both releases
 INSERT INTO profiles VALUES (2, 'second');
--- waits for
-UPDATE users SET handle = nick FROM profiles WHERE user_id = users.id;
 -- nowhere
 SELECT 1 WHERE (SELECT string_agg(handle, ' ' ORDER BY id) FROM users) <> 'first second';
