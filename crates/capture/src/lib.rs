@@ -46,6 +46,7 @@ use migration::Run;
 use permissions::{Changes, Snapshot};
 use sandbox::{Ids, Sandbox, Server};
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::time::SystemTime;
 use tenant_schemas::Part;
 
@@ -114,6 +115,7 @@ pub async fn capture(
         false => record(&server.sandbox(Ids::Shifted).await?, command, &parts).await?,
     };
     let (mut folder, mut drafts, mut last_writes) = (Folder::new(existing), Vec::new(), Vec::new());
+    let post_deployment = post_deployment_migrations(command.directory);
     for (at, (run, twin)) in runs.into_iter().zip(twins).enumerate() {
         if !run.ids().eq(twin.ids()) {
             return Err(Error::NotRepeatable);
@@ -123,6 +125,9 @@ pub async fn capture(
             let writes = permissions.take_named(&migration.permission_words(base.engine));
             migration.replace_permission_writes(&writes);
             twin.replace_permission_writes(&writes);
+            if post_deployment.contains(&migration.id) {
+                migration.postpone(base.engine);
+            }
             parts[at].add(&mut drafts, Draft::of(base.engine, &migration, &twin));
         }
         let writes = permissions.statements(&folder.captured_permissions());
@@ -148,6 +153,12 @@ pub async fn capture(
         replay(&server.sandbox(Ids::Usual).await?, &files, &wanted).await?;
     }
     Ok(Capture { files, warnings })
+}
+
+/// The versions of the Rails migrations that are meant to run after the deployment.
+fn post_deployment_migrations(project: &Path) -> BTreeSet<String> {
+    let entries = std::fs::read_dir(project.join("db/post_migrate")).into_iter().flatten().flatten();
+    entries.filter_map(|entry| Some(entry.file_name().to_str()?.split_once('_')?.0.to_owned())).collect()
 }
 
 /// Runs the command, and sorts its statements into the migrations of each part.

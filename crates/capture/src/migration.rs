@@ -135,6 +135,20 @@ impl Migration {
         self.statements.splice(first..first, certain);
     }
 
+    /// Has its data statements and its plain indexes run behind the release. A DELETE does so anyway.
+    pub(crate) fn postpone(&mut self, engine: Engine) {
+        for Statement { text, effect } in &mut self.statements {
+            let tokens = Tokens::of(engine, &text.sql);
+            let is_long_work = match effect {
+                Effect::Write { verb, .. } => *verb != Verb::Delete,
+                _ => tokens.is(0, &["create"]) && tokens.is(1, &["index"]),
+            };
+            if is_long_work && text.directives.is_empty() {
+                text.directives.push("lockstep: run after".to_owned());
+            }
+        }
+    }
+
     /// SQLAlchemy creates the indexes of a table in an order that differs from run to run.
     fn sort_indexes(&mut self, engine: Engine) {
         let creates_index = |statement: &Statement| {

@@ -239,9 +239,17 @@ mod tests {
     #[test]
     fn backfill_and_assertions_leave_no_trace_in_the_schema() {
         let backfill = |write| format!("backfill = {{ table = 't', key = ['id'], {write} }}");
-        check("backfill", &backfill("set = 'c = 1'"), "batch_rows_max: 1000 }) | revert Some(Nothing)");
+        check(
+            "backfill",
+            &backfill("set = 'c = 1'"),
+            "batch_rows_max: 1000, script: None }) | revert Some(Nothing)",
+        );
         let delete = backfill("delete = true") + "\nirreversible = true";
-        check("backfill", &delete, "write: Delete, only_where: None, batch_rows_max: 1000 }) | revert None");
+        check(
+            "backfill",
+            &delete,
+            "write: Delete, only_where: None, batch_rows_max: 1000, script: None }) | revert None",
+        );
         check("backfill", &backfill("where = 'c'"), "needs either `set` or `delete = true`");
         check("validate", "assert = [{ name = 'no nulls', violations = 'SELECT 1' }]", "revert Some(Nothing)");
     }

@@ -236,8 +236,7 @@ mod tests {
     fn an_alias_in_a_join_is_no_table() {
         let schema =
             "CREATE TABLE views (id int PRIMARY KEY, page int); CREATE TABLE pages (id int PRIMARY KEY, host int)";
-        let sql =
-            "ALTER TABLE views ADD site int; UPDATE views v JOIN pages p ON p.id = v.page SET v.site = p.host";
+        let sql = "ALTER TABLE views ADD site int; UPDATE IGNORE views v JOIN pages p ON p.id = v.page SET v.site = p.host";
         let context = PlanContext::offline(Some(Engine::Mysql), None, Some(("schema.sql", schema))).unwrap();
         let plan = context.plan(&[sample::file("0001_a.sql", sql)], Grouping::Upgrade).unwrap().remove(0);
         let of_site = plan.assessed.into_iter().map(|one| one.object);

@@ -7,6 +7,7 @@ mod machine;
 #[path = "../shared/markdown.rs"]
 mod markdown;
 mod prepare;
+#[path = "../shared/project.rs"]
 mod project;
 #[path = "../shared/summary.rs"]
 mod summary;

@@ -12,7 +12,8 @@ use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
 #[tokio::test(flavor = "multi_thread")]
 async fn only_the_old_release_can_write_after_an_interrupted_copy_on_postgres() {
     let ground = Ground::ready(Target { engine: Engine::Postgres, version: 0 }).await;
-    for (name, default) in [("constant", "'none'"), ("volatile", "md5(random()::text)")] {
+    let empty = "left(md5(random()::text), 0)";
+    for (name, default) in [("constant", "'none'"), ("volatile", "md5(random()::text)"), ("empty", empty)] {
         let before = "CREATE TABLE users (id int PRIMARY KEY); INSERT INTO users VALUES (1);";
         let golden = Golden::of(name, before, &format!("ALTER TABLE users ADD nick text DEFAULT {default}"));
         let (mut stand, plan) = golden.stand(&ground, name).await.unwrap();

@@ -97,3 +97,13 @@ fn statements_outside_of_migrations_are_named() {
     let unknown = Run::of(Postgres, recorded(Postgres, "CREATE TABLE a ()|INSERT INTO migrations VALUES (1)"));
     assert!(matches!(unknown, Err(Error::UnknownTool(_))));
 }
+
+#[test]
+fn a_post_deployment_migration_runs_its_long_work_after_the_deployment() {
+    let log = "CREATE INDEX a|ALTER TABLE t ADD b int|UPDATE t SET b = 1|DELETE FROM t|CREATE UNIQUE INDEX c";
+    let mut run = Run::of(Postgres, recorded(Postgres, &format!("{LOOK}|{log}|{RECORD}"))).unwrap();
+    run.migrations[0].postpone(Postgres);
+    let postponed =
+        run.migrations[0].statements.iter().filter(|one| one.text.directives == ["lockstep: run after"]);
+    assert_eq!(Vec::from_iter(postponed.map(|one| &one.text.sql)), ["CREATE INDEX a", "UPDATE t SET b = 1"]);
+}

@@ -120,7 +120,11 @@ impl Journals {
     pub(crate) fn attach(self, all: &[DataStatement<'_>], drafted: &mut Drafted<'_>) {
         for (mut journaled, data) in self.0.into_iter().zip(all) {
             let drafts = &mut drafted[data.at].1;
-            let Some(at) = data.step_in(drafts).filter(|_| journaled.has_work()) else { continue };
+            let own = data.step_in(drafts).filter(|_| data.is_plain);
+            // Any other statement is only watched, from its first step.
+            let Some(at) = own.or((!drafts.steps.is_empty()).then_some(0)).filter(|_| journaled.has_work()) else {
+                continue;
+            };
             let draft = &mut drafts.steps[at];
             if let (Some(Writer::Delete(_, clauses)), Some((table, _))) = (&mut journaled.writer, data.write()) {
                 let sql = match &draft.step.forward {

@@ -3,7 +3,7 @@
 use super::table::{Field, is_user_type};
 use crate::catalog::Catalog;
 use crate::catalog::table::Options;
-use crate::draft::{Draft, Drafts, Finish};
+use crate::draft::{Draft, Drafts, Finish, Role};
 use crate::name::{bare, has_word};
 use crate::plan::only_sets_defaults;
 use crate::rules::outline::{KeyOutline, Outline};
@@ -60,16 +60,26 @@ impl<'a> DataStatement<'a> {
         let statement = statements.first().filter(|first| first.is_of_upgrade() && !drafts.is_rebuild())?;
         let outlines = Vec::from_iter(statements.iter().map(|one| Outline::of(engine, one)));
         let any_write = |table: &String| (table.clone(), Write::Truncate);
+        let tokens = Vec::from_iter(statements.iter().flat_map(|one| usage::code(engine, &one.sql)));
+        let words = BTreeSet::from_iter(usage::names(&tokens));
+        let known = &catalog.schema.tables;
+        let is_opaque_write = drafts.steps.iter().any(|draft| draft.role == Some(Role::Opaque))
+            && ["delete", "insert", "merge", "update"].iter().any(|verb| words.contains(*verb))
+            && ["do", "begin"].contains(&crate::name::first_word(&statement.sql).as_str());
         let writes = match drafts.job_tables() {
             Some([]) => None,
             Some(tables) => Some(tables.iter().map(any_write).collect()),
+            None if is_opaque_write => Some(
+                known
+                    .keys()
+                    .filter(|table| words.contains(&usage::own_name(engine, table)))
+                    .map(any_write)
+                    .collect(),
+            ),
             None if outlines.iter().all(|outline| outline.writes.is_empty()) => return None,
             None => Some(written(engine, statements, &outlines, catalog)),
         };
 
-        let tokens = Vec::from_iter(statements.iter().flat_map(|one| usage::code(engine, &one.sql)));
-        let words = BTreeSet::from_iter(usage::names(&tokens));
-        let known = &catalog.schema.tables;
         let relations = usage::relations(&tokens);
         let is_named = |table: &&String| {
             writes.iter().flatten().any(|(written, _)| written == *table)
@@ -108,6 +118,7 @@ impl<'a> DataStatement<'a> {
             tokens,
             is_plain: statements.len() == 1
                 && !outlines[0].is_block
+                && !is_opaque_write
                 && drafts.job_tables().is_none()
                 && writes.as_ref().is_some_and(|writes| writes.len() == 1),
             reads_unknown_table,
@@ -160,7 +171,8 @@ impl<'a> DataStatement<'a> {
                 && !(after.is_symbol(".") || after.is_symbol("(") || is_column(name))
                 && self.tokens.iter().filter(|token| token.is_name() && token.value == name.value).count() > 1
         };
-        usage::reads_all_columns(&self.tokens)
+        self.statement.job().is_some()
+            || usage::reads_all_columns(&self.tokens)
             || (self.engine == Engine::Postgres && self.tokens.windows(3).any(is_row))
     }
 

@@ -24,8 +24,8 @@ pub(super) struct Tables {
     pub(super) working: Vec<Journal>,
     /// Those for late rows. They are only created after the deployment.
     pub(super) late: Vec<Journal>,
-    /// True when a rollback needs one of them.
-    guards_rollback: bool,
+    /// True when a rollback needs one of them, or the steps that run again if it is abandoned.
+    pub(super) guards_rollback: bool,
 }
 
 impl Tables {
@@ -207,7 +207,7 @@ fn creation(engine: Engine, tables: &Tables, first: &Draft) -> Draft {
 fn removal(engine: Engine, tables: &Tables) -> Draft {
     let forward = one_by_one(Vec::from_iter(discarding(engine, tables.early().chain(&tables.late))));
     let (revert, reason) = match tables.guards_rollback {
-        true => (None, "no rollback is possible once the old values are gone"),
+        true => (None, "no rollback is possible once they are gone"),
         false => (Some(Action::Nothing), "the release is finished"),
     };
     let mut draft = Draft::new("drop the journals", Phase::Contract, forward, revert)

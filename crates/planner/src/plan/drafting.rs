@@ -3,8 +3,8 @@
 use super::narrowed_view::OldViews;
 use super::own_objects::NamesInUse;
 use super::{
-    Target, compatible, data_hazards, ended_access, moment, new_keys, parent_keys, precision, recreate_table,
-    replace_index, replace_object, retention,
+    Target, compatible, data_hazards, either_check, ended_access, moment, new_keys, parent_keys, precision,
+    recreate_table, replace_index, replace_object, retention,
 };
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Drafts};
@@ -112,6 +112,7 @@ pub(super) fn draft<'a>(
     for (_, drafts) in &mut drafted {
         rules::cascade::apply(drafts);
     }
+    before.iter().for_each(|before| either_check::keep(target.engine, &mut drafted, [before, catalog]));
     replace_object::join(target.engine, &mut drafted, |draft| old_views.narrowing(draft, catalog))?;
     replace_index::build_first(&mut drafted);
     parent_keys::build_first(&mut drafted);

@@ -9,6 +9,7 @@ mod candidate;
 mod compatible;
 mod data_hazards;
 mod drafting;
+mod either_check;
 mod ended_access;
 mod exchanged_keys;
 mod explain;

@@ -5,6 +5,7 @@ use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_sql::Write;
+use lockstep_sql::token::{Reader, tokens};
 
 /// What a statement does. It is empty for a statement that cannot be read.
 #[derive(Default)]
@@ -102,4 +103,13 @@ impl KeyOutline {
             Engine::Sqlite => sqlite::outline::of_key(constraint),
         }
     }
+}
+
+/// The condition of a check. `None` for another constraint, and for a condition that names its table.
+pub(crate) fn check_condition(engine: Engine, constraint: &Constraint) -> Option<String> {
+    let tokens = tokens(engine, &constraint.definition);
+    let mut definition = Reader::new(&tokens);
+    definition.word("check");
+    let names_table = engine == Engine::Sqlite && tokens.iter().any(|token| token.is_symbol("."));
+    definition.group().filter(|_| constraint.kind == ConstraintKind::Check && !names_table).map(Reader::text)
 }

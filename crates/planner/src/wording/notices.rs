@@ -20,7 +20,7 @@ messages! {
     Exists { kind, name }: "{kind} {name} already exists: skipped";
     HasValue { name, value }: "type {name} already has {value}: skipped";
     Journal { readers }: "a journal keeps the old values for a rollback, until the retention time after the finish has passed{readers}";
-    LateRowsAsk: "Lockstep cannot repeat the statement for single rows: if clients write its tables before the old release \
+    LateRowsAsk: "Lockstep cannot repeat this for single rows: if clients write its tables before the old release \
          has left, the finish waits for your decision";
     LateRowsFollow: "when the old release has left, the statement is repeated for the rows that it wrote meanwhile. The \
          finish asks about rows that either release may have written";

@@ -1,5 +1,6 @@
 -- The new check waits for the late rows. Those break it, so they are the old release's.
 -- late rows: no question
+-- no hazard: absent_meanwhile
 CREATE TABLE orders (id int NOT NULL PRIMARY KEY, state varchar(9) NOT NULL, CONSTRAINT known CHECK (state IN ('open', 'closed')));
 INSERT INTO orders VALUES (1, 'open'), (2, 'closed');
 -- file

@@ -156,13 +156,13 @@ impl Follower {
         if runs_once(data) || data.statement.only_converts || data.sets_defaults {
             return None;
         }
-        let repeated = match (&upgrade.journaled[upgrade.position].writer, data.write()?) {
-            (_, (_, Write::Delete | Write::Truncate)) => return None,
+        let repeated = match (&upgrade.journaled[upgrade.position].writer, data.write().map(|(_, write)| write)) {
+            _ if data.writes.as_ref()?.iter().all(|(_, write)| *write == Write::Delete) => return None,
             // The guard of that DELETE asks about the rows that the copy has missed.
-            (_, (_, Write::Insert { .. })) if upgrade.is_source_emptied() => return None,
+            (_, Some(Write::Insert { .. })) if upgrade.is_source_emptied() => return None,
             _ if !upgrade.can_run_again() => None,
             (Some(Writer::Update(update, change)), _) => Updated::of(upgrade, update, change).map(Way::Updated),
-            (_, (_, Write::Insert { .. })) => Inserted::of(upgrade).map(Way::Inserted),
+            (_, Some(Write::Insert { .. })) => Inserted::of(upgrade).map(Way::Inserted),
             _ => None,
         };
         let way =
@@ -171,9 +171,10 @@ impl Follower {
         let earlier = upgrade.all.iter().zip(upgrade.journaled).take(upgrade.position);
         let is_repeated = |one: &Journaled| one.follower.as_ref().is_some_and(|own| own.repetition().is_some());
         let (line, words) = (&data.statement.line, Vec::from_iter(data.statement.sql.split_whitespace()));
+        let job = data.statement.job().map(|(name, _)| format!("job {name}"));
         Some(Self {
             way,
-            shown: format!("line {line} ({})", cut(&words.join(" "), SHOWN_CHARS_MAX)),
+            shown: format!("line {line} ({})", cut(&job.unwrap_or_else(|| words.join(" ")), SHOWN_CHARS_MAX)),
             needs_no_answer: data.statement.moment() == Some(Moment::BeforeAndAfter),
             is_dependent: earlier.filter(|(_, one)| is_repeated(one)).any(|(other, _)| other.affects(data)),
         })
@@ -199,6 +200,9 @@ impl Follower {
     /// Prepares the statement's own step, and returns the steps that must run before it.
     pub(super) fn begin(&self, draft: &mut Draft, drafts: &mut Drafts, tables: &mut Tables) -> Vec<Draft> {
         tables.late.extend(self.repetition().map(|repetition| repetition.list.clone()));
+        // Without its journal, only a search of new columns finds no row that the statement has written.
+        tables.guards_rollback |=
+            self.needs_no_answer || !matches!(&self.way, Way::Updated(updated) if updated.only_fills);
         let has_trigger = drafts.steps.iter().any(|one| one.step.is_scaffolding);
         if self.repetition().is_some_and(|repetition| repetition.is_complete) {
             drafts.hazards.retain(|hazard| match hazard {
@@ -326,7 +330,7 @@ pub(super) fn steps(
 
     let mut steps = Vec::new();
     for (part, tables) in parts.iter().filter(|(part, _)| !of_part(part).is_empty()) {
-        // After a rollback of the finish, the journals may be gone.
+        // After an abandoned rollback, the journals may be gone.
         let forward = creating(engine, tables.late.iter().chain(tables.early()));
         let revert = discarding(engine, tables.late.iter()).map_or(Action::Nothing, one_by_one);
         let mut draft =

@@ -10,11 +10,11 @@ use super::super::{Writer, volatile};
 use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, answers};
 use crate::name::{has_word, joined};
 use crate::rules::copied_rows::constant_default;
+use crate::rules::outline::check_condition;
 use crate::rules::{placeholder, usage};
 use lockstep_core::Engine;
-use lockstep_core::schema::{Column, ConstraintKind};
+use lockstep_core::schema::Column;
 use lockstep_sql::kept::is_same;
-use lockstep_sql::token::{Reader, tokens};
 use lockstep_sql::{Write, is_mysql, quote};
 use std::collections::BTreeSet;
 
@@ -22,6 +22,8 @@ use std::collections::BTreeSet;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Updated {
     pub(super) repetition: Repetition,
+    /// True when it sets only new columns, from other columns.
+    pub(super) only_fills: bool,
     /// True when a batch of the search costs no more than its rows.
     pub(super) is_row_by_row: bool,
 }
@@ -97,7 +99,9 @@ impl Updated {
             list: search.list,
         };
         let is_computed_once = upgrade.drafted[data.at].1.steps[0].impact.scans;
-        Some(Self { repetition, is_row_by_row: !is_computed_once })
+        let only_fills = !update::builds_on_old_values(data.engine, change)
+            && change.assignments.iter().all(|one| data.is_new_column(&update.table, &one.column));
+        Some(Self { repetition, only_fills, is_row_by_row: !is_computed_once })
     }
 }
 
@@ -318,20 +322,14 @@ impl Search<'_, '_> {
         let mut broken = Vec::from_iter(
             self.list.values.iter().filter(is_required).map(|field| format!("{} IS NULL", field.sql())),
         );
-        for check in last.constraints.values().filter(|one| one.kind == ConstraintKind::Check) {
-            let mut used = last.columns.iter().filter(|column| has_word(&check.definition, &column.name));
+        for check in last.constraints.values().filter_map(|one| check_condition(self.engine(), one)) {
+            let mut used = last.columns.iter().filter(|column| has_word(&check, &column.name));
             let is_assigned =
                 |column: &Column| self.list.values.iter().any(|field| field.column.name == column.name);
             if used.clone().any(is_assigned)
                 && used.all(|column| self.columns.iter().any(|own| own.name == column.name))
             {
-                let tokens = tokens(self.engine(), &check.definition);
-                broken.extend(
-                    Reader::new(&tokens)
-                        .after("check")
-                        .and_then(|mut rest| rest.group())
-                        .map(|rule| format!("NOT ({})", rule.text())),
-                );
+                broken.push(format!("NOT ({check})"));
             }
         }
         let is_broken = format!(

@@ -42,8 +42,10 @@ impl Watch {
         if upgrade.drafted.iter().any(|(_, drafts)| drafts.hazards.iter().any(is_guard)) {
             return Vec::new();
         }
-        let is_read =
-            |table: &&String| !matches!(data.write(), Some((written, Write::Insert { .. })) if written == *table);
+        let is_read = |table: &&String| {
+            let mut writes = data.writes.iter().flatten().filter(|(written, _)| written == *table).peekable();
+            writes.peek().is_none() || writes.any(|(_, write)| !matches!(write, Write::Insert { .. }))
+        };
         let mut watches = Vec::new();
         for table in data.named.iter().filter(is_read).filter(|table| !data.new_tables.contains(*table)) {
             let from_statement = Self::of(upgrade, table, Start::Statement);

@@ -167,7 +167,11 @@ pub(crate) fn drop_known(
                 .with_hazards(stops))
         }
         _ => {
-            let step = dropped(rule.catalog_only(), vec![rule.alter(found, again, Algorithm::Copy)]);
+            let step = dropped(rule.catalog_only(), vec![rule.alter(found, again, Algorithm::Copy)]).drops_object(
+                "constraint",
+                name,
+                Some(&found.name),
+            );
             Ok(on(found, vec![step]).with_hazard(hazard!(RollbackCopiesChecked { table: found, check: name })))
         }
     }
