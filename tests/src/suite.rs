@@ -17,7 +17,7 @@ const AT_ONCE_MAX: usize = 4;
 /// Futures of a debug build are large.
 const STACK_BYTES: usize = 16 << 20;
 
-/// The part of a name that `LOCKSTEP_GOLDEN` asks for.
+/// The parts of names that `LOCKSTEP_GOLDEN` asks for, with commas between them.
 pub(crate) fn picked() -> Option<String> {
     std::env::var("LOCKSTEP_GOLDEN").ok()
 }
@@ -96,7 +96,8 @@ pub(crate) async fn each_golden(
 }
 
 fn is_chosen(case: &Case, ground: &Ground) -> bool {
-    case.name.contains(&picked().unwrap_or_default()) && case.since <= ground.target.version
+    picked().unwrap_or_default().split(',').any(|part| case.name.contains(part))
+        && case.since <= ground.target.version
 }
 
 /// Runs a test for each item, several at a time. Each has a thread: while one plans, the others must not leave a transaction idle,

@@ -177,7 +177,7 @@ impl Change {
             };
             rows.extend(set.items().into_iter().filter(|_| is_mysql(engine)).filter_map(qualifier));
         } else {
-            rows.extend_from_slice(rest.take_until(&["from"]).rest);
+            rows.extend(rest.take_until(&["from"]).rest.iter().filter(|token| token.is_name()).cloned());
             rest.word("from").then_some(())?;
             // MySQL's joins have the other kind of USING.
             let ends = if rows.is_empty() { [&["using"], &ends[..]].concat() } else { ends.clone() };
@@ -302,7 +302,7 @@ mod tests {
             (
                 Mariadb,
                 "t",
-                "DELETE x FROM t x LEFT JOIN u USING (id) WHERE u.id IS NULL",
+                "DELETE x.* FROM t x LEFT JOIN u USING (id) WHERE u.id IS NULL",
                 "(q) AS x LEFT JOIN u USING (id)",
             ),
         ] {

@@ -153,7 +153,12 @@ impl Journaled {
     fn of(data: &DataStatement<'_>, origin: &str, drafted: &Drafted<'_>, [before, after]: [&Catalog; 2]) -> Self {
         let (mut journaled, drafts, statement) =
             (Self::without_journal(data), &drafted[data.at].1, data.statement);
-        let Some(((table, write), at)) = data.write().zip(data.step_in(drafts)) else { return journaled };
+        let Some(((table, write), at)) = data.write().zip(data.step_in(drafts)) else {
+            let is_compound =
+                !data.is_plain && drafts.hazards.iter().any(|one| matches!(one, Hazard::Irreversible { .. }));
+            journaled.undo = is_compound.then(|| Err("it is code, or writes in several ways".to_owned()));
+            return journaled;
+        };
         if data.new_tables.contains(table) || statement.only_converts {
             return journaled;
         }

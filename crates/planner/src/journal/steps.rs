@@ -100,8 +100,10 @@ impl Journaled {
         if !is_early && self.needs_old_tables && writer.take().is_some() {
             because = Some("it runs after the old release has left, and the upgrade changes its tables");
         }
-        if let Some(because) = because.filter(|_| draft.step.revert.is_none()) {
-            drafts.notices.push(notice!(NoJournal { because }));
+        for hazard in drafts.hazards.iter_mut().chain(&mut draft.approves) {
+            if let (Hazard::Irreversible { because: shown, .. }, Some(because)) = (hazard, because) {
+                *shown = format!(" (no journal: {because})").into();
+            }
         }
         let Some((writer, forward)) =
             writer.and_then(|writer| Some((writer, writer.around(&draft.step.forward)?)))

@@ -158,7 +158,7 @@ fn guard_irreversible_steps(statement: &ScriptStatement, drafts: &mut Drafts) {
         if accepted {
             drafts.hazards.push(hazard!(IrreversibleAccepted { step: draft.step.name }));
         } else {
-            let hazard = hazard!(Irreversible { step: draft.step.name });
+            let hazard = hazard!(Irreversible { step: draft.step.name, because: "" });
             draft.await_decision(hazard.clone());
             drafts.hazards.push(hazard);
         }

@@ -48,7 +48,7 @@ messages! {
          leaves {column} NULL. Such a row blocks the change. Cover these values with COALESCE or CASE";
     HoldsRowLocks: "as written, the statement locks every affected row until it commits";
     IfNotExistsIgnored { name }: "IF NOT EXISTS is ignored: an existing table {name} may have a different definition";
-    Irreversible { step }: "`{step}` cannot be reverted, so it waits for approval: above the statement, write `-- \
+    Irreversible { step, because }: "`{step}` cannot be reverted{because}, so it waits for approval: above the statement, write `-- \
          lockstep: revert STATEMENT` to give it a rollback, or `-- lockstep: irreversible` to accept that it has none";
     IrreversibleAccepted { step }: "`{step}` cannot be reverted";
     Job { name }: "the change waits until job {name} has run on every database; the old release must be able to read \

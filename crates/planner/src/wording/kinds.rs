@@ -345,9 +345,10 @@ impl Hazard {
                 "existing rows, and rows that the old release inserts, get the type's implicit default:",
                 &format!("{column} = {value}"),
             ),
-            Self::Irreversible { step } | Self::IrreversibleAccepted { step } => {
-                of("you cannot roll back after this step:", step)
+            Self::Irreversible { step, because } => {
+                of("you cannot roll back after this step:", &format!("{step}{because}"))
             }
+            Self::IrreversibleAccepted { step } => of("you cannot roll back after this step:", step),
             Self::Job { name } => of(
                 "a rollback does not undo a job. Converted rows may break the old release, and rows that the job misses may break the new one:",
                 name,

@@ -26,7 +26,6 @@ messages! {
          finish asks about rows that either release may have written";
     LogNotUsed { table, cause }: "{table} is changed with triggers instead of the binary log: {cause}";
     NoIdentity { column }: "{column} is not an identity column: skipped";
-    NoJournal { because }: "no journal can revert the statement: {because}";
     Recorded { statement }: "on a copy of the schema, the code executes {statement}, which is planned in its place";
     Superseded: "the statement is merged into another statement: skipped";
 }
