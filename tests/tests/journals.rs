@@ -73,6 +73,7 @@ async fn late_rows_wait_for_an_answer(engine: Engine) {
     shop.run("release deployed 2", 0, "");
 
     let said = shop.run(FINISH, 4, "UPDATE orders SET state");
+    assert!(said.contains("failed: 2 rows"), "{said}");
     // A write after the deployment is the new release's.
     shop.sql(&["eu"], "UPDATE orders SET state = 'own' WHERE id = 5; INSERT INTO orders VALUES (6, 'open', 6)")
         .await;
@@ -188,4 +189,34 @@ async fn work_behind_the_release_covers_both_releases_rows() {
     shop.run(FINISH, 0, " is finished");
     assert_eq!(texts(&shop, "eu", labels).await, ["OPEN", "OPEN", "VOID", "OLD", "own"]);
     assert_eq!(texts(&shop, "us", index).await, ["by_cents"]);
+}
+
+/// The old release changes a source between the rollback and the next attempt.
+async fn only_the_values_of_clients_are_kept(engine: Engine) {
+    let shop =
+        prepared(engine, "ALTER TABLE orders ADD label varchar(9); UPDATE orders SET label = upper(state);").await;
+    shop.sql(&["eu"], "UPDATE orders SET label = 'own' WHERE id = 2; UPDATE orders SET label = NULL WHERE id = 3")
+        .await;
+    shop.run("release rollback 2 --reason test --yes", 0, "orders.label");
+    shop.sql(&NODES, "UPDATE orders SET state = 'paid' WHERE id = 1").await;
+
+    shop.accepting("release prepare 2 --kept-data restore", 0);
+    let labels = "SELECT coalesce(label, '-') FROM orders ORDER BY id";
+    assert_eq!(texts(&shop, "eu", labels).await, ["PAID", "own", "-"]);
+    assert_eq!(texts(&shop, "us", labels).await, ["PAID", "OPEN", "VOID"]);
+}
+
+#[tokio::test]
+async fn a_restore_brings_no_stale_value_of_the_migration_on_postgres() {
+    only_the_values_of_clients_are_kept(Postgres).await;
+}
+
+#[tokio::test]
+async fn a_restore_brings_no_stale_value_of_the_migration_on_mariadb_or_mysql() {
+    only_the_values_of_clients_are_kept(chosen()).await;
+}
+
+#[tokio::test]
+async fn a_restore_brings_no_stale_value_of_the_migration_on_sqlite() {
+    only_the_values_of_clients_are_kept(Sqlite).await;
 }

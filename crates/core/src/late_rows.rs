@@ -32,14 +32,13 @@ pub enum Answer {
 }
 
 impl Question {
-    const ALWAYS: &str = "SELECT 1 AS late_row";
+    /// The query of a guard that always finds its problem.
+    const ALWAYS: &str = "SELECT 'its later rows are not migrated' AS lockstep_problem, 'answer `release finish --late-rows keep`. \
+        To migrate those rows instead, roll the new release back, and prepare it again' AS remedy";
 
     /// For the next step, when an older `release` has run again after its late rows were migrated.
     pub(crate) fn about_return(release: &ReleaseName, step: &Step) -> Self {
-        let name = format!(
-            "no older release has run since the late rows were migrated ({release} has. To migrate its rows too, roll the \
-             new release back, and prepare it again)"
-        );
+        let name = format!("{release} has not run again since its late rows were migrated");
         let check = Assertion { name, violations_query: Self::ALWAYS.to_owned(), names_remedies: false };
         Self { check, if_kept: step.forward.clone(), is_repeatable: false }
     }

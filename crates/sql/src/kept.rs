@@ -40,6 +40,16 @@ pub struct Keep {
     pub keeps_defaults: bool,
     /// MariaDB, MySQL: only the rows of these partitions are kept. The call moves them, and drops the partitions.
     pub partitions: Vec<String>,
+    /// The values that these have are the migration's own, and are not kept: it computes them again.
+    pub fills: Vec<Fill>,
+}
+
+/// Where a journal has the values that its statement gave a new column.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fill {
+    pub journal: String,
+    /// The journal's column.
+    pub values: String,
 }
 
 /// Moves kept values back into their object.
@@ -63,6 +73,8 @@ pub enum Call {
     Discard(Vec<String>),
     /// Drops those of these journals that are empty, because a rollback has restored all their rows. Each comes with its table, as SQL.
     Close(Vec<(String, String)>),
+    /// Drops the journals that have filled these new columns.
+    Forget(Vec<(Fill, Object)>),
 }
 
 impl Keep {
@@ -70,13 +82,14 @@ impl Keep {
     #[must_use]
     pub fn of_journal((kept, table): (String, String)) -> Self {
         let object = Object { table, column: None };
-        Self { kept, source: object.clone(), object, keeps_defaults: false, partitions: Vec::new() }
-    }
-
-    /// See [`Keep::of_journal`].
-    #[must_use]
-    pub fn is_journal(&self) -> bool {
-        self.kept.starts_with(JOURNAL_PREFIX)
+        Self {
+            kept,
+            source: object.clone(),
+            object,
+            keeps_defaults: false,
+            partitions: Vec::new(),
+            fills: Vec::new(),
+        }
     }
 
     /// The hash at the end of [`Keep::kept`], by which people name the data.
@@ -109,12 +122,19 @@ impl Call {
         let object = |Object { table, column }: &Object| {
             format!("{table}, {}", column.as_deref().map_or_else(|| "NULL".to_owned(), name))
         };
+        let fill = |Fill { journal, values }: &Fill| format!("({}, {})", name(journal), name(values));
         let (verb, arguments) = match self {
-            Self::Keep(Keep { kept, object: known, source, keeps_defaults, partitions }) => {
+            Self::Keep(Keep { kept, object: known, source, keeps_defaults, partitions, fills }) => {
+                let fills = joined(fills, "", |one| format!(", {}", fill(one)));
                 let partitions = joined(partitions, "", |partition| format!(", {}", name(partition)));
                 (
                     "keep",
-                    format!("{}, {}, {}, {keeps_defaults}{partitions}", name(kept), object(known), object(source)),
+                    format!(
+                        "{}, {}, {}, {keeps_defaults}{partitions}{fills}",
+                        name(kept),
+                        object(known),
+                        object(source)
+                    ),
                 )
             }
             Self::Restore(all) => {
@@ -122,6 +142,9 @@ impl Call {
                     format!("({}, {}, {}, {fires_triggers})", name(kept), object(known), word_of(*mode))
                 };
                 ("restore", joined(all, ", ", one))
+            }
+            Self::Forget(all) => {
+                ("forget", joined(all, ", ", |(one, column)| format!("({}, {})", fill(one), object(column))))
             }
             Self::Discard(all) => ("discard", joined(all, ", ", |kept| name(kept))),
             Self::Close(all) => ("close", joined(all, ", ", |(kept, table)| format!("({}, {table})", name(kept)))),
@@ -136,18 +159,22 @@ impl Call {
         let tokens = tokens(engine, sql);
         let arguments = Reader::new(tokens.get(4..)?).group()?.items();
         let call = match (verb, &arguments[..]) {
-            ("keep", [kept, table, column, source_table, source_column, keeps_defaults, partitions @ ..]) => {
+            ("keep", [kept, table, column, source_table, source_column, keeps_defaults, more @ ..]) => {
+                let (fills, partitions): (Vec<_>, Vec<_>) =
+                    more.iter().copied().partition(|one| one.is_symbol("("));
                 Self::Keep(Keep {
                     kept: read_kept(*kept)?,
                     object: read_object(*table, *column)?,
                     source: read_object(*source_table, *source_column)?,
                     keeps_defaults: keeps_defaults.is_word("true"),
                     partitions: partitions.iter().map(|partition| unquoted(&partition.text())).collect(),
+                    fills: fills.into_iter().map(read_fill).collect::<Option<_>>()?,
                 })
             }
             ("restore", all) => Self::Restore(all.iter().copied().map(read_restore).collect::<Option<_>>()?),
             ("discard", all) => Self::Discard(all.iter().copied().map(read_kept).collect::<Option<_>>()?),
             ("close", all) => Self::Close(all.iter().copied().map(read_journal).collect::<Option<_>>()?),
+            ("forget", all) => Self::Forget(all.iter().copied().map(read_filled).collect::<Option<_>>()?),
             _ => return None,
         };
         (call.sql(engine) == sql).then_some(call)
@@ -192,6 +219,16 @@ fn read_journal(mut argument: Reader<'_>) -> Option<(String, String)> {
     Some((read_kept(kept)?, table.text()))
 }
 
+fn read_fill(mut argument: Reader<'_>) -> Option<Fill> {
+    let [journal, values] = argument.group()?.items().try_into().ok()?;
+    Some(Fill { journal: read_kept(journal)?, values: unquoted(&values.text()) })
+}
+
+fn read_filled(mut argument: Reader<'_>) -> Option<(Fill, Object)> {
+    let [fill, table, column] = argument.group()?.items().try_into().ok()?;
+    Some((read_fill(fill)?, read_object(table, column)?))
+}
+
 fn read_restore(mut argument: Reader<'_>) -> Option<Restore> {
     let [kept, table, column, mode, fires_triggers] = argument.group()?.items().try_into().ok()?;
     let mut modes = [RestoreMode::Defaults, RestoreMode::Columns, RestoreMode::Overwrite].into_iter();
@@ -221,6 +258,7 @@ mod tests {
             source: object("app.t", None),
             keeps_defaults: true,
             partitions: Vec::new(),
+            fills: Vec::new(),
         };
         assert_eq!(Call::parse(Postgres, sql), Some(Call::Keep(keep)));
 
@@ -228,6 +266,8 @@ mod tests {
             "CALL lockstep.keep_data(`lockstep_kept_a`, `t`, NULL, `t`, NULL, false, `p1`, `p2`)",
             "CALL lockstep.restore_data((`lockstep_kept_a`, `t`, `o``k`, columns, false), (`lockstep_kept_b`, `u`, NULL, stays, true))",
             "CALL lockstep.discard_data(`lockstep_kept_a`, `lockstep_kept_b`)",
+            "CALL lockstep.keep_data(`lockstep_kept_a`, `t`, `c`, `t`, `c`, true, (`lockstep_kept_journal_a`, `v`))",
+            "CALL lockstep.forget_data(((`lockstep_kept_journal_a`, `v`), `t`, `c`))",
             "CALL lockstep.close_data((`lockstep_kept_journal_a`, `t`))",
         ] {
             assert!(Call::parse(Mysql, sql).is_some(), "{sql}");

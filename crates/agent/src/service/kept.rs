@@ -56,7 +56,7 @@ fn candidates(context: &Context) -> Result<(Engine, Vec<Candidate>), Status> {
                             tables.extend(journals);
                             continue;
                         }
-                        Call::Discard(_) | Call::Restore(_) => continue,
+                        Call::Discard(_) | Call::Forget(_) | Call::Restore(_) => continue,
                     };
                     let part = &record.step.part;
                     let new = keeps.into_iter().filter(|keep| tables.insert(keep.kept.clone()));
@@ -179,7 +179,7 @@ pub(super) async fn restore(
     let mode =
         convert::enumeration::<v1::RestoreMode, _>("mode", mode).map_err(|error| status::invalid(&error))?;
     let (engine, chosen) = choose(context, &ids).await?;
-    if let Some(journal) = chosen.iter().find(|one| one.keep.is_journal()) {
+    if let Some(journal) = chosen.iter().find(|one| kept_data::is_journal(&one.keep.kept)) {
         let problem = format!(
             "{} has the rows that a rollback could not restore, because clients have written them since: compare them by hand, in {}",
             journal.keep.id(),
@@ -188,7 +188,9 @@ pub(super) async fn restore(
         return Err(status::invalid(&convert::Error::new("ids", problem)));
     }
     let (_, mut relatives) = candidates(context)?;
-    relatives.retain(|one| !one.keep.is_journal() && chosen.iter().any(|chosen| chosen.change == one.change));
+    relatives.retain(|one| {
+        !kept_data::is_journal(&one.keep.kept) && chosen.iter().any(|chosen| chosen.change == one.change)
+    });
     let call = |keeps: &[&Keep]| {
         let restore = |Candidate { keep, .. }: &Candidate| Restore {
             kept: keep.kept.clone(),

@@ -8,6 +8,7 @@ use crate::render;
 use lockstep_client::view::{KeptData, KeptList};
 use lockstep_client::{Client, Kind};
 use lockstep_core::kept::RestoreMode;
+use lockstep_planner::kept_data::is_journal;
 use lockstep_presentation::{sentence, wording};
 
 /// What can be done with the data that rollbacks have kept.
@@ -51,7 +52,11 @@ pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Fai
     let (exit, left) = match command {
         Command::List => (Exit::Ok, list(client).await?),
         Command::Restore(Restore { names, overwrite, fire_triggers }) => {
-            let chosen = choose(client, &names).await?;
+            let mut chosen = choose(client, &names).await?;
+            // The name of a change stands for its journals too.
+            if !chosen.iter().all(|one| is_journal(&one.table)) {
+                chosen.retain(|one| !is_journal(&one.table));
+            }
             let mode = if overwrite { RestoreMode::Overwrite } else { RestoreMode::Defaults };
             let left = restore(context, client, &chosen, mode, fire_triggers).await?;
             (if left.kept.is_empty() { Exit::Ok } else { Exit::Blocked }, left)

@@ -4,6 +4,7 @@ use super::look::{Look, Tone, cell, finish};
 use super::text::{count, hanging};
 use lockstep_core::kept::Cause;
 use lockstep_core::objects::listed;
+use lockstep_planner::kept_data;
 use lockstep_presentation::sentence;
 use lockstep_proto::view::{KeptData, KeptList};
 
@@ -20,14 +21,20 @@ pub(crate) fn kept(KeptList { kept, silent_nodes }: &KeptList, look: Look) -> St
         ]);
     }
     let mut lines = Vec::from_iter((!kept.is_empty()).then(|| finish(table)));
+    let is_journal = |one: &KeptData| kept_data::is_journal(&one.table);
     for one in kept {
+        lines.extend(is_journal(one).then(|| sentence!(CompareJournal { object: one.object, table: one.table })));
         lines.extend(
             one.causes.iter().map(|cause| hanging(&format!("{}: ", one.object), &why(*cause, one), look.width)),
         );
     }
     if let Some(KeptData { change, .. }) = kept.first() {
         let name = if kept.iter().all(|one| one.change == *change) { change } else { "ID" };
-        lines.push(look.paint(Tone::Faint, &sentence!(RestoreOrDiscard { name })));
+        let advice = match kept.iter().all(is_journal) {
+            true => sentence!(DiscardJournals { name }),
+            false => sentence!(RestoreOrDiscard { name }),
+        };
+        lines.push(look.paint(Tone::Faint, &advice));
     }
     if !silent_nodes.is_empty() {
         lines.push(format!(

@@ -137,11 +137,13 @@ fn warnings(plan: &Plan) -> Vec<(String, String)> {
 /// Whether a release is finished, and its blockers.
 pub(crate) fn finished(finished: &Finished, look: Look, now: Timestamp) -> String {
     let Finished { release, retired, unconfirmed, unknown, jobs, late_rows, at_risk, waiting, .. } = finished;
-    let state = match (waiting.is_empty() && late_rows.is_none(), unconfirmed.is_empty() && unknown.is_empty()) {
-        (true, _) => sentence!(ReleaseFinished { release }),
-        (false, true) => sentence!(FinishWaits { release }),
-        (false, false) => sentence!(FinishBlocked { release }),
-    };
+    let asks = late_rows.as_ref().is_some_and(|late| late.asks);
+    let state =
+        match (waiting.is_empty() && late_rows.is_none(), unconfirmed.is_empty() && unknown.is_empty() && !asks) {
+            (true, _) => sentence!(ReleaseFinished { release }),
+            (false, true) => sentence!(FinishWaits { release }),
+            (false, false) => sentence!(FinishBlocked { release }),
+        };
     let mut lines = Vec::from_iter(retired.iter().map(|older| format!("{older} is retired")));
     lines.push(state + &gates(waiting, look, now));
     lines.extend(late_rows.iter().flat_map(|late| self::late_rows(late, release, look)));
@@ -174,7 +176,7 @@ fn late_rows(LateRows { step, asks, is_repeatable }: &LateRows, release: &Releas
     [look.paint(Tone::Care, question)]
         .into_iter()
         .chain(repeat)
-        .chain([sentence!(KeepLateRows { release, step })])
+        .chain([sentence!(KeepLateRows { release, step }), wording::ANSWER_ALL_STATEMENTS.to_owned()])
         .collect()
 }
 

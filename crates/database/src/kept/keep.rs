@@ -1,11 +1,11 @@
 //! Copies the values of a table or column into a table of kept data.
 
 use super::definition::{self, Column, Definition, Write};
-use super::spelling::{TARGET, is_among, is_default, of, unpublished};
+use super::spelling::{TARGET, is_among, is_default, is_same, of, unpublished};
 use super::{CAUSE, ROW, Session, fence, has_rows, last_row, table};
 use crate::Error;
 use lockstep_core::Engine;
-use lockstep_sql::kept::Keep;
+use lockstep_sql::kept::{Fill, Keep};
 use lockstep_sql::name::joined;
 use lockstep_sql::quote;
 
@@ -66,15 +66,21 @@ async fn copy(
 ) -> Result<Option<Copy>, Error> {
     let engine = session.engine();
     let from = format!("{} AS {TARGET}", rows_of(engine, keep));
-    let is_written =
+    let mut is_written =
         column.map_or_else(|| "1 = 1".to_owned(), |column| format!("NOT {}", is_default(engine, TARGET, column)));
-    if !has_rows(session, &format!("{from} WHERE {is_written}")).await? {
+    let mut is_clients = String::new();
+    for Noted { has_row, has_value } in noted(session, keep, source, column).await? {
+        // A client may also have put the default back.
+        is_written = format!("({is_written} OR {has_row})");
+        is_clients += &format!(" AND NOT {has_value}");
+    }
+    if !has_rows(session, &format!("{from} WHERE {is_written}{is_clients}")).await? {
         return Ok(None);
     }
 
     let kept = table(engine, session.tenant(), &keep.kept);
     let mut copied = copied(keep, source, column);
-    let mut wanted = if keep.keeps_defaults { "1 = 1".to_owned() } else { is_written };
+    let mut wanted = format!("{}{is_clients}", if keep.keeps_defaults { "1 = 1" } else { &is_written });
     let (mut creation, mut rows_before) = (Vec::new(), 0);
     match Definition::read(session, &kept).await? {
         None => creation = self::creation(session, &kept, &copied),
@@ -108,6 +114,36 @@ async fn copy(
         joined(&copied, ", ", |one| of(engine, TARGET, &one.column.name))
     );
     Ok(Some(Copy { creation, insert }))
+}
+
+/// Conditions that a journal has a row of the source, and that it has the row's present value.
+struct Noted {
+    has_row: String,
+    has_value: String,
+}
+
+/// For each of the [`Keep::fills`] whose journal is still there.
+async fn noted(
+    session: &mut impl Session,
+    keep: &Keep,
+    source: &Definition,
+    column: Option<&Column>,
+) -> Result<Vec<Noted>, Error> {
+    let (engine, mut all) = (session.engine(), Vec::new());
+    for Fill { journal, values } in &keep.fills {
+        let (row, journal) = (quote(engine, journal), table(engine, session.tenant(), journal));
+        let Some((definition, column)) = Definition::read(session, &journal).await?.zip(column) else { continue };
+        let key = definition.key();
+        if key.iter().all(|part| source.column(&part.name).is_some()) {
+            let is_of = joined(key, " AND ", |part| {
+                format!("{} = {}", of(engine, &row, &part.name), of(engine, TARGET, &part.name))
+            });
+            let has = |more: &str| format!("EXISTS (SELECT 1 FROM {journal} WHERE {is_of} AND {more})");
+            let is_same = is_same(engine, &of(engine, TARGET, &column.name), &of(engine, &row, values));
+            all.push(Noted { has_row: has("1 = 1"), has_value: has(&is_same) });
+        }
+    }
+    Ok(all)
 }
 
 /// All columns of a table. A column comes with the primary key, or with its whole row if no key tells rows apart for good.

@@ -58,6 +58,12 @@ pub(crate) async fn run(session: &mut impl Session, call: &Call) -> Result<(), E
             }
             Ok(())
         }
+        Call::Forget(all) => {
+            for (fill, _) in all {
+                discard(session, &fill.journal).await?;
+            }
+            Ok(())
+        }
         Call::Close(all) => {
             for (kept, _) in all {
                 let journal = table(session.engine(), session.tenant(), kept);

@@ -238,7 +238,6 @@ pub(super) fn row_by_row_query(engine: Engine, sql: &str) -> Option<Filter> {
     let all = tokens(engine, sql);
     let mut rest = Reader::new(&all);
     let combines = [
-        "with",
         "distinct",
         "except",
         "fetch",
@@ -253,9 +252,13 @@ pub(super) fn row_by_row_query(engine: Engine, sql: &str) -> Option<Filter> {
     ];
     let is_clause = |phrase: &&str| {
         let found = rest.find(&[phrase]);
-        found.is_some_and(|at| !all.get(at + 1).is_some_and(|next| next.is_word("from") || next.is_word("time")))
+        found.is_some_and(|at| !all.get(at + 1).is_some_and(|next| next.is_word("from")))
     };
-    if combines.iter().any(is_clause) || !rest.skip_past("select") {
+    let mut with = rest;
+    with.take_until(&["with", "select"]);
+    let with = with.take_until(&["insert", "select"]);
+    let writes = |token: &Token| crate::rules::usage::is_keyword(token, "delete insert update");
+    if combines.iter().any(is_clause) || with.rest.iter().any(writes) || !rest.skip_past("select") {
         return None;
     }
     let list = rest.take_until(&["from"]);
@@ -267,7 +270,7 @@ pub(super) fn row_by_row_query(engine: Engine, sql: &str) -> Option<Filter> {
     rest.word("from").then_some(())?;
     let endings = [&["order by"], INSERT_ENDINGS].concat();
     let from = rest.take_until(&[&["where"], &endings[..]].concat());
-    Some(Filter::read(Reader::new(&all), Reader::new(&[]), from.rest, rest, &endings))
+    Some(Filter::read(Reader::new(&all), with, from.rest, rest, &endings))
 }
 
 fn without_subqueries(tokens: &[Token]) -> Vec<Token> {

@@ -176,6 +176,16 @@ impl<'a> DataStatement<'a> {
             || (self.engine == Engine::Postgres && self.tokens.windows(3).any(is_row))
     }
 
+    /// How often it names a table, other than before a column.
+    pub(super) fn mentions_of(&self, table: &str) -> usize {
+        let name = usage::own_name(self.engine, table);
+        let is_it = |at: &usize| {
+            let (token, next) = (&self.tokens[*at], self.tokens.get(at + 1));
+            token.is_name() && token.value.to_lowercase() == name && !next.is_some_and(|next| next.is_symbol("."))
+        };
+        (0..self.tokens.len()).filter(is_it).count()
+    }
+
     /// How many of the tables that it names are the upgrade's own.
     pub(super) fn new_named(&self) -> usize {
         self.named.intersection(&self.new_tables).count()

@@ -9,7 +9,7 @@ use lockstep_core::Engine;
 use lockstep_core::step::{Action, Backfill, ClientRequirement, Phase, RowWrite};
 use lockstep_core::tenant_schema::Part;
 use lockstep_sql::is_mysql;
-use lockstep_sql::kept::Call;
+use lockstep_sql::kept::{Call, Fill, Object};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -22,6 +22,8 @@ pub(super) struct Tables {
     restoring: Vec<(Journal, String)>,
     /// The others.
     pub(super) working: Vec<Journal>,
+    /// Of these, the ones that have the values of new columns.
+    fills: Vec<(Fill, Object)>,
     /// Those for late rows. They are only created after the deployment.
     pub(super) late: Vec<Journal>,
     /// True when a rollback needs one of them, or the steps that run again if it is abandoned.
@@ -74,7 +76,10 @@ pub(crate) fn add(steps: &mut Vec<Draft>, drafted: &mut Drafted<'_>) {
     let followers = followed.iter().filter_map(|(journaled, first)| Some((journaled.follower.as_ref()?, first)));
     placed.splice(needed..needed, followers.flat_map(|(follower, first)| follower.at_end_of_prepare(first)));
     for (part, tables) in &parts {
-        let first = placed.iter().position(|draft| draft.journaled.is_some() && draft.step.part == *part);
+        // A rollback needs such a journal until it has kept the values of the new column.
+        let is_first =
+            |draft: &Draft| draft.step.part == *part && (draft.journaled.is_some() || !tables.fills.is_empty());
+        let first = placed.iter().position(is_first);
         if let Some(at) = first.filter(|_| tables.early().next().is_some()) {
             let creation = creation(engine, tables, &placed[at]);
             placed.insert(at, creation);
@@ -115,6 +120,9 @@ impl Journaled {
 
         let journals = writer.journals();
         let Some(Ok(undo)) = &self.undo else {
+            if let Writer::Update(update, _) = writer {
+                tables.fills.extend(update.fills());
+            }
             tables.working.extend(journals.into_iter().map(|(journal, _)| journal.clone()));
             return false;
         };
@@ -194,7 +202,9 @@ pub(super) fn discarding<'j>(engine: Engine, journals: impl Iterator<Item = &'j 
 fn creation(engine: Engine, tables: &Tables, first: &Draft) -> Draft {
     let restoring = Vec::from_iter(tables.restoring.iter().map(|(one, table)| (one.name.clone(), table.clone())));
     let close = (!restoring.is_empty()).then(|| Call::Close(restoring).sql(engine));
-    let revert = Vec::from_iter(discarding(engine, tables.working.iter()).into_iter().chain(close));
+    let forget = (!tables.fills.is_empty()).then(|| Call::Forget(tables.fills.clone()).sql(engine));
+    let others = tables.working.iter().filter(|one| tables.fills.iter().all(|(fill, _)| fill.journal != one.name));
+    let revert = Vec::from_iter([discarding(engine, others), forget, close].into_iter().flatten());
     let mut draft =
         Draft::new("create the journals", first.step.phase, creating(engine, tables.early()), Some(one_by_one(revert)))
             .role(Role::RowWrite)

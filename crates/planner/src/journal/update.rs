@@ -10,7 +10,7 @@ use crate::catalog::trigger::Event;
 use crate::name::joined;
 use lockstep_core::Engine;
 use lockstep_core::step::RowWrite;
-use lockstep_sql::kept::is_same;
+use lockstep_sql::kept::{Fill, Object, is_same};
 use lockstep_sql::token::{Token, tokens};
 
 /// The state of a row between its note and its write.
@@ -25,6 +25,8 @@ pub(super) struct Update {
     /// Its first values are the assigned columns. The others are changed by triggers, or by `ON UPDATE`.
     pub(super) journal: Journal,
     pub(super) assigned: usize,
+    /// The positions of the assigned columns that the upgrade has added.
+    new_columns: Vec<usize>,
     /// True when a second run would change a row again, as `n = n * 100` does. Rows that the journal has are then left out.
     pub(super) skips_noted: bool,
 }
@@ -61,7 +63,9 @@ impl Update {
         if !journal.fits() {
             return Err("the rows of its journal would be too large".to_owned());
         }
+        let new_columns = (0..assigned).filter(|at| data.is_new_column(table, &names[*at])).collect();
         let update = Self {
+            new_columns,
             table: table.clone(),
             table_sql: data.table_sql(table),
             journal,
@@ -71,6 +75,17 @@ impl Update {
         };
         let undo = triggers.and_then(|triggers| update.undo(data, before, triggers));
         Ok((update, undo))
+    }
+
+    /// Where its journal has the values of new columns.
+    pub(super) fn fills(&self) -> impl Iterator<Item = (Fill, Object)> {
+        self.new_columns.iter().map(|at| {
+            let column = Some(self.journal.values[*at].column.name.clone());
+            (
+                Fill { journal: self.journal.name.clone(), values: new(*at) },
+                Object { table: self.table_sql.clone(), column },
+            )
+        })
     }
 
     /// The statements before and after another write to those rows of a batch that meet a condition on [`ROW`].

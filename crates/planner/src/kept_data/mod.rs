@@ -15,7 +15,7 @@ use identity::{Id, Identities, is_own};
 use lockstep_core::kept::KeepingRevert;
 use lockstep_core::step::{Action, Backfill, RowWrite};
 use lockstep_core::{ChangeId, Engine, Step};
-use lockstep_sql::kept::{Keep, Object};
+use lockstep_sql::kept::{Call, Fill, Keep, Object};
 use lockstep_sql::postgres::{self, DEFAULT_SCHEMA};
 use lockstep_sql::token::{Reader, Token, tokens};
 use revert::Transaction;
@@ -49,6 +49,12 @@ pub fn revert_drops_data(engine: Engine, step: &Step) -> bool {
 pub fn added<'a>(engine: Engine, steps: impl IntoIterator<Item = &'a Step>) -> BTreeSet<String> {
     let steps = steps.into_iter().filter(|step| !step.is_scaffolding);
     Rollback::of(engine, ChangeId(0), steps).kept.into_values().flatten().collect()
+}
+
+/// True for a table of kept data that has the rows which a rollback could not restore. They can only be compared by hand.
+#[must_use]
+pub fn is_journal(table: &str) -> bool {
+    table.starts_with(lockstep_sql::kept::JOURNAL_PREFIX)
 }
 
 /// A table or column for people, e.g. `users.nick`.
@@ -86,7 +92,7 @@ impl Rollback {
         let drops = uses.iter().filter(is_clients).filter(|one| matches!(one.effect, Effect::DropTable(_)));
         let new_tables = BTreeMap::from_iter(drops.map(|one| (names.known(one.table).to_owned(), one.table)));
         let is_new = BTreeSet::from_iter(new_tables.values().copied());
-        let parents = parents_of_partitions(engine, &steps);
+        let (parents, fills) = (parents_of_partitions(engine, &steps), fills(engine, &steps));
 
         let mut rollback = Self::default();
         for Use { step, transaction, effect, table, column, mut source } in uses {
@@ -136,7 +142,9 @@ impl Rollback {
                 object.column.as_ref().is_some_and(|column| may_be_filled(engine, &steps, column));
             let kept = table_name(change, &shown(engine, &object));
             rollback.kept.entry(step.name.clone()).or_default().insert(shown(engine, &object));
-            transaction.keep(effect, Keep { kept, object, source, keeps_defaults, partitions });
+            let is_it = |(_, column): &&(Fill, Object)| shown(engine, column) == shown(engine, &source);
+            let fills = fills.iter().filter(is_it).map(|(fill, _)| fill.clone()).collect();
+            transaction.keep(effect, Keep { kept, object, source, keeps_defaults, partitions, fills });
         }
         for (step, transactions) in steps.iter().zip(reverts) {
             let hidden = transactions.iter().flat_map(Transaction::effects).filter_map(|effect| match effect {
@@ -201,6 +209,13 @@ fn parents_of_partitions(engine: Engine, steps: &[&Step]) -> BTreeMap<String, St
         _ => None,
     };
     statements.filter(|sql| has_word(sql, "partition")).filter_map(parent).collect()
+}
+
+/// The journals that have the values of new columns.
+fn fills(engine: Engine, steps: &[&Step]) -> Vec<(Fill, Object)> {
+    let statements = steps.iter().flat_map(|step| &step.revert).flat_map(statements_of);
+    let calls = statements.filter_map(|sql| Call::parse(engine, sql));
+    calls.flat_map(|call| if let Call::Forget(all) = call { all } else { Vec::new() }).collect()
 }
 
 /// True when a backfill computes the copy of a column. Its way back may round what the new release wrote.

@@ -200,7 +200,7 @@ fn cascades(engine: Engine, catalog: &Catalog, table: (&String, &Table), drafts:
 fn check(rows: &CopiedRows<'_>, written: &str, saved_by: Option<&Line>) -> Assertion {
     let (keep, is_kept) = rows.keep_written();
     let repeat =
-        saved_by.map(|line| format!("line {line} has missed such rows: first repeat it for them; then, "));
+        saved_by.map(|line| format!("line {line} may have missed such rows: unless the finish has repeated it for them, do that first; then, "));
     let claim = format!(
         "the DELETE removes no row that was written since the upgrade began ({}as the agent's user, keep such rows: {keep}; or delete them too: DELETE FROM {})",
         repeat.unwrap_or_default(),

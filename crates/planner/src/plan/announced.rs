@@ -90,7 +90,9 @@ impl Explained {
         // The finish waits for an operator's answer, where the rehearsal keeps such rows as they are.
         let asks =
             self.notices.iter().any(|notice| matches!(notice, Notice::LateRowsAsk | Notice::LateRowsFollow));
+        let has_interim_check = self.notices.iter().any(|notice| matches!(notice, Notice::AcceptsEither { .. }));
         (asks && is_late_write(difference))
+            || (has_interim_check && is_own && difference.effect == Effect::Definition)
             || reaches.any(|(reach, is_own)| reach == Reach::Anywhere || (reach == Reach::Own && is_own))
             || self.redefines.iter().any(|redefinition| redefinition.explains(difference))
     }

@@ -6,7 +6,7 @@ use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Effect, Object, add_missing};
 use crate::name::{self, has_word, quote};
 use crate::rules::outline::check_condition;
-use crate::wording::{Hazard, hazard};
+use crate::wording::{Hazard, hazard, notice};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
 
@@ -61,6 +61,7 @@ pub(super) fn keep(engine: Engine, drafted: &mut Drafted<'_>, [before, after]: [
             // Elsewhere, adding a check can mean a copy of the table.
             if engine == Engine::Postgres && old.fits(&new) && new.fits(&old) && !old.table.is_partitioned() {
                 put_between(&dropped, &format!("({}) OR ({})", old.condition, new.condition), drop, add);
+                drafts.notices.push(notice!(AcceptsEither { name: dropped.name }));
             } else if add.made() != Some(&dropped) {
                 add_missing(
                     &mut drafts.hazards,

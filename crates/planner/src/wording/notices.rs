@@ -13,6 +13,7 @@ messages! {
     pub enum Notice[1];
 
     Absent { kind, name }: "{kind} {name} does not exist: skipped";
+    AcceptsEither { name }: "until the new check takes effect, one in place of {name} accepts what either of the two accepts";
     AlreadySet { name, state }: "{name} is already {state}: skipped";
     ChangesNothing: "the statement changes nothing: skipped";
     ConditionFalse { reason }: "{reason}: skipped";

@@ -5,6 +5,7 @@ pub const BASELINE_UP_TO: &str =
     "--to CHANGE marks only those up to one; `lockstep change apply` then runs the others";
 pub const CHECK_NODES_FOR_REPAIR: &str = "lockstep node list shows whether a node has to be repaired";
 pub const JOBS_MISSED_WRITES: &str = "these jobs missed the rows that the old release wrote later. A rerun also processes converted rows and those of the new release, and can damage them. If a job is safe to repeat, rerun it once the old release has stopped:";
+pub const ANSWER_ALL_STATEMENTS: &str = "without --step, the answer is for all statements of the release";
 pub const LATE_ROWS_OUTSTANDING: &str = "the rows that the old release wrote after `prepare` are not migrated yet: repeat this command once the step above can run";
 pub const LATE_ROWS_UNKNOWN: &str = "these rows were written after the statement ran, and Lockstep cannot tell by which release. One answer serves all nodes:";
 pub const LATE_ROWS_UNREPEATABLE: &str =
@@ -64,6 +65,11 @@ sentences! {
     CatchUpIncomplete { job, node }: "job {job} has left NULLs on {node}; its values may be duplicates, or the old release still writes";
     KeepLateRows { release, step }: "  leave them as they are: lockstep release finish {release} --late-rows keep --step {step}";
     RepeatLateRows { release, step }: "  repeat the statement for them: lockstep release finish {release} --late-rows repeat --step {step}";
+    CompareJournal { object, table }: "{object}: clients have written these rows since, so their old values were not restored. \
+        They are in the table {table}, beside the ledger";
+    DiscardJournals { name }: "once you have compared them, destroy the old values: lockstep kept discard {name} --reason ...";
+    RetireForLateRows { older }: "late rows are listed once {older} is gone, and until then the new release's rows count too. \
+        As soon as it has stopped: lockstep release retire {older} --reason stopped";
     RepeatJob { job }: "  lockstep change job {job} --again";
     Detached { name }:
         "detached: the change continues in the background\nhint: lockstep change watch {name} comes back to \

@@ -1,14 +1,14 @@
 //! `lockstep release deployed`, `released` and `retire`
 
-use super::{Name, late_writes, lineage, needed_changes};
+use super::{Name, late_writes, lineage, needed_changes, older};
 use crate::command::{left_out, took_effect};
 use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::render::{self, Look};
 use lockstep_client::Client;
-use lockstep_core::release::{Mark, ReleaseName};
-use lockstep_presentation::wording;
+use lockstep_core::release::{Liveness, Mark, ReleaseName};
+use lockstep_presentation::{sentence, wording};
 
 #[derive(clap::Args, Debug)]
 pub(crate) struct Retire {
@@ -35,10 +35,23 @@ pub(crate) async fn run(name: &Name, mark: Mark, reason: &str, context: &Context
     took_effect(context, &mark.to_string(), format!("release {release}"), revision, &next)
 }
 
-/// The new release may fail on the rows that a job has missed, long before the finish. Returns advice for those that are left.
+/// The new release may fail on the rows that a job has missed, long before the finish. Returns advice for those that are left,
+/// and for the late rows of data statements.
 async fn catch_up(client: &Client, release: &ReleaseName, context: &Context) -> Result<String, Failure> {
     let (releases, position) = lineage(client, release).await?;
     let changes = needed_changes(client, &releases[position]).await?;
-    Ok(render::missed_by_jobs(&late_writes::catch_up_jobs(client, &changes, release, context).await?, Look::PLAIN)
-        .join("\n"))
+    let mut advice = render::missed_by_jobs(
+        &late_writes::catch_up_jobs(client, &changes, release, context).await?,
+        Look::PLAIN,
+    );
+    for older in older::unmarked(&releases[position + 1..]).filter(|older| older.liveness != Some(Liveness::Kept))
+    {
+        let Some(change) = older.blocks.first() else { continue };
+        let has_late_rows = late_writes::outstanding(&client.change(change).await?.change, false).is_some();
+        advice.extend(has_late_rows.then(|| sentence!(RetireForLateRows { older: older.name })));
+    }
+    Ok(advice.join(
+        "
+",
+    ))
 }

@@ -2,7 +2,7 @@
 
 use super::super::Writer;
 use super::super::clauses::{Filter, Source, row_by_row_query};
-use super::super::statement::keys_to;
+use super::super::statement::{DataStatement, keys_to};
 use super::super::table::{BATCH, Field, Images, Journal, all};
 use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, answers};
 use crate::rules::copied_rows::digest;
@@ -29,7 +29,7 @@ impl Inserted {
         let (destination, _) = data.write()?;
         let filter = row_by_row_query(engine, &data.statement.sql)?;
         let sources = joined_tables(upgrade, &filter)?;
-        let changes_it = |later: &super::DataStatement<'_>| match later.write() {
+        let changes_it = |later: &DataStatement<'_>| match later.write() {
             Some((table, lockstep_sql::Write::Insert { .. })) if table == destination => false,
             Some((table, _)) if table == destination => true,
             _ => later.affects(data),
@@ -85,8 +85,9 @@ impl Inserted {
         let is_dropped = |(table, _): &(&String, _)| !upgrade.catalogs[1].schema.tables.contains_key(*table);
         let state = if sources.iter().all(is_dropped) { SURE } else { UNKNOWN };
         let is_unseen = format!("NOT EXISTS (SELECT 1 FROM {} WHERE {})", seen.sql(), is_of(&seen));
-        let present =
-            |more: &str| format!("EXISTS (SELECT 1 FROM {} WHERE {} AND {more})", filter.from(), is_of(&seen));
+        let present = |more: &str| {
+            format!("EXISTS ({})", filter.select_from("1", filter.from(), &format!("{} AND {more}", is_of(&seen))))
+        };
         let mut is_outdated = format!("NOT {}", present(&format!("{digest} = {}", seen.new_value(0))));
         // A foreign key has seen to the copy of a deleted row.
         let last = upgrade.catalogs[1].schema.tables.get(destination)?;
@@ -103,7 +104,8 @@ impl Inserted {
                 format!("({keys}) IN (SELECT {} FROM {} WHERE {BATCH} AND {is_due})", list.key_list(), list.sql());
             [vec![note(&is_listed)], insert(&is_listed), vec![list.delete(&is_done)]].concat()
         });
-        let covered = BTreeSet::from_iter(sources.iter().map(|(table, _)| (*table).clone()));
+        let covered =
+            BTreeSet::from_iter(data.named.iter().filter(|table| is_only_joined(data, &sources, table)).cloned());
         let is_complete = data.named.iter().all(|table| covered.contains(table) || table == destination);
         Some(Self {
             repetition: Repetition { list, search: search.to_vec(), migrate, covered, is_complete },
@@ -113,19 +115,21 @@ impl Inserted {
     }
 }
 
-/// `None` if a query in the FROM clause may read a table.
+/// `None` if a query in the FROM or WITH clause may read a table.
 fn joined_tables<'f>(upgrade: &'f Upgrade<'_, '_>, filter: &'f Filter) -> Option<Joined<'f>> {
     let data = upgrade.data();
-    let mut joined = Vec::new();
-    for source in filter.sources.iter().filter(|source| !source.is_optional) {
-        match data.named.iter().find(|table| source.is(data.engine, table)) {
-            Some(table) => joined.push((table, source)),
-            None if source.table.is_some() => return None,
-            None => {}
-        }
-    }
-    let others = data.named.len()
-        - 1
-        - BTreeSet::from_iter(joined.iter().map(|(table, _)| table)).len().min(data.named.len() - 1);
-    (others == 0 || !filter.sources.iter().any(|source| source.is_query && !source.is_optional)).then_some(joined)
+    let inner = filter.sources.iter().filter(|source| !source.is_optional);
+    let table_of = |source: &Source| data.named.iter().find(|table| source.is(data.engine, table));
+    let joined = Vec::from_iter(inner.clone().filter_map(|source| Some((table_of(source)?, source))));
+    let has_query =
+        inner.clone().any(|source| source.is_query || (source.table.is_some() && table_of(source).is_none()));
+    let is_known =
+        filter.has_with() || inner.clone().all(|source| source.table.is_none() || table_of(source).is_some());
+    let only_joins = data.named.iter().all(|table| data.may_insert(table) || is_only_joined(data, &joined, table));
+    (is_known && (!has_query || only_joins)).then_some(joined)
+}
+
+/// True when no subquery reads other rows of a table than the joined ones.
+fn is_only_joined(data: &DataStatement<'_>, joined: &Joined<'_>, table: &String) -> bool {
+    data.mentions_of(table) == joined.iter().filter(|(own, _)| *own == table).count()
 }

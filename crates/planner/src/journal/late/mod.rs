@@ -14,7 +14,7 @@ use super::{Journaled, Writer, runs_once, scripted, unbatched};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Drafts, Role, assertion, one_by_one, together};
 use crate::name::joined;
-use crate::script::{Directive, Moment};
+use crate::script::Moment;
 use crate::wording::{Hazard, Notice};
 use inserted::Inserted;
 use lockstep_core::Engine;
@@ -23,7 +23,7 @@ use lockstep_core::schema::Column;
 use lockstep_core::step::{Action, Assertion, Backfill, ClientRequirement, Phase, RowWrite};
 use lockstep_core::tenant_schema::Part;
 use lockstep_core::text::cut;
-use lockstep_sql::Write;
+use lockstep_sql::{Write, guard, is_mysql, literal};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use updated::Updated;
@@ -65,15 +65,6 @@ impl<'a, 'b> Upgrade<'a, 'b> {
                 && !hazards.iter().any(|hazard| matches!(hazard, Hazard::RowsDeletedLate { .. }))
         };
         self.all.iter().zip(self.journaled).skip(self.position + 1).filter(is_early)
-    }
-
-    /// True when a later DELETE may count on the statement to have copied its rows.
-    fn is_source_emptied(&self) -> bool {
-        let data = self.data();
-        let is_source = |table: &String| data.named.contains(table) && !data.may_insert(table);
-        let mut guarded =
-            self.all[self.position + 1..].iter().filter(|later| !later.statement.says(&Directive::Compatible));
-        guarded.any(|later| matches!(later.write(), Some((table, Write::Delete)) if is_source(table)))
     }
 
     /// The column after the upgrade, if it has the same name and type there.
@@ -158,8 +149,6 @@ impl Follower {
         }
         let repeated = match (&upgrade.journaled[upgrade.position].writer, data.write().map(|(_, write)| write)) {
             _ if data.writes.as_ref()?.iter().all(|(_, write)| *write == Write::Delete) => return None,
-            // The guard of that DELETE asks about the rows that the copy has missed.
-            (_, Some(Write::Insert { .. })) if upgrade.is_source_emptied() => return None,
             _ if !upgrade.can_run_again() => None,
             (Some(Writer::Update(update, change)), _) => Updated::of(upgrade, update, change).map(Way::Updated),
             (_, Some(Write::Insert { .. })) => Inserted::of(upgrade).map(Way::Inserted),
@@ -280,10 +269,11 @@ impl Follower {
         );
         draft.add_targets(&first.step.targets);
         draft.impact.locks.clone_from(&first.impact.locks);
-        let check = assertion(
-            format!("{} has missed no row that either release may have written", self.shown),
-            format!("SELECT * FROM {} WHERE {STATE} = {UNKNOWN}", list.sql()),
-        );
+        let rows = format!("SELECT {} FROM {} WHERE {STATE} = {UNKNOWN}", list.key_list(), list.sql());
+        let remedy =
+            format!("answer with `release finish --late-rows`. As the agent's user, find the rows with: {rows}");
+        let claim = format!("{} has missed no row that either release may have written", self.shown);
+        let check = assertion(claim, counted(list.engine, &rows, "", &remedy));
         draft.step.question =
             (asks && !self.needs_no_answer).then(|| Question { check, if_kept, is_repeatable: true }.into());
         Some(beside(first, draft))
@@ -292,9 +282,13 @@ impl Follower {
     /// The step that waits while the tables of a statement that cannot be repeated have changed.
     fn comparison(&self, first: &Draft) -> Option<Draft> {
         let Way::Watched(watches) = &self.way else { return None };
+        let report = |watch: &Watch| {
+            let rows = watch.written_rows();
+            counted(watch.journal.engine, &rows, &format!(" of {}", watch.table), &by_hand(&rows))
+        };
         let check = assertion(
             format!("no row was written that {} may have missed", self.shown),
-            joined(watches, " UNION ALL ", Watch::written_rows),
+            joined(watches, " UNION ALL ", report),
         );
         let why = "Lockstep cannot repeat the statement for single rows, so it only notices such rows.";
         Some(beside(first, unrepeatable(format!("look for late rows: {}", first.step.name), check).why(why)))
@@ -305,6 +299,25 @@ impl Follower {
 fn beside(first: &Draft, mut draft: Draft) -> Draft {
     draft.step.part.clone_from(&first.step.part);
     Draft { statements: first.statements.clone(), ..draft }.role(Role::RowWrite)
+}
+
+/// A guard's query that reports the number of these `rows`, unless there are none. `what` follows that number.
+fn counted(engine: Engine, rows: &str, what: &str, remedy: &str) -> String {
+    let [one, several] = ["row", "rows"].map(|unit| literal(engine, &format!(" {unit}{what}")));
+    let unit = format!("CASE late_rows WHEN 1 THEN {one} ELSE {several} END");
+    let problem =
+        if is_mysql(engine) { format!("CONCAT(late_rows, {unit})") } else { format!("late_rows || {unit}") };
+    let rows = format!(
+        "FROM (SELECT count(*) AS late_rows FROM ({rows}) AS lockstep_rows) AS lockstep_count WHERE late_rows > 0"
+    );
+    guard::Query { problem: &problem, remedy: &literal(engine, remedy), rows: &rows }.to_string()
+}
+
+/// What an operator does about rows that Lockstep cannot migrate.
+fn by_hand(keys: &str) -> String {
+    format!(
+        "have corrected them, and answer `release finish --late-rows keep`. As the agent's user, find them with: {keys}"
+    )
 }
 
 /// A step that waits until the check holds, or an operator keeps the rows as they are.
@@ -363,14 +376,12 @@ pub(super) fn steps(
 fn left_over(followed: &[&(&Follower, &Draft)]) -> Option<Draft> {
     let lists =
         Vec::from_iter(followed.iter().filter_map(|(one, first)| Some((one, &one.repetition()?.list, *first))));
-    let places = joined(&lists, "; ", |(follower, list, _)| format!("{} for {}", list.sql(), follower.shown));
-    let check = assertion(
-        format!(
-            "every late row is migrated (its source has changed, the server has rejected the write, or the statement is not safe to repeat. \
-             The agent's user finds their keys in {places})"
-        ),
-        joined(&lists, " UNION ALL ", |(_, list, _)| format!("SELECT 1 AS late_row FROM {}", list.sql())),
-    );
+    let report = |(follower, list, _): &(&&Follower, &Journal, &Draft)| {
+        let rows = format!("SELECT {} FROM {}", list.key_list(), list.sql());
+        counted(list.engine, &rows, &format!(" for {}", follower.shown), &by_hand(&rows))
+    };
+    let claim = "no late row has a changed source, a value that may be converted already, or a write that the server rejects";
+    let check = assertion(claim, joined(&lists, " UNION ALL ", report));
     let draft = unrepeatable("check that no late row is left".to_owned(), check)
         .why("A late row may violate a key, have been copied before it changed, or hold a value that is converted already.");
     let statements = lists.iter().flat_map(|(.., first)| first.statements.clone()).collect();

@@ -11,7 +11,7 @@ use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, answers};
 use crate::name::{has_word, joined};
 use crate::rules::copied_rows::constant_default;
 use crate::rules::outline::check_condition;
-use crate::rules::{placeholder, usage};
+use crate::rules::placeholder;
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 use lockstep_sql::kept::is_same;
@@ -111,11 +111,8 @@ fn is_independent(upgrade: &Upgrade<'_, '_>, update: &Update, change: &Change) -
     let times = |name: &str| {
         data.tokens.iter().filter(|token| token.is_name() && token.value.eq_ignore_ascii_case(name)).count()
     };
-    let as_relation = data
-        .tokens
-        .windows(2)
-        .filter(|pair| pair[0].names(&usage::own_name(data.engine, &update.table)) && !pair[1].is_symbol("."));
-    let reads_own_writes = as_relation.count() > 1 && change.assignments.iter().any(|one| times(&one.column) > 1);
+    let reads_own_writes =
+        data.mentions_of(&update.table) > 1 && change.assignments.iter().any(|one| times(&one.column) > 1);
     // There, an assignment sees the results of those before it.
     let builds_on_earlier = is_mysql(data.engine)
         && change.assignments.iter().enumerate().any(|(at, one)| {

@@ -24,7 +24,7 @@ pub(super) enum Start {
 pub(super) struct Watch {
     pub(super) start: Start,
     pub(super) journal: Journal,
-    table: String,
+    pub(super) table: String,
     table_sql: String,
     rows: Option<u64>,
     /// Of the watched columns of [`ROW`].
@@ -120,14 +120,16 @@ impl Watch {
             .why("A checksum of each row later reveals which rows clients have written since.")
     }
 
-    /// A query for the rows that were inserted, changed or deleted since.
+    /// A query for the keys of the rows that were inserted, changed or deleted since.
     pub(super) fn written_rows(&self) -> String {
         let Self { table_sql, journal, digest, inserted, .. } = self;
         let is_own = joined(inserted, "", |journal| format!(" AND NOT {}", journal.has(ROW, "1 = 1")));
         let is_noted = journal.has(ROW, &format!("{} = {digest}", journal.new_value(0)));
-        let written = format!("SELECT 1 AS late_row FROM {table_sql} AS {ROW} WHERE NOT {is_noted}{is_own}");
+        let written =
+            format!("SELECT {} FROM {table_sql} AS {ROW} WHERE NOT {is_noted}{is_own}", journal.key_of(ROW));
         let exists = format!("SELECT 1 FROM {table_sql} AS {ROW} WHERE {}", journal.is_of(ROW));
-        let deleted = format!(" UNION ALL SELECT 1 FROM {} WHERE NOT EXISTS ({exists})", journal.sql());
+        let deleted =
+            format!(" UNION ALL SELECT {} FROM {} WHERE NOT EXISTS ({exists})", journal.key_list(), journal.sql());
         if self.notices_deletes { written + &deleted } else { written }
     }
 }
