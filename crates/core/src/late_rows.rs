@@ -51,6 +51,11 @@ impl Question {
 }
 
 impl Step {
+    /// True for the step after the deployment that creates the tables for late rows, and any journal that is missing.
+    pub(crate) fn creates_lists_of_late_rows(&self) -> bool {
+        self.follows_deployment && self.forward != Action::Nothing
+    }
+
     /// The step as nodes run it with this answer, or without one.
     #[must_use]
     pub fn answered(&self, answer: Option<Answer>) -> Cow<'_, Self> {

@@ -182,19 +182,27 @@ impl State {
             {
                 let irreversible =
                     || NoWayIn::Irreversible { change: change.name.clone(), step: step.name.clone() };
-                way.push((change, step, self.way_back(change.id, position, step).ok_or_else(irreversible)?));
+                way.push((change, step, self.way_back(change, position, step).ok_or_else(irreversible)?));
             }
         }
         Ok(way)
     }
 
     /// What takes a tenant back before a step.
-    fn way_back(&self, change: ChangeId, position: usize, step: &Step) -> Option<Action> {
-        let writes_rows = step.phase == Phase::Backfill && step.revert != Some(Action::Nothing);
+    fn way_back(&self, change: &Change, position: usize, step: &Step) -> Option<Action> {
+        // The search for late rows needs the journals. They are empty, so it asks about each row that the statement would change.
+        if step.drops_journals {
+            let mut steps = change.submitted_steps().map(|(_, other)| other);
+            let creation = steps.find(|other| other.creates_lists_of_late_rows() && other.part == step.part);
+            return Some(creation.map_or(Action::Nothing, |other| other.forward.clone()));
+        }
+        let writes_rows = step.phase == Phase::Backfill
+            && step.revert != Some(Action::Nothing)
+            && !step.creates_lists_of_late_rows();
         if writes_rows || step.job.is_some() {
             return None;
         }
-        let mut restorations = self.plain_schemas(change).into_iter().flat_map(|plain| &plain.restorations);
+        let mut restorations = self.plain_schemas(change.id).into_iter().flat_map(|plain| &plain.restorations);
         let restored = restorations.find(|one| one.position == position);
         let restored =
             restored.map(|one| Action::Statements { statements: one.statements.clone(), transactional: false });

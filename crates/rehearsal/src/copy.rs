@@ -199,9 +199,10 @@ impl Copy {
                     backfill @ Backfill { write: RowWrite::Set(_) | RowWrite::Delete, script: None, .. },
                 ) = action
                     && measurement.batches == 0
-                    && let Err(error) = self.connection.batch(&backfill.statement(Some("1 = 0"))).await
                 {
-                    return Ok(Err(error.to_string()));
+                    let statements = vec![backfill.statement(Some("1 = 0"))];
+                    return Box::pin(self.execute(step, &Action::Statements { statements, transactional: true }))
+                        .await;
                 }
                 Ok(Ok(measurement.rows))
             }

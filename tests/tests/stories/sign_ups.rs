@@ -196,8 +196,15 @@ async fn tenants_of_either_release_join_at_any_time(mut shop: Shop) {
     shop.build("tenant_before_4", 3).await;
     shop.build("tenant_of_4", 4).await;
     shop.cluster.wait_active(1 + shop.tenants.len()).await;
+    run(&shop.cluster, "release deployed shop 4", 0).await;
+    // No journal knows that note.
+    let said = run(&shop.cluster, "release finish shop 4 --old-release-stopped", 4).await;
+    assert!(said.contains("tenant_of_4"), "{said}");
+    shop.build("tenant_of_4_in_finish", 4).await;
+    shop.cluster.wait_active(1 + shop.tenants.len()).await;
+    run(&shop.cluster, "release finish shop 4 --late-rows keep", 0).await;
     for (tenant, notes) in &shop.tenants {
-        let visits = i32::from(tenant != "tenant_of_4");
+        let visits = i32::from(!tenant.starts_with("tenant_of_4"));
         assert_eq!(
             shop.count(tenant, &format!("notes WHERE stars = 3 AND visits = {visits}")).await,
             *notes,

@@ -12,7 +12,7 @@ const NOTES: &str = "CREATE TABLE notes (id integer PRIMARY KEY, body text);";
 const RENAME: &str = "ALTER TABLE users RENAME COLUMN mail TO email;";
 const UPGRADE: &str = "upgrade-0002_email";
 
-/// Has no revert, so it needs an approval before the deployment.
+/// Changes values that the old release reads, so it needs an answer before the deployment.
 const UPDATE: &str = "UPDATE notes SET body = lower(body);";
 
 pub(crate) async fn an_upgrade_outlives_its_command_and_is_finished(engine: Engine) {
@@ -27,7 +27,7 @@ pub(crate) async fn an_upgrade_outlives_its_command_and_is_finished(engine: Engi
     shop.assert_untouched().await;
     let prepare = format!("release prepare shop 2 FOLDER {}", flags_to_add(&said));
     let (_, codes) = prepare.split_once(" --allow ").expect("the flag is named");
-    assert!(codes.contains("irreversible") && !codes.contains("approval"), "one question: {said}");
+    assert!(codes.contains("update_of_column_in_use") && !codes.contains("approval"), "one question: {said}");
 
     // No step can run while an agent is down, so the command is killed before the first one.
     let (follower, client) = (shop.cluster.follower().await, shop.cluster.client().await);
@@ -229,7 +229,7 @@ pub(crate) async fn finish_fails_while_a_copy_lacks_a_late_write(engine: Engine)
     shop.query("UPDATE users SET mail = 'late'").await;
     shop.run("release deployed shop 2", 0).await;
     let said = shop.run("release finish shop 2 --now --reason stable", BLOCKED).await;
-    assert!(said.contains("copy such rows by hand"), "{said}");
+    assert!(said.contains("Lockstep cannot migrate these rows"), "{said}");
     shop.run("change cancel upgrade-1_notes --reason later", 0).await;
     shop.cluster.finish().await;
 }

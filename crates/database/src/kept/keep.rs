@@ -2,7 +2,7 @@
 
 use super::definition::{self, Column, Definition, Write};
 use super::spelling::{TARGET, is_among, is_default, is_same, of, unpublished};
-use super::{CAUSE, ROW, Session, fence, has_rows, last_row, table};
+use super::{CAUSE, ROW, Session, fence, has_rows, last_row};
 use crate::Error;
 use lockstep_core::Engine;
 use lockstep_sql::kept::{Fill, Keep};
@@ -33,7 +33,7 @@ pub(super) async fn run(session: &mut impl Session, keep: &Keep) -> Result<(), E
         session.write(&fence::statements(keep, column)).await?;
     }
     let Some(Copy { creation, insert }) = copy(session, keep, &source, column).await? else { return Ok(()) };
-    let kept = table(engine, session.tenant(), &keep.kept);
+    let kept = session.table(&keep.kept);
     session.write(&[creation, unpublished(engine, &kept, vec![insert])].concat()).await.map(drop)
 }
 
@@ -78,7 +78,7 @@ async fn copy(
         return Ok(None);
     }
 
-    let kept = table(engine, session.tenant(), &keep.kept);
+    let kept = session.table(&keep.kept);
     let mut copied = copied(keep, source, column);
     let mut wanted = format!("{}{is_clients}", if keep.keeps_defaults { "1 = 1" } else { &is_written });
     let (mut creation, mut rows_before) = (Vec::new(), 0);
@@ -131,7 +131,7 @@ async fn noted(
 ) -> Result<Vec<Noted>, Error> {
     let (engine, mut all) = (session.engine(), Vec::new());
     for Fill { journal, values } in &keep.fills {
-        let (row, journal) = (quote(engine, journal), table(engine, session.tenant(), journal));
+        let (row, journal) = (quote(engine, journal), session.table(journal));
         let Some((definition, column)) = Definition::read(session, &journal).await?.zip(column) else { continue };
         let key = definition.key();
         if key.iter().all(|part| source.column(&part.name).is_some()) {

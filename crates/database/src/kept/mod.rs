@@ -36,6 +36,17 @@ pub(crate) trait Session {
         None
     }
 
+    /// The template schema, during a step of the tenants. A host keeps its journals there, so that a new tenant gets them too.
+    fn template(&self) -> Option<&str> {
+        None
+    }
+
+    /// A table of kept data, or a journal, as SQL.
+    fn table(&self, kept: &str) -> String {
+        let schema = self.tenant().or_else(|| self.template().filter(|_| kept.starts_with(JOURNAL_PREFIX)));
+        table(self.engine(), schema, kept)
+    }
+
     /// Each value as text.
     async fn rows(&mut self, query: &str) -> Result<Rows, Error>;
 
@@ -66,7 +77,7 @@ pub(crate) async fn run(session: &mut impl Session, call: &Call) -> Result<(), E
         }
         Call::Close(all) => {
             for (kept, _) in all {
-                let journal = table(session.engine(), session.tenant(), kept);
+                let journal = session.table(kept);
                 if !exists(session, &journal).await? || !has_rows(session, &journal).await? {
                     discard(session, kept).await?;
                 }
@@ -82,7 +93,7 @@ pub(crate) async fn exists(session: &mut impl Session, table: &str) -> Result<bo
 }
 
 async fn discard(session: &mut impl Session, kept: &str) -> Result<(), Error> {
-    let drop = format!("DROP TABLE IF EXISTS {}", table(session.engine(), session.tenant(), kept));
+    let drop = format!("DROP TABLE IF EXISTS {}", session.table(kept));
     let statements = [session.for_subscribers(&drop), vec![drop]].concat();
     session.write(&statements).await.map(|_| ())
 }

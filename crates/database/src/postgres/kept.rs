@@ -34,6 +34,10 @@ impl Session for Job<'_, '_, '_> {
         self.run.server.tenant.as_deref()
     }
 
+    fn template(&self) -> Option<&str> {
+        self.run.job.part.as_ref()?.template()
+    }
+
     async fn rows(&mut self, query: &str) -> Result<Rows, Error> {
         loop {
             let answer = self

@@ -51,7 +51,12 @@ pub(crate) fn is_of_tool(table: &str) -> bool {
     TOOLS.iter().map(|tool| tool.table).chain(written).any(|name| name == bare(table))
 }
 
-/// True for a step that writes such a table, and besides at most Django's permissions.
+/// True for a table that only migrations write: such a tool's, or Django's permissions.
+pub(crate) fn is_of_framework(table: &str) -> bool {
+    is_of_tool(table) || PERMISSION_TABLES.contains(&bare(table))
+}
+
+/// True for a step that writes a tool's table, and besides at most Django's permissions.
 #[must_use]
 pub fn only_records(step: &Step) -> bool {
     let mut others = step.targets.iter().filter(|table| !PERMISSION_TABLES.contains(&bare(table))).peekable();

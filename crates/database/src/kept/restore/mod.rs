@@ -7,7 +7,7 @@ mod statements;
 
 use super::definition::{self, Column, Definition, ForeignKey, Write};
 use super::spelling::unpublished;
-use super::{CAUSE, ROW, Session, discard, has_rows, last_row, number, table};
+use super::{CAUSE, ROW, Session, discard, has_rows, last_row, number};
 use crate::Error;
 use held::{Held, is_same_table};
 use lockstep_core::Engine;
@@ -23,7 +23,7 @@ const SILENCE_TRIGGERS: &str = "SET LOCAL session_replication_role = replica";
 pub(super) async fn run(session: &mut impl Session, all: &[Restore]) -> Result<(), Error> {
     let (mut moves, mut staying) = (Vec::new(), Vec::new());
     for restore in all {
-        let kept = table(session.engine(), session.tenant(), &restore.kept);
+        let kept = session.table(&restore.kept);
         let Some(definition) = Definition::read(session, &kept).await? else { continue };
         if let Some(mode) = restore.mode {
             match Move::prepare(session, (restore, mode), &definition, all).await? {
@@ -139,7 +139,7 @@ impl<'a> Move<'a> {
             return Ok(Err(Cause::NoKey));
         }
 
-        let (definition, kept) = (kept, table(engine, session.tenant(), &restore.kept));
+        let (definition, kept) = (kept, session.table(&restore.kept));
         let last_row = last_row(session, &kept).await?;
         let is_untouched = |column: &&Column| column.is_touched_by_updates && !names.contains(&&*column.name);
         let mut one = Self {

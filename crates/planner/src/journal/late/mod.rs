@@ -11,6 +11,7 @@ use super::statement::DataStatement;
 use super::steps::{Tables, creating, discarding};
 use super::table::{Journal, STATE};
 use super::{Journaled, Writer, runs_once, scripted, unbatched};
+use crate::bookkeeping::is_of_framework;
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Drafts, Role, assertion, one_by_one, together};
 use crate::name::joined;
@@ -147,8 +148,9 @@ impl Follower {
         if runs_once(data) || data.statement.only_converts || data.sets_defaults {
             return None;
         }
+        let is_followed = |(table, write): &(String, Write)| *write != Write::Delete && !is_of_framework(table);
         let repeated = match (&upgrade.journaled[upgrade.position].writer, data.write().map(|(_, write)| write)) {
-            _ if data.writes.as_ref()?.iter().all(|(_, write)| *write == Write::Delete) => return None,
+            _ if !data.writes.as_ref()?.iter().any(is_followed) => return None,
             _ if !upgrade.can_run_again() => None,
             (Some(Writer::Update(update, change)), _) => Updated::of(upgrade, update, change).map(Way::Updated),
             (_, Some(Write::Insert { .. })) => Inserted::of(upgrade).map(Way::Inserted),

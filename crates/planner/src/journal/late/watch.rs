@@ -3,6 +3,7 @@
 use super::super::table::{BATCH, Field, Images, Journal, ROW};
 use super::super::{Writer, scripted};
 use super::Upgrade;
+use crate::bookkeeping::is_of_framework;
 use crate::draft::Draft;
 use crate::name::joined;
 use crate::rules::copied_rows::digest;
@@ -47,7 +48,8 @@ impl Watch {
             writes.peek().is_none() || writes.any(|(_, write)| !matches!(write, Write::Insert { .. }))
         };
         let mut watches = Vec::new();
-        for table in data.named.iter().filter(is_read).filter(|table| !data.new_tables.contains(*table)) {
+        let is_in_use = |table: &&String| !data.new_tables.contains(*table) && !is_of_framework(table);
+        for table in data.named.iter().filter(is_read).filter(is_in_use) {
             let from_statement = Self::of(upgrade, table, Start::Statement);
             let is_written = Self::writers(upgrade).any(|(writer, _)| writer.may_change(table));
             let from_end = is_written.then(|| Self::of(upgrade, table, Start::EndOfPrepare)).flatten();
