@@ -197,8 +197,8 @@ async fn tenants_of_either_release_join_at_any_time(mut shop: Shop) {
     shop.build("tenant_of_4", 4).await;
     shop.cluster.wait_active(1 + shop.tenants.len()).await;
     run(&shop.cluster, "release deployed shop 4", 0).await;
-    // No journal knows that note.
-    let said = run(&shop.cluster, "release finish shop 4 --old-release-stopped", 4).await;
+    // No journal shows whether the UPDATE has counted that tenant's note.
+    let said = run(&shop.cluster, "release finish shop 4 --old-release-stopped --late-rows repeat", 4).await;
     assert!(said.contains("tenant_of_4"), "{said}");
     shop.build("tenant_of_4_in_finish", 4).await;
     shop.cluster.wait_active(1 + shop.tenants.len()).await;

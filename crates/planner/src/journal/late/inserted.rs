@@ -4,7 +4,7 @@ use super::super::Writer;
 use super::super::clauses::{Filter, Source, row_by_row_query};
 use super::super::statement::{DataStatement, keys_to};
 use super::super::table::{BATCH, Field, Images, Journal, all};
-use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, answers};
+use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, Witness, answers};
 use crate::rules::copied_rows::digest;
 use lockstep_sql::quote;
 use std::collections::BTreeSet;
@@ -79,8 +79,12 @@ impl Inserted {
         let note = |more: &str| seen.upsert(&filter.select(&format!("{keys}, 0, {digest}"), more), &[]);
         // Unlike a join, this leaves the order of the rows as it is, and with it their generated keys.
         let is_seen = format!("(SELECT count(*) FROM {} WHERE {}) > 0", seen.sql(), is_of(&seen));
-        let first_run =
-            [vec![format!("DELETE FROM {}", seen.sql()), note(Filter::ALL_ROWS)], insert(&is_seen)].concat();
+        let witness = Witness::of(upgrade, destination);
+        let first_run = [
+            vec![witness.insertion(), format!("DELETE FROM {}", seen.sql()), note(Filter::ALL_ROWS)],
+            insert(&is_seen),
+        ]
+        .concat();
 
         let is_dropped = |(table, _): &(&String, _)| !upgrade.catalogs[1].schema.tables.contains_key(*table);
         let state = if sources.iter().all(is_dropped) { SURE } else { UNKNOWN };
@@ -96,8 +100,8 @@ impl Inserted {
         }
         let outdated =
             format!("SELECT {}, {UNREPEATABLE} FROM {} WHERE {is_outdated}", seen.key_list(), seen.sql());
-        let search = [filter.select(&format!("{keys}, {state}"), &is_unseen), outdated]
-            .map(|query| list.upsert(&query, &[]));
+        let unseen = filter.select(&format!("{keys}, {state}"), &is_unseen);
+        let search = vec![list.upsert(&unseen, &[]), list.upsert(&outdated, &[]), witness.marking(&list)];
 
         let migrate = answers(&list).map(|[is_due, is_done]| {
             let is_listed =
@@ -108,7 +112,7 @@ impl Inserted {
             BTreeSet::from_iter(data.named.iter().filter(|table| is_only_joined(data, &sources, table)).cloned());
         let is_complete = data.named.iter().all(|table| covered.contains(table) || table == destination);
         Some(Self {
-            repetition: Repetition { list, search: search.to_vec(), migrate, covered, is_complete },
+            repetition: Repetition { list, search, migrate, covered, is_complete, witness: Some(witness) },
             seen,
             first_run,
         })

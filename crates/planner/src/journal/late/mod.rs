@@ -6,6 +6,7 @@
 mod inserted;
 mod updated;
 mod watch;
+mod witness;
 
 use super::statement::DataStatement;
 use super::steps::{Tables, creating, discarding};
@@ -29,6 +30,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use updated::Updated;
 use watch::{Start, Watch};
+use witness::Witness;
 
 /// The states of a late row: either release may have written it; only the old one can have; the statement cannot be repeated for it.
 const UNKNOWN: u8 = 0;
@@ -140,6 +142,8 @@ struct Repetition {
     covered: BTreeSet<String>,
     /// True when those are all that it reads.
     is_complete: bool,
+    /// Set if a second run on a row gives another result.
+    witness: Option<Witness>,
 }
 
 impl Follower {
@@ -211,8 +215,17 @@ impl Follower {
         } else {
             Notice::LateRowsAsk
         });
+        let witness = self.repetition().and_then(|repetition| repetition.witness.as_ref());
+        tables.working.extend(witness.map(|witness| witness.table.clone()));
+        let before = |step: Draft, draft: &Draft| Draft { journaled: draft.journaled.clone(), ..step };
         match &self.way {
-            Way::Updated(_) => Vec::new(),
+            Way::Updated(_) => Vec::from_iter(witness.map(|witness| {
+                let name = format!("begin the journal: {}", draft.step.name);
+                let step = Draft::traceless(name, Phase::Backfill, together(witness.insertion())).why(
+                    "Without this note, the statement is not repeated on a node: it may have run there already.",
+                );
+                before(beside(draft, step), draft)
+            })),
             Way::Inserted(inserted) => {
                 tables.working.push(inserted.seen.clone());
                 draft.step.forward = together(unbatched(&inserted.first_run));
@@ -220,9 +233,7 @@ impl Follower {
             }
             Way::Watched(watches) => {
                 tables.working.extend(watches.iter().map(|watch| watch.journal.clone()));
-                self.watching(draft, Start::Statement)
-                    .map(|step| Draft { journaled: draft.journaled.clone(), ..step })
-                    .collect()
+                self.watching(draft, Start::Statement).map(|step| before(step, draft)).collect()
             }
         }
     }

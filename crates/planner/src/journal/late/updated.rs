@@ -7,7 +7,7 @@ use super::super::clauses::Change;
 use super::super::table::{BATCH, Field, Images, Journal, ROW, STATE, all, new, update_from};
 use super::super::update::{self, Update};
 use super::super::{Writer, volatile};
-use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, answers};
+use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, Witness, answers};
 use crate::name::{has_word, joined};
 use crate::rules::copied_rows::constant_default;
 use crate::rules::outline::check_condition;
@@ -87,7 +87,12 @@ impl Updated {
         statements.push(search.list.delete(&all((0..update.assigned).map(|at| search.is_unchanged(at)))));
         statements.extend(search.reset());
         statements.extend(search.sure());
-        statements.extend(update::builds_on_old_values(data.engine, change).then(|| search.unrepeatable()));
+        let witness =
+            update::builds_on_old_values(data.engine, change).then(|| Witness::of(upgrade, &update.table));
+        statements
+            .extend(witness.iter().flat_map(|witness| [witness.marking(&search.list), search.unrepeatable()]));
+        let only_fills = witness.is_none()
+            && change.assignments.iter().all(|one| data.is_new_column(&update.table, &one.column));
 
         let is_complete =
             !reads_other_columns || (can_compare && stable.len() == update.assigned && search.is_own.is_empty());
@@ -97,10 +102,9 @@ impl Updated {
             covered: if is_complete { data.named.clone() } else { BTreeSet::new() },
             is_complete,
             list: search.list,
+            witness,
         };
         let is_computed_once = upgrade.drafted[data.at].1.steps[0].impact.scans;
-        let only_fills = !update::builds_on_old_values(data.engine, change)
-            && change.assignments.iter().all(|one| data.is_new_column(&update.table, &one.column));
         Some(Self { repetition, only_fills, is_row_by_row: !is_computed_once })
     }
 }
