@@ -102,7 +102,7 @@ enum Chore {
     /// Runs a benchmark and prints its figures
     Bench {
         /// Which
-        #[arg(value_parser = ["coordination", "backfill", "everyday", "fleet", "rehearsal", "watching"])]
+        #[arg(value_parser = ["coordination", "backfill", "everyday", "fleet", "journal", "rehearsal", "watching"])]
         name: String,
         /// For `everyday`: an earlier commit, whose program is built and measured beside this one
         #[arg(long, value_name = "COMMIT")]

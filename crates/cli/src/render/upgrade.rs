@@ -283,7 +283,7 @@ mod tests {
 
     #[test]
     fn an_approval_is_shown_as_its_hazard() {
-        let sql = "ALTER TABLE users ALTER mail TYPE varchar; UPDATE users SET id = -id";
+        let sql = "ALTER TABLE users ALTER mail TYPE varchar; UPDATE tags SET name = lower(name)";
         let release = ReleaseName { app: "shop".to_owned(), version: "2".to_owned() };
         let screen = upgrade(
             &release,
@@ -298,7 +298,7 @@ mod tests {
 
     #[test]
     fn effects_on_data_name_every_object_even_if_they_are_allowed() {
-        let sql = "ALTER TABLE teams ADD a int; UPDATE users SET id = -id;\n-- lockstep: compatible\nDELETE FROM teams; DROP TABLE fax";
+        let sql = "ALTER TABLE teams ADD a int; UPDATE tags SET name = lower(name);\n-- lockstep: compatible\nDELETE FROM teams; DROP TABLE fax";
         let release = ReleaseName { app: "shop".to_owned(), version: "2".to_owned() };
         let mut plan = sample::upgrade_plan(&[("0002_mail", sql)]);
         plan.assessed.iter_mut().for_each(|hazard| hazard.rows_estimate = Some(7));
@@ -312,7 +312,7 @@ mod tests {
         );
         for text in [
             "irreversible (already accepted)",
-            "update public.users",
+            "update public.tags",
             "public.teams (table size: ~7 rows)",
             "public.fax (table size: ~7 rows)",
         ] {
@@ -323,18 +323,18 @@ mod tests {
     #[test]
     fn a_decision_is_a_statement_with_all_its_consequences_and_the_worst_comes_first() {
         let sql = "ALTER TABLE teams ADD a int;\nALTER TABLE users ADD b int;\n\
-            CREATE UNIQUE INDEX by_mail ON users (mail);\nUPDATE users SET id = -id;\nDROP TABLE fax";
+            CREATE UNIQUE INDEX by_mail ON users (mail);\nUPDATE tags SET name = lower(name);\nDROP TABLE fax";
         let planned = Upgrade::of(sample::upgrade_plan(&[("0002_a", sql)]));
         let screen = upgrade(&shop("2"), &planned, &[], Detail::Short, Look { width: Some(300), ..Look::PLAIN });
         let expected = [
             "3 decisions needed",
             "To decide:",
-            "1. UPDATE users SET id = -id",
+            "1. UPDATE tags SET name = lower(name)",
             "at line 4",
             "irreversible:",
-            "update public.users",
+            "update public.tags",
             "update_of_column_in_use:",
-            "public.users.id",
+            "public.tags.name",
             "2. CREATE UNIQUE INDEX by_mail",
             "at line 3",
             "duplicates_fail:",

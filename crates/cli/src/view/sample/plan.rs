@@ -50,9 +50,11 @@ pub(crate) fn file_plan(sql: &str) -> Plan {
 }
 
 pub(crate) fn planned(engine: Engine, files: &[(&str, &str)], grouping: Grouping) -> Plan {
+    // An UPDATE of a tag's name has no journal, because it changes labels too.
     let schema =
         "CREATE TABLE users (id bigint PRIMARY KEY, mail text); CREATE TABLE teams (id bigint PRIMARY KEY);
-        CREATE TABLE fax (id bigint PRIMARY KEY);";
+        CREATE TABLE fax (id bigint PRIMARY KEY); CREATE TABLE tags (id bigint PRIMARY KEY, name text UNIQUE);
+        CREATE TABLE labels (tag text, FOREIGN KEY (tag) REFERENCES tags (name) ON UPDATE CASCADE);";
     let change = |(name, text): &(&str, &str)| {
         let (path, shown) = (format!("{name}.sql"), format!("migrations/{name}.sql"));
         source::file(File { path, shown, text: (*text).to_owned() }, None).unwrap()
