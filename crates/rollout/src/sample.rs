@@ -6,7 +6,9 @@ use lockstep_core::{ChangeId, Engine, Timestamp};
 use lockstep_planner::source::{self, File, SourceChange};
 use lockstep_proto::view::ChangeSummary;
 
-const SCHEMA: &str = "CREATE TABLE users (id int PRIMARY KEY, name text); CREATE TABLE teams (id int PRIMARY KEY); CREATE TABLE fax (id int)";
+const SCHEMA: &str = "CREATE TABLE users (id int PRIMARY KEY, name text); CREATE TABLE teams (id int PRIMARY KEY); CREATE TABLE fax (id int);
+    CREATE TABLE tags (id int PRIMARY KEY, name varchar(9) UNIQUE);
+    CREATE TABLE labels (tag varchar(9), FOREIGN KEY (tag) REFERENCES tags (name) ON UPDATE CASCADE)";
 
 pub(crate) fn file(path: &str, text: &str) -> SourceChange {
     source::file(File { path: path.to_owned(), shown: path.to_owned(), text: text.to_owned() }, None).unwrap()

@@ -262,8 +262,9 @@ mod tests {
 
     #[test]
     fn an_irreversible_step_is_one_question_which_its_statement_can_answer() {
+        // It has no journal, because it changes labels too.
+        const UPDATE: &str = "UPDATE tags SET name = lower(name)";
         assert_eq!(upgrade("UPDATE users SET name = lower(name)").undecided(&[]), ["update_of_column_in_use"]);
-        const UPDATE: &str = "UPDATE users SET id = -id";
         assert_eq!(upgrade(UPDATE).undecided(&[]), ["update_of_column_in_use", "irreversible"]);
         let allowed = upgrade(&format!("-- lockstep: allow irreversible, update_of_column_in_use\n{UPDATE}"));
         assert_eq!((allowed.decisions.len(), allowed.accepted.len()), (0, 2));
