@@ -50,8 +50,5 @@ async fn catch_up(client: &Client, release: &ReleaseName, context: &Context) -> 
         let has_late_rows = late_writes::outstanding(&client.change(change).await?.change, false).is_some();
         advice.extend(has_late_rows.then(|| sentence!(RetireForLateRows { older: older.name })));
     }
-    Ok(advice.join(
-        "
-",
-    ))
+    Ok(advice.join("\n"))
 }
