@@ -220,3 +220,17 @@ async fn a_restore_brings_no_stale_value_of_the_migration_on_mariadb_or_mysql() 
 async fn a_restore_brings_no_stale_value_of_the_migration_on_sqlite() {
     only_the_values_of_clients_are_kept(Sqlite).await;
 }
+
+#[tokio::test]
+async fn a_rollback_keeps_values_that_cannot_be_computed_again() {
+    let file = "ALTER TABLE orders ADD token text; UPDATE orders SET token = hex(randomblob(8));
+        ALTER TABLE orders ADD link text; UPDATE orders SET link = '/' || token;";
+    let shop = prepared(Sqlite, file).await;
+    let values = "SELECT token || link FROM orders ORDER BY id";
+    let handed_out = texts(&shop, "eu", values).await;
+    assert_eq!(handed_out.len(), 3);
+
+    shop.run("release rollback 2 --reason test --yes", 0, "orders.token");
+    shop.accepting("release prepare 2 --kept-data restore", 0);
+    assert_eq!(texts(&shop, "eu", values).await, handed_out);
+}

@@ -25,8 +25,8 @@ pub(super) struct Update {
     /// Its first values are the assigned columns. The others are changed by triggers, or by `ON UPDATE`.
     pub(super) journal: Journal,
     pub(super) assigned: usize,
-    /// The positions of the assigned columns that the upgrade has added.
-    new_columns: Vec<usize>,
+    /// The positions of the new columns whose values the next attempt computes again.
+    recomputed: Vec<usize>,
     /// True when a second run would change a row again, as `n = n * 100` does. Rows that the journal has are then left out.
     pub(super) skips_noted: bool,
 }
@@ -63,9 +63,8 @@ impl Update {
         if !journal.fits() {
             return Err("the rows of its journal would be too large".to_owned());
         }
-        let new_columns = (0..assigned).filter(|at| data.is_new_column(table, &names[*at])).collect();
         let update = Self {
-            new_columns,
+            recomputed: recomputed(data, table, change).into_iter().filter(|at| *at < assigned).collect(),
             table: table.clone(),
             table_sql: data.table_sql(table),
             journal,
@@ -77,9 +76,9 @@ impl Update {
         Ok((update, undo))
     }
 
-    /// Where its journal has the values of new columns.
+    /// Where its journal has the values that a rollback need not keep.
     pub(super) fn fills(&self) -> impl Iterator<Item = (Fill, Object)> {
-        self.new_columns.iter().map(|at| {
+        self.recomputed.iter().map(|at| {
             let column = Some(self.journal.values[*at].column.name.clone());
             (
                 Fill { journal: self.journal.name.clone(), values: new(*at) },
@@ -254,4 +253,23 @@ pub(super) fn stable(data: &DataStatement<'_>, change: &Change) -> Vec<usize> {
     let is_stable =
         |at: &usize| change.assignments[*at].value.as_ref().is_some_and(|value| !volatile::is_in(data, value));
     (0..change.assignments.len()).filter(is_stable).collect()
+}
+
+/// The positions of the new columns whose values follow from what a rollback leaves. Nothing brings back others, such as random ones.
+fn recomputed(data: &DataStatement<'_>, table: &str, change: &Change) -> Vec<usize> {
+    let is_assigned = |name: &str| change.assignments.iter().any(|one| one.column.eq_ignore_ascii_case(name));
+    let reads_new_column = |other: &String| {
+        let mut names = data.tables[other].columns.iter().map(|column| &column.name);
+        names.any(|name| {
+            data.is_new_column(other, name) && data.names(name) && !(other == table && is_assigned(name))
+        })
+    };
+    if data.new_named() > 0 || data.named.iter().any(reads_new_column) || builds_on_old_values(data.engine, change)
+    {
+        return Vec::new();
+    }
+    stable(data, change)
+        .into_iter()
+        .filter(|at| data.is_new_column(table, &change.assignments[*at].column))
+        .collect()
 }
