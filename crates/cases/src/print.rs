@@ -66,9 +66,18 @@ fn statement(statement: &Explained) -> Vec<String> {
 }
 
 fn step(step: &Step, note: &Note) -> Vec<String> {
-    // No run of a case has a retention: the planner's `retention` tests say which steps skip it.
-    let printed =
-        ["name", "phase", "forward", "revert", "preconditions", "targets", "skips_retention", "question"];
+    // No run of a case has a retention or another change: the planner's own tests say which steps skip the one, and pass the other.
+    let printed = [
+        "name",
+        "phase",
+        "forward",
+        "revert",
+        "preconditions",
+        "targets",
+        "skips_retention",
+        "only_adds_columns",
+        "question",
+    ];
     let properties = [listed("lines", note.lines.iter().map(place)), listed("with", other_fields(step, &printed))];
     let costs = [listed("targets", step.targets.iter().cloned()), listed("impact", impact(&note.impact))];
     let joined = |lists: [Option<String>; 2]| Vec::from_iter(lists.into_iter().flatten()).join("; ");

@@ -129,6 +129,8 @@ fn change(number: usize) -> Spec {
         follows_deployment: false,
         question: None,
         drops_journals: false,
+        writers: None,
+        only_adds_columns: false,
         part: None,
         job: None,
         can_follow_release: false,

@@ -26,6 +26,8 @@ pub struct Trial {
     pub changed: Vec<BTreeSet<String>>,
     /// What the old release loses, if only for a moment.
     pub losses: BTreeSet<Loss>,
+    /// By table that becomes a partition under its own name: what stays with that partition, such as views and rights.
+    pub left_behind: BTreeMap<String, Vec<String>>,
     /// The old release's tables on which its requests would wait.
     pub locked: BTreeMap<String, Locked>,
     /// How long it held such locks on the copy.

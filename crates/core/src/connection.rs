@@ -24,6 +24,18 @@ impl Login {
     /// The pattern for any user, or any application name.
     pub const ANY: &str = "*";
 
+    /// The pattern of all connections of a database user.
+    #[must_use]
+    pub fn of_user(user: &str) -> Self {
+        Self { user: user.to_owned(), application: Self::ANY.to_owned() }
+    }
+
+    /// The user, if this pattern is [that of one](Self::of_user).
+    #[must_use]
+    pub fn whole_user(&self) -> Option<&String> {
+        (self.application == Self::ANY && !self.user.contains('*')).then_some(&self.user)
+    }
+
     /// How closely this pattern describes a login: an application name says more than a user. `None` if it does not match.
     fn fit(&self, login: &Self) -> Option<Fit> {
         let is_match = matches(&self.user, &login.user) && matches(&self.application, &login.application);

@@ -70,6 +70,12 @@ fn start_one(state: &mut State, context: &mut Context<'_>) -> bool {
 }
 
 fn start_preparing(state: &mut State, context: &mut Context<'_>, change: ChangeId, step: usize) {
+    let writers = state.changes[&change].steps[step].step.writers.as_deref();
+    if writers.is_some_and(|writers| !state.confirms_writers(&state.changes[&change], writers)) {
+        // All late rows then stay those of an unknown writer.
+        state.record_mut(change, step).step.forward = Action::Nothing;
+    }
+
     let (version, base) = (Version(state.log.len() as u64 + 1), state.version);
     let mut entry = Entry {
         version,

@@ -3,11 +3,15 @@
 //! Deliberately absent: their number. Each node counts its own, and reports that as an obstacle.
 
 use crate::change::{Change, StepRecord};
-use crate::release::ReleaseName;
+use crate::connection::Login;
+use crate::drift::matches;
+use crate::release::{Release, ReleaseName};
+use crate::state::State;
 use crate::step::{Action, Assertion, Step};
 use derive_more::Display;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 /// What a step asks before it migrates late rows that either release may have written.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -18,6 +22,73 @@ pub struct Question {
     pub if_kept: Action,
     /// False when Lockstep cannot repeat the statement. [`Answer::Repeat`] is refused then.
     pub is_repeatable: bool,
+    /// True when it is asked because an older release has run again, whatever the rows are.
+    #[serde(default, skip_serializing_if = "crate::change::is_false")]
+    pub is_about_return: bool,
+}
+
+/// The database users by which the writes of a new release can be told from those of the older ones.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Writers {
+    /// Those of the older releases.
+    pub old: BTreeSet<String>,
+    /// Those of the new release.
+    pub new: BTreeSet<String>,
+}
+
+/// What a release is to an upgrade.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Side {
+    /// It belongs to the upgrade's application, and does not know the upgrade.
+    Old,
+    /// It knows the upgrade.
+    New,
+    /// It belongs to another application.
+    Other,
+}
+
+impl Writers {
+    /// For these releases, each with its logins. `None` unless the old and the new ones have users of their own.
+    #[must_use]
+    pub fn of(releases: &[(Side, &BTreeSet<Login>)]) -> Option<Self> {
+        let users = |side: Side| {
+            let logins = releases.iter().filter(|(own, _)| *own == side).flat_map(|(_, logins)| *logins);
+            Some(BTreeSet::from_iter(logins.filter_map(Login::whole_user).cloned()))
+                .filter(|users| !users.is_empty())
+        };
+        let writers = Self { old: users(Side::Old)?, new: users(Side::New)? };
+        releases.iter().all(|(side, logins)| writers.fit(*side, logins)).then_some(writers)
+    }
+
+    /// False when a release with these logins may connect as a user of another side.
+    fn fit(&self, side: Side, logins: &BTreeSet<Login>) -> bool {
+        let may_use = |users: &BTreeSet<String>| {
+            logins.iter().any(|login| users.iter().any(|user| matches(&login.user, user)))
+        };
+        match side {
+            Side::Old => !logins.is_empty() && !may_use(&self.new),
+            Side::New => !logins.is_empty() && !may_use(&self.old),
+            Side::Other => !may_use(&self.old) && !may_use(&self.new),
+        }
+    }
+}
+
+impl State {
+    /// False when a release that may have run since the change was submitted contradicts them, as when a later one takes the old user.
+    pub(crate) fn confirms_writers(&self, change: &Change, writers: &Writers) -> bool {
+        let Some(own) = self.release_of(change) else { return false };
+        let protected = self.protected_releases();
+        let may_have_run =
+            |release: &&Release| protected.contains_key(&release.id) || release.since >= change.submitted_at;
+        self.releases.iter().filter(may_have_run).all(|Release { name, declaration, .. }| {
+            let side = match declaration.compatibility.knows_all(&change.name, &change.files) {
+                _ if name.app != own.app => Side::Other,
+                true => Side::New,
+                false => Side::Old,
+            };
+            writers.fit(side, &declaration.logins)
+        })
+    }
 }
 
 /// An operator's answer to a [`Question`], for all nodes.
@@ -40,13 +111,7 @@ impl Question {
     pub(crate) fn about_return(release: &ReleaseName, step: &Step) -> Self {
         let name = format!("{release} has not run again since its late rows were migrated");
         let check = Assertion { name, violations_query: Self::ALWAYS.to_owned(), names_remedies: false };
-        Self { check, if_kept: step.forward.clone(), is_repeatable: false }
-    }
-
-    /// True when it is asked because an older release has run again, whatever the rows are.
-    #[must_use]
-    pub fn is_about_return(&self) -> bool {
-        self.check.violations_query == Self::ALWAYS
+        Self { check, if_kept: step.forward.clone(), is_repeatable: false, is_about_return: true }
     }
 }
 

@@ -1,7 +1,7 @@
 //! A step: the smallest unit that a cluster executes, settles or reverts as one.
 
 use crate::ahead::Ahead;
-use crate::late_rows::Question;
+use crate::late_rows::{Question, Writers};
 use crate::message::Flaw;
 use crate::substep::Substep;
 use crate::tenant_schema::Part;
@@ -135,6 +135,13 @@ pub struct Step {
     /// Needs format 19.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub drops_journals: bool,
+    /// Set if it tells late rows apart by the database user that wrote them. Needs format 19.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub writers: Option<Box<Writers>>,
+    /// True: it only adds columns to the catalog, and no other write to their table has another result because of them. It can
+    /// [pass a backfill](Self::lets_through). Needs format 19.
+    #[serde(default, skip_serializing_if = "crate::change::is_false")]
+    pub only_adds_columns: bool,
 }
 
 /// What a step takes of one node's database, projected from what it took on a sample of that node's rows.
@@ -177,6 +184,8 @@ impl Step {
             follows_deployment: false,
             question: None,
             drops_journals: false,
+            writers: None,
+            only_adds_columns: false,
             job: None,
             can_follow_release: false,
             is_housekeeping: false,
@@ -352,6 +361,7 @@ impl Step {
         self.follows_deployment
             || self.drops_journals
             || self.question.is_some()
+            || self.writers.is_some()
             || [&self.forward].into_iter().chain(&self.revert).any(has_script)
     }
 }

@@ -3,13 +3,14 @@
 //! 1. **Per object while waiting.** Changes whose footprints conflict ([`Claim::conflicts_with`]) run one after the other, in the order
 //!    of submission. All others prepare their steps at the same time.
 //! 2. **Per table while executing.** A step is confirmed only while no other confirmed step has one of its tables
-//!    ([`Scope::overlaps`]), and while the nodes have room for it.
+//!    ([`Scope::overlaps`]), and while the nodes have room for it. Only new columns may [pass a backfill](Step::lets_through).
 
 use crate::change::Change;
 use crate::footprint::{Claim, Footprint, Scope};
 use crate::ids::ChangeId;
 use crate::in_flight::{InFlight, Stage};
 use crate::state::State;
+use crate::step::{Action, RowWrite, Step};
 use std::collections::BTreeMap;
 
 /// Steps that are executed at the same time. Each takes two connections to every database.
@@ -55,6 +56,17 @@ impl Change {
     }
 }
 
+impl Step {
+    /// True when `other`, of an independent change, may run between two of this step's batches. Each node is at another batch then, so
+    /// the rows must end the same wherever that is. A copy of a table, a DELETE and a restore let nothing through.
+    #[must_use]
+    pub fn lets_through(&self, other: &Self) -> bool {
+        let updates_rows = matches!(&self.forward, Action::Backfill(batches)
+            if matches!(batches.write, RowWrite::Set(_) | RowWrite::Copy(_)) && !batches.is_work_list());
+        updates_rows && !self.changes_schema() && other.only_adds_columns
+    }
+}
+
 impl State {
     /// The next step of each change that has none in flight and waits for no other change, in order.
     pub(crate) fn turns(&self) -> Vec<(ChangeId, usize)> {
@@ -95,7 +107,13 @@ impl State {
         let mut confirmed = self.flights().filter(|other| other.stage.is_confirmed()).peekable();
         confirmed.peek()?;
         let scope = self.scope_of(flight.change);
-        if let Some(other) = confirmed.find(|other| self.scope_of(other.change).overlaps(&scope)) {
+        let can_pass = |other: &InFlight| {
+            matches!(other.stage, Stage::Executing { .. })
+                && self.step_of(other).lets_through(self.step_of(flight))
+        };
+        if let Some(other) =
+            confirmed.find(|other| !can_pass(other) && self.scope_of(other.change).overlaps(&scope))
+        {
             return Some((other, Contention::Table));
         }
         let change = &self.changes[&flight.change];

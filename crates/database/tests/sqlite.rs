@@ -75,6 +75,8 @@ fn nothing() -> lockstep_core::Step {
         follows_deployment: false,
         question: None,
         drops_journals: false,
+        writers: None,
+        only_adds_columns: false,
         part: None,
         job: None,
         can_follow_release: false,

@@ -415,6 +415,8 @@ pub(crate) struct Drafts {
     pub(crate) follow_ups: Vec<String>,
     /// The actions of foreign keys that its DELETE has yet to be given, on SQLite.
     pub(crate) cascade: Option<Cascade>,
+    /// The functions that the steps around its journal create, as the catalog names them.
+    pub(crate) helpers: Vec<String>,
 }
 
 /// Each statement with what its rule makes of it.
@@ -541,6 +543,12 @@ impl Draft {
     /// Sets [`Self::only_copies`].
     pub(crate) fn copying_if(self, only_copies: bool) -> Self {
         Self { only_copies, ..self }
+    }
+
+    /// See [`Step::only_adds_columns`].
+    pub(crate) fn only_adding_if(mut self, only_adds_columns: bool) -> Self {
+        self.step.only_adds_columns = only_adds_columns;
+        self
     }
 
     /// Takes its revert away: a rollback passes it, and leaves its effect.

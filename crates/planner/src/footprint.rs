@@ -181,6 +181,7 @@ impl<'a> Claims<'a> {
 
     /// Adds what a statement needs; `None` if nobody can say what that is.
     fn add(&mut self, statement: &ScriptStatement, drafts: &Drafts) -> Option<()> {
+        self.reads.extend(drafts.helpers.iter().map(|helper| Object::side_effect(helper)));
         if let Some(touched) = statement.touches().or(drafts.job_tables().filter(|tables| !tables.is_empty())) {
             self.writes.extend(named(self.engine, touched));
             return Some(());

@@ -58,8 +58,8 @@ pub fn file_range(files: &[UpgradeFile]) -> String {
 /// The way on from a change that failed because of its SQL. Its name stays taken; those of an upgrade's files do not.
 #[must_use]
 pub fn replace_file(change: &Change) -> String {
-    let rollback = if change.is_in_effect() { "roll it back, " } else { "" };
     let is_accepted = change.status(false) == Status::Accepted;
+    let rollback = if change.is_in_effect() && !is_accepted { "roll it back, " } else { "" };
     if change.is_upgrade() && !is_accepted {
         return format!("if its SQL is at fault: {rollback}correct the file, and submit the folder again");
     }

@@ -39,6 +39,11 @@ pub async fn try_file(
     if let Some(meeting_point) = change.meeting_point {
         trial.comparison = releases::compare(&stage, original, &upgrade, meeting_point, deadline).await?;
     }
+    // The rehearsal of the whole upgrade judges what the planned steps before the file cause.
+    let planned = change.steps.iter().take(steps.first().copied().unwrap_or(0)).filter(|step| !step.is_as_written);
+    for step in planned {
+        trial.comparison.differences.retain(|one| one.after_step.as_ref() != Some(&step.name));
+    }
     trial.comparison.not_tried.extend(left_out.into_iter().chain(untried));
     releases::inspect(&stage, &upgrade, steps, deadline, &mut trial).await?;
     let [_, Catalog { schema, facts, .. }] = catalogs;

@@ -6,6 +6,7 @@ use crate::obstacles::{
 };
 use crate::{Plan, Planned, Problem, Refusal, Rehearsal, Rejection, Upgrade};
 use lockstep_core::Source;
+use lockstep_core::connection::Login;
 use lockstep_planner::source::{self, File, SourceChange};
 use lockstep_presentation::wording;
 use lockstep_proto::view::{self, FilePlans, Gap, Grouping, MigrationFile, PlanOptions, PlanProblem, UpgradePlan};
@@ -31,6 +32,8 @@ pub fn options(request: &view::Upgrade) -> PlanOptions {
         limits: request.limits.clone(),
         canary: request.canary.clone(),
         waves: request.waves.clone(),
+        release: Some(request.release.clone()),
+        users: request.declaration.logins.iter().filter_map(Login::whole_user).cloned().collect(),
         ..PlanOptions::default()
     }
 }

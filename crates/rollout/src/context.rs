@@ -6,7 +6,9 @@ use crate::{Basis, ClusterCheck, Conflict, Plan, Problem, Rejection, RevertByHan
 use lockstep_core::Engine;
 use lockstep_core::change::{NAME_BYTES_MAX, STEPS_MAX, Spec, Status};
 use lockstep_core::command::{AHEAD_FORMAT, DEFERRED_INDEXES_FORMAT, MERGED_STEPS_FORMAT, STAYING_STEPS_FORMAT};
+use lockstep_core::connection::Login;
 use lockstep_core::footprint::{Footprint, Object};
+use lockstep_core::late_rows::{Side, Writers};
 use lockstep_core::rehearsal::Recording;
 use lockstep_core::step::ClientRequirement;
 use lockstep_core::upgrade::UpgradeFile;
@@ -14,6 +16,7 @@ use lockstep_planner::plan::Error;
 use lockstep_planner::source::{Language, SourceChange};
 use lockstep_planner::{Catalog, Code, Target, can_run_as_written};
 use lockstep_presentation::{sentence, wording};
+use lockstep_proto::view::PlanOptions;
 use lockstep_proto::view::{self, ChangeSummary, Grouping};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -50,6 +53,19 @@ pub struct Cluster {
 impl Cluster {
     pub(crate) fn can_have_nodes_ahead(&self) -> bool {
         self.format >= AHEAD_FORMAT
+    }
+
+    /// The users that tell the release of an upgrade from those that may still run.
+    pub(crate) fn writers(&self, options: &PlanOptions) -> Option<Writers> {
+        let name = options.release.as_ref()?;
+        let (known, others): (Vec<_>, Vec<_>) = self.releases.iter().partition(|release| release.name == *name);
+        let given = BTreeSet::from_iter(options.users.iter().map(|user| Login::of_user(user)));
+        let own = if given.is_empty() { &known.first()?.declaration.logins } else { &given };
+
+        let running = others.into_iter().filter(|release| release.liveness.is_some()).map(|release| {
+            (if release.name.app == name.app { Side::Old } else { Side::Other }, &release.declaration.logins)
+        });
+        Writers::of(&Vec::from_iter(running.chain([(Side::New, own)])))
     }
 
     /// A subscriber tries each step beforehand, which it cannot do for a substep.
@@ -217,6 +233,12 @@ impl PlanContext {
             Basis::Database { node: found.node_name, version: found.version, is_complete: catalog.is_complete };
         let rails_selects_all = found.rails_selects_all;
         Self { target: Some(target), catalog, basis, cluster: Some(cluster), before, rails_selects_all }
+    }
+
+    /// See [`Catalog::writers`].
+    pub(crate) fn with_writers(mut self, writers: Option<Writers>) -> Self {
+        self.catalog.writers = writers;
+        self
     }
 
     /// With an obstacle, tables are copied by triggers, and plans name it.

@@ -191,8 +191,10 @@ pub(crate) async fn plan_statements<H: Host>(
         }
         cluster.catalog = Some(host.catalog().await?);
     }
+    let writers = cluster.writers(options);
     let first_attempt = move || {
-        let context = PlanContext::of_cluster(cluster).with_log_copy_obstacle(log_copy_obstacle);
+        let context =
+            PlanContext::of_cluster(cluster).with_log_copy_obstacle(log_copy_obstacle).with_writers(writers);
         let planned = context.plan(&files, grouping);
         let code = context.code_to_record(&files, &planned);
         (context, files, planned, code)

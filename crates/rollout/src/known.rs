@@ -1,6 +1,6 @@
 //! Which changes of some files the cluster has already, and whether they were made of the very same files.
 
-use crate::{Problem, Rejection};
+use crate::{Problem, Rejection, correction};
 use lockstep_core::change::Status;
 use lockstep_planner::source::{SourceChange, repeatable};
 use lockstep_presentation::{replace_file, sentence, wording};
@@ -132,7 +132,7 @@ fn has_failed(status: Status) -> bool {
 /// Why a file cannot be submitted whose change has ended without settling, and the ways on.
 fn failed(change: &SourceChange, found: &view::Change) -> Rejection {
     let (name, file) = (&change.name, &change.file.shown);
-    if found.change.is_upgrade() && found.status != Status::Accepted {
+    if found.change.is_upgrade() {
         return stopped_upgrade(file, found);
     }
     let ending = if found.has_failed_rollback { "with a failed rollback" } else { found.status.name() };
@@ -153,10 +153,11 @@ fn failed(change: &SourceChange, found: &view::Change) -> Rejection {
 /// Why a file cannot be submitted whose upgrade has stopped half-way. Once that is rolled back, the file is pending again.
 fn stopped_upgrade(file: &str, found: &view::Change) -> Rejection {
     let upgrade = &found.change.name;
-    Rejection::new(Problem::EarlierFailure, sentence!(UpgradeStopped { file, upgrade }))
-        .hint(sentence!(RetryOnceFixed { name: upgrade }))
-        .hint(sentence!(RollBackToCorrect { upgrade }))
-        .hint(sentence!(ShowDetails { name: upgrade }))
+    let mut rejection = Rejection::new(Problem::EarlierFailure, sentence!(UpgradeStopped { file, upgrade }));
+    if found.status != Status::Accepted {
+        rejection = rejection.hint(sentence!(RetryOnceFixed { name: upgrade }));
+    }
+    rejection.hint(correction::next_move(found)).hint(sentence!(ShowDetails { name: upgrade }))
 }
 
 /// A file whose change the cluster has, if it is that very file and the change came to something.
@@ -169,8 +170,13 @@ fn known(change: &SourceChange, found: &view::Change) -> Result<Known, Rejection
             .map_err(|rejection| rejection.hint(show)),
         Some(_) if has_failed(status) => Err(failed(change, found)),
         Some(source) if !change.is_made_of(source) => {
+            let way_on = if correction::is_half_way(found) {
+                correction::next_move(found)
+            } else {
+                wording::RESTORE_TEXT.to_owned()
+            };
             conflict(Problem::FileEdited, sentence!(FileEdited { file, name, submitted_as: source.file }))
-                .map_err(|rejection| rejection.hint(wording::RESTORE_TEXT).hint(show))
+                .map_err(|rejection| rejection.hint(way_on).hint(show))
         }
         Some(_) => Ok(Known { name: name.clone(), change: found.change.name.clone(), file: file.clone(), status }),
     }

@@ -8,6 +8,7 @@ pub mod ahead;
 pub mod answer;
 mod as_written;
 mod context;
+mod correction;
 mod declaration;
 pub mod driver;
 pub mod explanation;

@@ -1,6 +1,6 @@
 //! Which changes the rollback of a release reverts, and whether it can.
 
-use crate::{Problem, Rejection};
+use crate::{Problem, Rejection, correction};
 use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::objects::listed;
 use lockstep_core::release::{Declaration, Mark, ReleaseName};
@@ -76,7 +76,9 @@ pub fn refuse_irreversible(release: &ReleaseName, changes: &[view::Change]) -> R
         return Ok(());
     }
     let problem = sentence!(CannotRollBack { release, causes: causes.join("\n  ") });
-    Err(Rejection::new(Problem::CannotRollBack, problem).hint(wording::GO_FORWARD))
+    let half_way = changes.iter().find(|found| correction::is_half_way(found) && found.dependents.is_empty());
+    let way_on = half_way.map_or_else(|| wording::GO_FORWARD.to_owned(), correction::next_move);
+    Err(Rejection::new(Problem::CannotRollBack, problem).hint(way_on))
 }
 
 /// False when a step that breaks the previous release is reverted only after a step that the new release needs: its own, or one of a

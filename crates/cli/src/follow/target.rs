@@ -3,6 +3,7 @@
 use lockstep_core::blocker::{Blocker, CauseKind, Subject};
 use lockstep_core::change::Status;
 use lockstep_core::in_flight::Stage;
+use lockstep_core::step::Action;
 use lockstep_proto::view::Change;
 use std::fmt;
 
@@ -28,7 +29,7 @@ pub(crate) enum Target {
     /// Settled, or nothing is left but to wait for a person, a time or an older release
     #[value(skip)]
     Waiting,
-    /// The same, or usable and blocked by drift, which the plan of later files may explain
+    /// The same, or usable and either in a long step, or blocked by drift, which the plan of later files may explain
     #[value(skip)]
     Plannable,
     /// Settled, or blocked by anything but nodes that are at work
@@ -39,6 +40,13 @@ pub(crate) enum Target {
     RollbackParked,
     /// Finished, with whatever result
     Ended,
+}
+
+/// True while it goes through the rows of a table. That may take hours.
+fn is_in_long_step(view: &Change) -> bool {
+    let confirmed = view.in_flight.as_ref().filter(|flight| flight.stage.is_confirmed());
+    let step = confirmed.map(|flight| &view.change.steps[flight.step].step);
+    step.is_some_and(|step| step.is_heavy || matches!(step.forward, Action::Backfill(_)))
 }
 
 /// Whether the target is reached.
@@ -69,7 +77,7 @@ impl Target {
             Self::Plannable => {
                 let has_drift = next_blockers(view).any(|blocker| blocker.cause == Some(CauseKind::Drifted));
                 let is_reached = |target: Self| target.verdict(view) == Verdict::Reached;
-                is_reached(Self::Waiting) || (has_drift && is_reached(Self::Usable))
+                is_reached(Self::Waiting) || ((has_drift || is_in_long_step(view)) && is_reached(Self::Usable))
             }
             Self::Parked => status == Status::Settled || next_blockers(view).any(|blocker| !blocker.is_at_work),
             Self::RollbackParked => {

@@ -44,6 +44,11 @@ pub(crate) fn heading(view: &Gate, look: Look, now: Timestamp) -> String {
     headline(view, look, now) + &String::from_iter(remarks)
 }
 
+/// The heading, and below it whom the step waits for.
+pub(crate) fn section(view: &Gate, look: Look, now: Timestamp) -> String {
+    format!("{}\n\n{}", heading(view, look, now), blockers(&view.gate.blockers, look, now))
+}
+
 /// Who, since when, why, and on the line below it what to do. Lines are not wrapped, so that a command can be copied whole.
 pub(crate) fn blockers(blockers: &[Blocker], look: Look, now: Timestamp) -> String {
     let shown = &blockers[..blockers.len().min(BLOCKERS_SHOWN_MAX)];

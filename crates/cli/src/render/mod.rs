@@ -5,7 +5,7 @@ mod audit;
 mod capture;
 mod change;
 mod cost;
-mod gate;
+pub(crate) mod gate;
 mod impact;
 mod init;
 mod kept;

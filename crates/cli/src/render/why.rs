@@ -17,13 +17,7 @@ pub(crate) fn why(status: &Status, detail: Detail, look: Look) -> String {
         (true, true) => parts.push(look.paint(Tone::Good, "nothing is waiting: no step is running or queued")),
         (true, false) => parts.push(look.paint(Tone::Care, "no step is running, but this needs an operator:")),
         (false, _) => {
-            let section = |waiting| {
-                format!(
-                    "{}\n\n{}",
-                    gate::heading(waiting, look, now),
-                    gate::blockers(&waiting.gate.blockers, look, now)
-                )
-            };
+            let section = |waiting| gate::section(waiting, look, now);
             parts.push(gates.iter().map(section).collect::<Vec<_>>().join("\n\n"));
             // Nodes are named above if a change waits for them.
             attention

@@ -60,6 +60,9 @@ const STAYING_TOGETHER_FORMAT: u32 = 19;
 /// The first format that has journals of data statements, and [late rows](crate::late_rows).
 const JOURNALS_FORMAT: u32 = 19;
 
+/// The first format that has [`crate::Step::only_adds_columns`].
+const SHARED_TABLES_FORMAT: u32 = 19;
+
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
 
@@ -102,6 +105,11 @@ impl Command {
                 if spec.steps.iter().any(crate::Step::needs_journals) =>
             {
                 JOURNALS_FORMAT
+            }
+            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
+                if spec.steps.iter().any(|step| step.only_adds_columns) =>
+            {
+                SHARED_TABLES_FORMAT
             }
             Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
                 if spec.steps.iter().any(|step| step.skips_retention) =>

@@ -235,6 +235,8 @@ impl Step {
             follows_deployment: false,
             question: None,
             drops_journals: false,
+            writers: None,
+            only_adds_columns: false,
             can_follow_release: false,
             is_housekeeping: false,
             is_heavy,

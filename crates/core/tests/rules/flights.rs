@@ -212,3 +212,21 @@ fn a_rollback_names_all_changes_that_are_built_on_top() {
         "#,
     );
 }
+
+#[test]
+fn only_new_columns_pass_a_backfill_of_their_table() {
+    check(
+        r#"
+        cluster 1                                        | shard-1 v0
+        submit fill backfill on users.score              | ok; v1 -> preparing
+        all ready v1                                     | ok; v1 -> executing
+        pause fill                                       | ok
+        submit note add=expand" key=expand on users.note | ok; v2 -> preparing
+        pass v2                                          | ok; v2 -> settling; clients are told v2; v2 -> settled; v3 -> preparing
+        resume fill                                      | ok
+        why note                                         | note/key preparing: fill: is working on the same table: step backfill is executing
+        executed shard-1 v1                              | ok; v1 -> settling; clients are told v2; v1 -> settled
+        pass v3                                          | ok; v3 -> settling; clients are told v3; v3 -> settled
+        "#,
+    );
+}

@@ -69,7 +69,7 @@ b8ccd108d8ba1018b351c172d7c7243431707e1e72457376e753586e35e62be2  state-raised-1
 a50ab6c4b6b82b5b928ef4cbcb17e7febb1d128065fc4a6009bc74e91d9cd86e  kept-data-19.json
 9e11d9e8a343b86b3d6a6c01c245c146101927158432e5ede2f792c6556ccf1c  replay-19.json
 a1dc40bc634837311a79bcd9fff590e163d8d7670a84520f5827450087e54387  state-raised-19.json
-4deef6000d0c9ed5ae4d71c07faa0d0d4ebbbad642beb2bea69502b5b6cdad85  types-19-1.txt
+4f2290f47a401ebfcde84158cea0ad6dbfad687fcfe8fb86274d63efeed592b0  types-19-1.txt
 ";
 
 fn released() -> BTreeMap<String, String> {

@@ -101,7 +101,7 @@ const OBJECTS: [&[&str]; 7] = [
 ];
 
 const STEPS: [&[&str]; 9] = [
-    &["expand"],
+    &["expand\""],
     &["expand^", "backfill^", "validate", "switch_writes+", "switch_reads+", "contract?!"],
     &["switch_reads"],
     &["contract!"],

@@ -9,6 +9,7 @@ use lockstep_core::footprint::Claim;
 use lockstep_core::in_flight::{InFlight, Preparation, Stage};
 use lockstep_core::node::{Node, Status};
 use lockstep_core::session::{Session, Usage};
+use lockstep_core::step::{Phase, Step};
 use lockstep_core::version::{Entry, GENESIS_HASH, Outcome};
 use lockstep_core::{Applied, LogIndex, NodeId, Refusal, Reply, RequestId, SessionId, State, Version};
 use std::collections::{BTreeMap, BTreeSet};
@@ -163,8 +164,14 @@ fn flights_are_apart(state: &State) -> Result<(), Broken> {
             let (first, second) = (&state.changes()[&one.change], &state.changes()[&other.change]);
             require!(apart(first, second), "15: {} and {} conflict", first.name, second.name);
             let are_confirmed = one.stage.is_confirmed() && other.stage.is_confirmed();
+            let (own, others) = (state.step_of(one), state.step_of(other));
+            let passes =
+                |step: &Step, backfill: &Step| step.only_adds_columns && backfill.phase == Phase::Backfill;
             require!(
-                !are_confirmed || tables(first).is_disjoint(&tables(second)),
+                !are_confirmed
+                    || passes(own, others)
+                    || passes(others, own)
+                    || tables(first).is_disjoint(&tables(second)),
                 "15: {} and {} share a table",
                 first.name,
                 second.name

@@ -86,10 +86,10 @@ pub(crate) fn footprint(objects: &[&str]) -> Footprint {
 /// `>` waits for older releases and breaks none, `<` can follow the new release, `^` is scaffolding, `*` comes back at once, `.` skips the retention,
 /// `%` is housekeeping,
 /// `$` is a point of no return, `@` is a job, `&` runs in tenants' schemas, `#` stays after a rollback, `:` too, with others,
-/// `/` runs as written.
+/// `/` runs as written, `"` only adds columns.
 pub(crate) fn step(text: &str) -> Step {
-    let plain =
-        text.trim_end_matches(['!', '?', '~', '+', '^', '*', '%', '>', '<', '$', '@', '&', '#', ':', '/', '.']);
+    let plain = text
+        .trim_end_matches(['!', '?', '~', '+', '^', '*', '%', '>', '<', '$', '@', '&', '#', ':', '/', '.', '"']);
     let (name, phase) = plain.split_once('=').unwrap_or((plain, plain));
     let phase = Phase::ALL.into_iter().find(|known| known.name() == phase).expect("a phase");
     let marks = &text[plain.len()..];
@@ -101,6 +101,8 @@ pub(crate) fn step(text: &str) -> Step {
         follows_deployment: false,
         question: None,
         drops_journals: false,
+        writers: None,
+        only_adds_columns: marks.contains('"'),
         forward,
         revert: (!marks.contains(['!', '#', '/'])).then_some(revert),
         preconditions: Vec::new(),

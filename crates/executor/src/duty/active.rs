@@ -16,13 +16,17 @@ impl Place<'_> {
         self.lost(|_| true).unwrap_or(Duty::CompareSchema(pace))
     }
 
-    /// For one step in flight. Steps on other tables come and go meanwhile, and must not change the answer.
+    /// For one step in flight. Steps on other tables, and those that share its own, come and go meanwhile. They must not change the answer.
     pub(super) fn step(&self, flight: &InFlight, entry: &Entry) -> Duty {
         let (state, version) = (self.state, flight.version);
+        let can_share = |other: &Entry| {
+            let (own, other) = (state.step_of(flight), &state.record_of(other).step);
+            flight.stage.is_confirmed() && (own.lets_through(other) || other.lets_through(own))
+        };
         let is_related = |other: &Entry| {
             other.version <= entry.base
                 || other.change == entry.change
-                || state.scope_of(other.change).overlaps(&state.scope_of(flight.change))
+                || (state.scope_of(other.change).overlaps(&state.scope_of(flight.change)) && !can_share(other))
         };
         if let Some(duty) = self.lost(is_related) {
             return duty;

@@ -127,6 +127,8 @@ pub(crate) fn step(name: &str, phase: Phase, forward: Action, revert: Option<Act
         follows_deployment: false,
         question: None,
         drops_journals: false,
+        writers: None,
+        only_adds_columns: false,
         part: None,
         job: None,
         can_follow_release: false,

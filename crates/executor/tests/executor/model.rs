@@ -12,7 +12,7 @@ use lockstep_core::change::Spec;
 use lockstep_core::in_flight::{Execution, Preparation, Stage};
 use lockstep_core::node::{Fingerprint, Role};
 use lockstep_core::objects::Delta;
-use lockstep_core::step::Phase;
+use lockstep_core::step::{Action, Backfill, Phase, RowWrite};
 use lockstep_core::wave::Wave;
 use lockstep_core::{Command, Drift, LogIndex, NodeId, Objects, SessionId, State, Version};
 use lockstep_database::ledger::State as Row;
@@ -34,7 +34,12 @@ struct Bounds {
     faults: u32,
     /// Also a fourth change with two steps in waves, and databases that are restored from a backup or parked.
     is_rich: bool,
+    /// The second change is a backfill of another column instead, and the first one only adds columns.
+    has_backfill: bool,
 }
+
+/// The target of a backfill. Its effects are no part of the schema.
+const ROWS: &str = "rows";
 
 #[derive(Clone, Debug, Default)]
 struct Database {
@@ -129,13 +134,18 @@ impl Database {
         Objects(
             self.effects
                 .iter()
+                .filter(|(table, _)| *table != ROWS)
                 .map(|(table, effects)| (table.clone(), Fingerprint(definition(effects))))
                 .collect(),
         )
     }
 
     fn changed(&self, state: &State, version: Version) -> Delta {
-        let scope = state.scope_of(state.flight(version).expect("it is in flight").change);
+        let flight = state.flight(version).expect("it is in flight");
+        if !state.step_of(flight).changes_schema() && !flight.stage.is_accepting() {
+            return Delta::new();
+        }
+        let scope = state.scope_of(flight.change);
         self.objects().within(&scope).delta_from(&state.objects().within(&scope))
     }
 
@@ -153,6 +163,13 @@ fn change(name: &str, table: &str, column: &str, steps: usize) -> Spec {
         lockstep_core::Step { targets: vec![table.to_owned()], ..plain }
     };
     Spec { name: name.to_owned(), ..spec_on(table, column, (0..steps).map(numbered).collect()) }
+}
+
+fn backfill() -> Spec {
+    let (table, key, write) = ("a".to_owned(), vec!["id".to_owned()], RowWrite::Set("z = 1".to_owned()));
+    let batches = Backfill { table, key, write, only_where: None, batch_rows_max: 1, script: None };
+    let plain = step("fill", Phase::Backfill, Action::Backfill(batches), Some(Action::Nothing));
+    spec_on("a", "z", vec![lockstep_core::Step { targets: vec![ROWS.to_owned()], ..plain }])
 }
 
 impl World {
@@ -174,8 +191,10 @@ impl World {
         });
         let mut first = change("first", "a", "x", 1);
         first.steps[0].needs_approval = true;
+        first.steps[0].only_adds_columns = bounds.has_backfill;
+        let second = if bounds.has_backfill { backfill() } else { change("second", "a", "x", 1) };
         apply(&mut state, commands::upgrade(first)).unwrap();
-        for spec in [change("second", "a", "x", 1), change("apart", "b", "x", 1)].into_iter().chain(beside) {
+        for spec in [second, change("apart", "b", "x", 1)].into_iter().chain(beside) {
             apply(&mut state, submission(spec)).unwrap();
         }
         let databases = state.nodes().keys().map(|node| (*node, Database::default())).collect();
@@ -527,13 +546,18 @@ fn check_exhaustively(bounds: Bounds) {
 
 #[test]
 fn no_history_of_a_small_cluster_breaks_an_invariant() {
-    check_exhaustively(Bounds { nodes: 2, clients: 1, faults: 1, is_rich: false });
+    check_exhaustively(Bounds { nodes: 2, clients: 1, faults: 1, is_rich: false, has_backfill: false });
+}
+
+#[test]
+fn no_history_of_a_column_that_passes_a_backfill_breaks_an_invariant() {
+    check_exhaustively(Bounds { nodes: 2, clients: 0, faults: 1, is_rich: false, has_backfill: true });
 }
 
 #[test]
 #[ignore = "minutes: `cargo xtask model` runs it"]
 fn no_history_of_three_nodes_and_two_clients_breaks_an_invariant() {
-    check_exhaustively(Bounds { nodes: 3, clients: 2, faults: 1, is_rich: false });
+    check_exhaustively(Bounds { nodes: 3, clients: 2, faults: 1, is_rich: false, has_backfill: false });
 }
 
 /// Beyond the bounds of the exhaustive check. The seeds are fixed; `cargo xtask model` runs fresh ones.
@@ -543,7 +567,8 @@ fn random_histories_with_many_faults_end_well() {
     let seeds = first..first + number("LOCKSTEP_SEEDS").unwrap_or(101);
     for seed in number("LOCKSTEP_SEED").map_or_else(|| seeds.collect(), |seed| vec![seed]) {
         let (mut random, mut history) = (StdRng::seed_from_u64(seed), Vec::new());
-        let mut world = World::new(Bounds { nodes: 3, clients: 2, faults: 10, is_rich: true });
+        let mut world =
+            World::new(Bounds { nodes: 3, clients: 2, faults: 10, is_rich: true, has_backfill: seed % 2 == 1 });
         loop {
             let (faults, others): (Vec<_>, Vec<_>) =
                 world.moves(true).into_iter().partition(|possible| matches!(possible, Move::Fault(_)));

@@ -1,6 +1,6 @@
 //! The steps of one file that runs as written. It has several only around a job, or where it has both shared and tenants' statements.
 
-use super::verdict::Verdict;
+use super::verdict::{Verdict, keys_lost_to_partitions};
 use super::{foreign_keys, refusal};
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
@@ -97,6 +97,9 @@ impl WrittenFile<'_> {
             .map(|reason| format!(". Lockstep cannot split the file into online steps{DETAILS}{reason}"))
             .unwrap_or_default();
         let hazard = verdict.as_ref().map(|verdict| hazard!(AsWritten { file, cost: verdict.cost, because }));
+        let trial = self.change.trial.as_ref().filter(|_| verdict.is_some());
+        let lost_keys =
+            trial.map(|trial| keys_lost_to_partitions(&catalog.schema, &trial.schema)).unwrap_or_default();
         let note = Note {
             lines: vec![line.clone()],
             files: vec![file.clone()],
@@ -111,7 +114,7 @@ impl WrittenFile<'_> {
         tables.extend(changed);
         Plan {
             notes: vec![note],
-            statements: self.explained(engine, (statements, batch), tables, hazard),
+            statements: self.explained(engine, (statements, batch), tables, (hazard, lost_keys)),
             gaps: Vec::from_iter(
                 pause.map(|why| Gap::new(line.clone(), &message!(GapCause FileNeedsPause { why }))),
             ),
@@ -119,17 +122,17 @@ impl WrittenFile<'_> {
         }
     }
 
-    /// The first one has the hazard and the tables. `batch` is their [`twin_batch`].
+    /// The first one has the hazards and the tables. `batch` is their [`twin_batch`].
     fn explained(
         &self,
         engine: Engine,
         (statements, batch): (&[ScriptStatement], Option<Arc<str>>),
         tables: BTreeSet<String>,
-        hazard: Option<Hazard>,
+        (hazard, others): (Option<Hazard>, Vec<Hazard>),
     ) -> Vec<Explained> {
         let allowed = hazard.iter().filter(|_| self.reason.is_none()).map(Hazard::code);
         let allowed = Vec::from_iter(allowed.chain(statements[0].allowed.clone()));
-        let mut drafts = Some(Drafts::default().with_hazards(hazard).touching(tables));
+        let mut drafts = Some(Drafts::default().with_hazards(hazard).with_hazards(others).touching(tables));
         let sent = statements.iter().filter(|statement| Control::of(engine, &statement.sql).is_none());
         let mut explained = Vec::from_iter(sent.map(|statement| Explained {
             code: batch.clone(),

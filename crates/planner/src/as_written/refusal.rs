@@ -115,5 +115,9 @@ pub(super) fn of_trial(
             Part::Tenants { .. } => refusal!(TenantChangesShared { object }),
         })
     };
-    Some((last.line.clone(), refused.or_else(crossing)?))
+    let left_behind = || {
+        let (table, objects) = trial?.left_behind.first_key_value()?;
+        Some(refusal!(StaysWithPartition { table, objects: objects.join(", ") }))
+    };
+    Some((last.line.clone(), refused.or_else(crossing).or_else(left_behind)?))
 }

@@ -1,9 +1,12 @@
 //! What a file as written costs, and whether the old release can run beside it. Only a complete trial shows that it can.
 
 use crate::catalog::Catalog;
+use crate::catalog::postgres::IndexDefinition;
 use crate::draft::{Impact, Lock, Stall};
 use crate::name::joined;
+use crate::wording::{Hazard, hazard};
 use lockstep_core::as_written::{Locked, Trial};
+use lockstep_core::schema::{Constraint, ConstraintKind, Schema};
 
 /// A rough rate at which a server rewrites a table with its indexes.
 const ROWS_PER_MILLISECOND: u64 = 200;
@@ -63,6 +66,23 @@ impl Verdict {
             impact: Impact { locks, scans, rewrites: false, rows_estimate: scans.then_some(rows) },
         }
     }
+}
+
+/// The hazards of the keys that a table has no longer once it is partitioned.
+pub(super) fn keys_lost_to_partitions(before: &Schema, after: &Schema) -> Vec<Hazard> {
+    let mut hazards = Vec::new();
+    for (name, old) in before.tables.iter().filter(|(_, old)| !old.is_partitioned()) {
+        let Some(new) = after.tables.get(name).filter(|new| new.is_partitioned()) else { continue };
+        let is_key = |one: &Constraint| matches!(one.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique);
+        let stays = |columns: &[String]| new.constraints.values().any(|one| is_key(one) && one.columns == columns);
+        let keys =
+            old.constraints.iter().filter(|(_, one)| is_key(one) && !stays(&one.columns)).map(|(name, _)| name);
+        let indexes = old.indexes.iter().filter(|(_, index)| {
+            index.unique && !new.indexes.values().any(|other| IndexDefinition::are_alike(index, other))
+        });
+        hazards.extend(keys.chain(indexes.map(|(name, _)| name)).map(|name| hazard!(OnConflictFails { name })));
+    }
+    hazards
 }
 
 fn spoken(milliseconds: u64) -> String {

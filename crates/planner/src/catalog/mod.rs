@@ -21,6 +21,7 @@ use lockstep_core::Schema;
 use lockstep_core::drift::Ignored;
 use lockstep_core::facts::{ColumnComment, Domain, Facts, MysqlServer, ObjectRef, WrittenDefault};
 use lockstep_core::footprint::Object;
+use lockstep_core::late_rows::Writers;
 pub use lockstep_core::schema::Size;
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use std::cell::LazyCell;
@@ -62,6 +63,8 @@ pub struct Catalog {
     pub merges_steps: bool,
     /// True: a file of the upgrade runs as written, so nothing is known of the tables in which journals would be read later.
     pub(crate) has_no_journals: bool,
+    /// Set if the releases around an upgrade have database users of their own.
+    pub writers: Option<Writers>,
     /// True: all agents can build the indexes of a table copy after its rows.
     pub can_defer_indexes: bool,
     /// Tables that this change makes: empty, and nobody uses them yet.

@@ -54,9 +54,12 @@ impl Plan {
     #[must_use]
     pub fn names(&self, difference: &Difference) -> bool {
         let is_of_rows = !matches!(difference.effect, Effect::Definition | Effect::ApplicationFails);
+        let is_migrated = difference.effect == Effect::WriteLost && difference.after_step.is_some();
+        let is_named =
+            |one: &Difference| self.statements.iter().any(|statement| statement.announces(one, is_migrated));
         (is_of_rows && bookkeeping::is_of_tool(&difference.object))
-            || self.statements.iter().any(|statement| statement.announces(difference))
-            || (difference.effect == Effect::WriteLost && causes(difference).any(|cause| self.names(&cause)))
+            || is_named(difference)
+            || (difference.effect == Effect::WriteLost && causes(difference).any(|cause| is_named(&cause)))
     }
 }
 
@@ -65,7 +68,12 @@ impl Plan {
 fn causes(lost: &Difference) -> impl Iterator<Item = Difference> {
     let releases = if lost.release == Release::Old { &[Release::Old, Release::New][..] } else { &[Release::New] };
     releases.iter().flat_map(move |&release| {
-        [Effect::WritesDiffer, Effect::ReadsDiffer].map(|effect| Difference { release, effect, ..lost.clone() })
+        [Effect::WritesDiffer, Effect::ReadsDiffer].map(|effect| Difference {
+            release,
+            effect,
+            after_step: None,
+            ..lost.clone()
+        })
     })
 }
 
@@ -79,19 +87,27 @@ fn is_regression(difference: &Difference) -> bool {
 }
 
 impl Explained {
-    fn announces(&self, difference: &Difference) -> bool {
+    /// `is_migrated`: the difference is left although all late rows were migrated.
+    fn announces(&self, difference: &Difference, is_migrated: bool) -> bool {
         let is_own = self.tables.iter().any(|table| table.eq_ignore_ascii_case(&difference.object));
-        let of_hazards = self.hazards.iter().map(|hazard| of_hazard(hazard, difference));
-        let of_directives = self.directives.iter().map(|directive| of_directive(directive, difference));
+        let must_follow = is_migrated && self.notices.contains(&Notice::LateRowsFollow);
+        let hazards = self
+            .hazards
+            .iter()
+            .filter(|hazard| !(must_follow && matches!(hazard, Hazard::UpdateOfColumnInUse { .. })));
+        let directives =
+            self.directives.iter().filter(|directive| !(must_follow && matches!(directive, Directive::Run(_))));
+        let of_hazards = hazards.map(|hazard| of_hazard(hazard, difference));
+        let of_directives = directives.map(|directive| of_directive(directive, difference));
         // The rule of a view names no table.
         let may_be_own = is_own || self.tables.iter().any(|table| table == EVERYTHING);
         let mut reaches =
             of_hazards.map(|reach| (reach, is_own)).chain(of_directives.map(|reach| (reach, may_be_own)));
-        // The finish waits for an operator's answer, where the rehearsal keeps such rows as they are.
+        // The finish waits for an operator's answer, where a rehearsal with both releases keeps such rows as they are.
         let asks =
             self.notices.iter().any(|notice| matches!(notice, Notice::LateRowsAsk | Notice::LateRowsFollow));
         let has_interim_check = self.notices.iter().any(|notice| matches!(notice, Notice::AcceptsEither { .. }));
-        (asks && is_late_write(difference))
+        (asks && !must_follow && is_late_write(difference))
             || (has_interim_check && is_own && difference.effect == Effect::Definition)
             || reaches.any(|(reach, is_own)| reach == Reach::Anywhere || (reach == Reach::Own && is_own))
             || self.redefines.iter().any(|redefinition| redefinition.explains(difference))

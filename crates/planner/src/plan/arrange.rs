@@ -204,6 +204,7 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
     }
     into.can_follow_release &= step.can_follow_release;
     into.skips_retention &= step.skips_retention;
+    into.only_adds_columns &= step.only_adds_columns;
     if !keeps_name {
         add_to_name(&mut into.name, &step.name);
     }

@@ -106,3 +106,31 @@ fn first_gap(steps: &[Step], notes: &[Note]) -> Option<Gap> {
     let (step, note) = late.find(|(step, _)| step.is_needed_by_new_release())?;
     Some(Gap::new(note.lines.first()?.clone(), &message!(GapCause NeedsLateStep { step: step.name, because: "" })))
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::catalog::Catalog;
+    use crate::plan::{Target, plan};
+    use lockstep_core::Engine::{Mariadb, Postgres, Sqlite};
+
+    #[test]
+    fn only_a_plain_column_may_pass_a_backfill() {
+        for (engine, version, change, passes) in [
+            (Postgres, 15, "ALTER TABLE t ADD b int, ADD c text NOT NULL DEFAULT ''", true),
+            (Postgres, 15, "ALTER TABLE t ADD b int, ALTER a SET DEFAULT 1", false),
+            (Postgres, 15, "ALTER TABLE t ADD b int CHECK (b > a)", false),
+            (Mariadb, 1011, "ALTER TABLE t ADD b int DEFAULT 1", true),
+            (Mariadb, 1011, "ALTER TABLE t ADD b int CHECK (b > a)", false),
+            (Mariadb, 1011, "ALTER TABLE t ADD b timestamp NULL ON UPDATE CURRENT_TIMESTAMP", false),
+            (Sqlite, 3, "ALTER TABLE t ADD b int", true),
+            (Sqlite, 3, "ALTER TABLE t ADD b int CHECK (b > a)", false),
+        ] {
+            let (target, mut catalog) =
+                (Target { engine, version }, Catalog::of(Default::default(), Default::default()));
+            crate::replay(target, "schema.sql", "CREATE TABLE t (id int PRIMARY KEY, a int)", &mut catalog)
+                .unwrap();
+            let steps = plan(target, "change.sql", "change", change, &mut catalog).unwrap().change.steps;
+            assert_eq!(steps.iter().all(|step| step.only_adds_columns), passes, "{engine:?}: {change}");
+        }
+    }
+}

@@ -79,6 +79,7 @@ fn append(merged: &mut Step, next: &Step) {
     merged.forward = one_by_one([statements_of(&merged.forward), statements_of(&next.forward)].concat());
     merged.revert = Some(one_by_one([revert_of(next), revert_of(merged)].concat()));
     merged.phase = next.phase;
+    merged.only_adds_columns &= next.only_adds_columns;
     arrange::add_to_name(&mut merged.name, &next.name);
 }
 

@@ -287,6 +287,9 @@ messages! {
         "write their SQL into the file, or put the statement into a file that is planned";
     FileAsWrittenWithSubscribers { what }: "the file runs as written and {what}, which a logical subscriber cannot follow",
         "move that part to a file of its own, which can be planned";
+    StaysWithPartition { table, objects }:
+        "the file makes {table} a partition of a new table with that name, and the new table lacks {objects}",
+        "in the same transaction, create these for the new table, after dropping the old ones where they have names";
     NeedsTransactionOfFile:
         "the statement lasts only as long as its transaction, and this file runs one statement at a time",
         "move it, and the statements that need it, to a file that runs in one transaction";

@@ -92,6 +92,14 @@ sentences! {
     RollBackNewerRelease { release }:
         "go back from that release: lockstep release rollback {release} --reason ...";
     RollBackOrRetry { other }: "lockstep change rollback {other} --reason ..., or: lockstep change retry {other}";
+    AcceptToCorrect { upgrade }:
+        "to correct a file, first fix what `cluster why` names, or give its step up: lockstep change accept {upgrade} --reason ...";
+    AwaitRollback { upgrade }: "to correct a file, first let the rollback end: lockstep change wait {upgrade} --for ended";
+    CancelToCorrect { upgrade }: "to correct a file, first: lockstep change cancel {upgrade} --reason ...";
+    ForceToCorrect { upgrade }:
+        "to correct a file, first revert the steps that have a revert: lockstep change rollback {upgrade} --force --reason ...";
+    RenameToCorrect { upgrade, steps }:
+        "to correct a file, give all files of {upgrade} new names, and take out what has already run and cannot be rolled back: {steps}";
     RollBackToCorrect { upgrade }: "to correct a file, first: lockstep change rollback {upgrade} --reason ...";
     SchemaDiffers { name }:
         "{name} ends with another schema than its statements, as the plan shows; nothing was submitted";

@@ -6,7 +6,7 @@ use crate::v1::action::Kind;
 use crate::v1::backfill_action::Write;
 use lockstep_core::Engine;
 use lockstep_core::ahead::Ahead;
-use lockstep_core::late_rows::{Answer, Question};
+use lockstep_core::late_rows::{Answer, Question, Writers};
 use lockstep_core::node::Fingerprint;
 use lockstep_core::step::{
     Action, Assertion, Backfill, BatchScript, ClientRequirement, Phase, Prediction, RowWrite, Step,
@@ -69,13 +69,15 @@ impl From<Step> for v1::Step {
             follows_deployment: step.follows_deployment,
             question: step.question.map(|question| (*question).into()),
             drops_journals: step.drops_journals,
+            writers: step.writers.map(|writers| (*writers).into()),
+            only_adds_columns: step.only_adds_columns,
         }
     }
 }
 
 impl From<Question> for v1::LateRowsQuestion {
-    fn from(Question { check, if_kept, is_repeatable }: Question) -> Self {
-        Self { check: Some(check.into()), if_kept: Some(if_kept.into()), is_repeatable }
+    fn from(Question { check, if_kept, is_repeatable, is_about_return }: Question) -> Self {
+        Self { check: Some(check.into()), if_kept: Some(if_kept.into()), is_repeatable, is_about_return }
     }
 }
 
@@ -83,9 +85,26 @@ impl TryFrom<v1::LateRowsQuestion> for Question {
     type Error = Error;
 
     fn try_from(
-        v1::LateRowsQuestion { check, if_kept, is_repeatable }: v1::LateRowsQuestion,
+        v1::LateRowsQuestion { check, if_kept, is_repeatable, is_about_return }: v1::LateRowsQuestion,
     ) -> Result<Self, Error> {
-        Ok(Self { check: required("check", check)?, if_kept: required("if_kept", if_kept)?, is_repeatable })
+        Ok(Self {
+            check: required("check", check)?,
+            if_kept: required("if_kept", if_kept)?,
+            is_repeatable,
+            is_about_return,
+        })
+    }
+}
+
+impl From<Writers> for v1::Writers {
+    fn from(Writers { old, new }: Writers) -> Self {
+        Self { old_users: old.into_iter().collect(), new_users: new.into_iter().collect() }
+    }
+}
+
+impl From<v1::Writers> for Writers {
+    fn from(v1::Writers { old_users, new_users }: v1::Writers) -> Self {
+        Self { old: old_users.into_iter().collect(), new: new_users.into_iter().collect() }
     }
 }
 
@@ -169,6 +188,8 @@ impl TryFrom<v1::Step> for Step {
             follows_deployment: step.follows_deployment,
             question: optional("question", step.question)?.map(Box::new),
             drops_journals: step.drops_journals,
+            writers: step.writers.map(|writers| Box::new(writers.into())),
+            only_adds_columns: step.only_adds_columns,
         })
     }
 }

@@ -215,6 +215,8 @@ impl From<PlanOptions> for v1::PlanOptions {
             is_urgent: options.is_urgent,
             as_written: options.as_written,
             as_if_settled: options.as_if_settled,
+            release: options.release.map(Into::into),
+            users: options.users,
         }
     }
 }
@@ -238,6 +240,8 @@ impl TryFrom<v1::PlanOptions> for PlanOptions {
             is_urgent: message.is_urgent,
             as_written: message.as_written,
             as_if_settled: message.as_if_settled,
+            release: optional("release", message.release)?,
+            users: message.users,
         })
     }
 }

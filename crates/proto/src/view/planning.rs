@@ -4,6 +4,7 @@ use super::{Driver, MigrationFile, PlanProblem};
 use lockstep_core::ChangeId;
 use lockstep_core::canary::Canary;
 use lockstep_core::limits::Limits;
+use lockstep_core::release::ReleaseName;
 use lockstep_core::wave::Wave;
 
 /// Migration files, as a command line names them.
@@ -57,6 +58,10 @@ pub struct PlanOptions {
     pub as_written: bool,
     /// Names of unfinished changes that count as settled. The plans then only show what would happen. Only an agent can plan so.
     pub as_if_settled: Vec<String>,
+    /// The release that needs the files, if they become an upgrade.
+    pub release: Option<ReleaseName>,
+    /// The database users that it will be declared with. Empty: those that it has already.
+    pub users: Vec<String>,
 }
 
 /// How pending files become changes.

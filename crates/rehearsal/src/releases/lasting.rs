@@ -12,6 +12,7 @@ use super::{ReleaseView, Upgrade, redefined};
 use crate::Impossible;
 use crate::stage::Stage;
 use lockstep_core::comparison::{Difference, Effect};
+use lockstep_core::step::{Action, Step};
 use lockstep_database::Error;
 use lockstep_database::plain::Connection;
 use std::collections::BTreeSet;
@@ -59,7 +60,7 @@ pub(super) async fn compare(
     let reason = match upgrade.numbers_rows() {
         true => "test rows would take the numbers that the migration assigns".to_owned(),
         false => match trial.run(stage, Traffic::Full).await? {
-            Ok(differences) => return Ok(Ok(differences)),
+            Ok(differences) => return Ok(Ok([differences, trial.of_late_rows(stage, not_tried).await?].concat())),
             Err(reason) => reason,
         },
     };
@@ -84,16 +85,63 @@ impl Trial<'_> {
             Ok(written) => written,
             Err(reason) => return Ok(Err(reason)),
         };
+        Ok(self.against_twins(stage, &writes, &found).await?)
+    }
+
+    /// Only the old release writes, and its late rows are migrated. Each difference names the last step that does so.
+    async fn of_late_rows(
+        &self,
+        stage: &Stage,
+        not_tried: &mut Vec<String>,
+    ) -> Result<Vec<Difference>, Impossible> {
+        let steps = &self.upgrade.change.steps;
+        let migrates = |step: &&Step| matches!(&step.forward, Action::Backfill(batches) if batches.is_work_list());
+        let deployment = steps.iter().position(|step| step.follows_deployment);
+        let Some((last, deployment)) = steps.iter().rfind(migrates).zip(deployment) else { return Ok(Vec::new()) };
+
+        let (mut copy, mut writer) = (self.record.copy(stage).await?, Writer::new(self.record));
+        let mut untried = |reason: String| {
+            not_tried.push(format!("whether late rows are migrated, because {reason}"));
+            Ok(Vec::new())
+        };
+        for next in self.route.through(&[self.route.end]) {
+            if next.waits(&copy).await {
+                return Ok(Vec::new());
+            }
+            if let Err(reason) = next.repeat(&mut copy).await? {
+                return untried(reason);
+            }
+            if next.position <= deployment {
+                writer.after(copy.connection(), self.upgrade.old(), &next.words(self.upgrade.engine)).await?;
+            }
+        }
+
+        let ([old, new], found) = (writer.committed, self.read(copy.connection()).await?);
+        drop(copy);
+        let after_last = |difference| Difference { after_step: Some(last.name.clone()), ..difference };
+        match self.against_twins(stage, &Writes { old, new }, &found).await? {
+            Ok(differences) => Ok(differences.into_iter().map(after_last).collect()),
+            Err(reason) => untried(reason),
+        }
+    }
+
+    /// `found` are the tables of a copy after these writes.
+    async fn against_twins(
+        &self,
+        stage: &Stage,
+        writes: &Writes,
+        found: &[Answer],
+    ) -> Result<Result<Vec<Difference>, String>, Error> {
         let mut twins: Vec<Twin> = Vec::new();
         // Values on which two twins disagree come from clocks or chance.
-        while twins.is_empty() || (twins.len() == 1 && !self.differences(&twins, &found).is_empty()) {
+        while twins.is_empty() || (twins.len() == 1 && !self.differences(&twins, found).is_empty()) {
             let not_before = twins.first().map(|first| first.finished_at + CLOCK_TICK);
-            match self.twin(stage, &writes, not_before).await? {
+            match self.twin(stage, writes, not_before).await? {
                 Ok(twin) => twins.push(twin),
                 Err(reason) => return Ok(Err(super::rejects_rows("the migration", &reason))),
             }
         }
-        Ok(Ok(self.differences(&twins, &found)))
+        Ok(Ok(self.differences(&twins, found)))
     }
 
     /// Returns the writes, and the tables in the end.

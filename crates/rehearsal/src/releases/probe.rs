@@ -283,7 +283,13 @@ impl Writes<'_> {
             let columns = assigned.into_keys().collect();
             Some(Probe { setup, write, columns, needs_stored_rows: true, intent: Intent::Ordinary })
         };
-        keys.iter().filter_map(upsert).collect()
+        // A table that becomes partitioned cannot keep a key without the partition's columns. The plan asks about that.
+        let partitioned = self
+            .release
+            .counterpart(self.name)
+            .filter(|other| other.is_partitioned() && !self.table.is_partitioned());
+        let stays = |key: &&Vec<String>| partitioned.is_none_or(|other| unique_keys(engine, other).contains(key));
+        keys.iter().filter(stays).filter_map(upsert).collect()
     }
 }
 

@@ -6,6 +6,7 @@ use crate::Impossible;
 use crate::copy::Copy;
 use lockstep_core::Engine;
 use lockstep_core::step::{Action, ClientRequirement, Step};
+use lockstep_database::Limits;
 use lockstep_sql::tokens;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -64,7 +65,22 @@ impl<'a> Move<'a> {
 
     /// The inner error says why it fails. It has worked on an empty copy, and generated rows need not be rows that it is meant for.
     pub(super) async fn execute(self, copy: &mut Copy) -> Result<Result<(), String>, Impossible> {
-        let reason = match copy.execute(self.step, self.action()).await {
+        self.run(copy, self.action()).await
+    }
+
+    /// The same for a step whose question is answered with `repeat`.
+    pub(super) async fn repeat(self, copy: &mut Copy) -> Result<Result<(), String>, Impossible> {
+        self.run(copy, &self.step.forward).await
+    }
+
+    /// True when the step would wait for rows that only an operator can correct.
+    pub(super) async fn waits(self, copy: &Copy) -> bool {
+        self.step.question.as_ref().is_some_and(|question| !question.is_repeatable)
+            && !copy.database().preflight(&self.step.answered(None), &Limits::default()).await.is_empty()
+    }
+
+    async fn run(self, copy: &mut Copy, action: &Action) -> Result<Result<(), String>, Impossible> {
+        let reason = match copy.execute(self.step, action).await {
             Ok(Ok(_)) => return Ok(Ok(())),
             Ok(Err(reason)) => reason,
             Err(error @ Impossible::Interrupted(_)) => return Err(error),

@@ -45,7 +45,7 @@ pub(super) struct DeclarationFlags {
     uses: Vec<String>,
     /// A database user that it connects as. Connections with the application name APP/VERSION need none
     #[arg(long, value_name = "USER")]
-    user: Vec<String>,
+    pub(super) user: Vec<String>,
     /// How long no node may have seen it before it counts as gone, e.g. 2h for an hourly job [default: the agents' clients.gone_after, 15m]
     #[arg(long, value_name = "DURATION", value_parser = humantime::parse_duration)]
     gone_after: Option<Duration>,
@@ -79,7 +79,7 @@ impl DeclarationFlags {
 
 /// The patterns of all connections of these database users.
 pub(crate) fn logins(users: &[String]) -> BTreeSet<Login> {
-    users.iter().map(|user| Login { user: user.clone(), application: Login::ANY.to_owned() }).collect()
+    users.iter().map(|user| Login::of_user(user)).collect()
 }
 
 pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit, Failure> {

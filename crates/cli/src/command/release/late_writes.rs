@@ -7,7 +7,7 @@ use crate::failure::Failure;
 use crate::view::{LateRows, StepName};
 use lockstep_client::Client;
 use lockstep_core::change::{Change, StepRecord, StepStatus};
-use lockstep_core::late_rows::{self, Question};
+use lockstep_core::late_rows;
 use lockstep_core::release::ReleaseName;
 use lockstep_proto::view::ChangeSummary;
 
@@ -81,14 +81,14 @@ async fn has_begun(client: &Client, change: &str, step: &str) -> Result<bool, Fa
 /// `None` when no late row can be left. `has_violations` is true when rows hold up the step that is in flight.
 pub(super) fn outstanding(change: &Change, has_violations: bool) -> Option<LateRows> {
     let is_due = |record: &&StepRecord| {
-        !(record.answer.is_some() && record.pending_question().is_some_and(Question::is_about_return))
+        !(record.answer.is_some() && record.pending_question().is_some_and(|question| question.is_about_return))
     };
     let (record, question) =
         change.steps.iter().filter(is_due).find_map(|record| Some((record, record.pending_question()?)))?;
     let is_in_flight = matches!(record.status, StepStatus::InFlight { .. });
     Some(LateRows {
         step: StepName { change: change.name.clone(), step: record.step.name.clone() },
-        asks: record.answer.is_none() && ((is_in_flight && has_violations) || question.is_about_return()),
+        asks: record.answer.is_none() && ((is_in_flight && has_violations) || question.is_about_return),
         is_repeatable: question.is_repeatable,
     })
 }

@@ -19,6 +19,12 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     releases.retain(|release| arguments.all || release.liveness.is_some());
     context.output.print(&releases, |look| render::releases(&releases, look, now()))?;
     if context.output.is_table() {
+        let mut gates = client.status().await?.gates;
+        gates.retain(|view| view.release.is_some() && view.gate.stage == "executing");
+        for view in &gates {
+            context.output.print(view, |look| format!("\n{}", render::gate::section(view, look, now())))?;
+        }
+
         let kept = kept::list(client).await?;
         if !kept.kept.is_empty() {
             context.output.print(&kept, |look| format!("\n{}", render::kept(&kept, look)))?;

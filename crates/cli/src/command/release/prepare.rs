@@ -80,7 +80,7 @@ impl Arguments {
         is_interactive() && !self.yes
     }
 
-    fn options(&self, project: Option<&Project>) -> Result<PlanOptions, Failure> {
+    fn options(&self, release: &ReleaseName, project: Option<&Project>) -> Result<PlanOptions, Failure> {
         let rehearsal = if self.asks() { RehearsalMode::IfSubmittable } else { RehearsalMode::IfDecided };
         Ok(PlanOptions {
             grouping: Grouping::Upgrade,
@@ -88,6 +88,8 @@ impl Arguments {
             as_written: self.as_written,
             allow: [&self.allow[..], project.map_or(&[], |project| &project.allow)].concat(),
             driver: project.map(|project| project.driver).unwrap_or_default(),
+            release: Some(release.clone()),
+            users: self.declared.user.clone(),
             ..self.flags.options(rehearsal)?
         })
     }
@@ -130,7 +132,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     if let Some(project) = project.filter(|project| is_own_folder(project)) {
         uncaptured::refuse(context, client, project, files).await?;
     }
-    let options = &arguments.options(project)?;
+    let options = &arguments.options(&release, project)?;
     let mut stages = Vec::new();
     let mut offer = Offer::new(arguments.kept_data, arguments.asks());
     loop {

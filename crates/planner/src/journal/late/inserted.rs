@@ -4,7 +4,7 @@ use super::super::Writer;
 use super::super::clauses::{Filter, Source, row_by_row_query};
 use super::super::statement::{DataStatement, keys_to};
 use super::super::table::{BATCH, Field, Images, Journal, all};
-use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, Witness, answers};
+use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, Witness, WriterNotes, answers};
 use crate::rules::copied_rows::digest;
 use lockstep_sql::quote;
 use std::collections::BTreeSet;
@@ -111,8 +111,17 @@ impl Inserted {
         let covered =
             BTreeSet::from_iter(data.named.iter().filter(|table| is_only_joined(data, &sources, table)).cloned());
         let is_complete = data.named.iter().all(|table| covered.contains(table) || table == destination);
+        let writers = WriterNotes::of(upgrade, sources[0].0, &list, &[]);
         Some(Self {
-            repetition: Repetition { list, search, migrate, covered, is_complete, witness: Some(witness) },
+            repetition: Repetition {
+                list,
+                search,
+                migrate,
+                covered,
+                is_complete,
+                witness: Some(witness),
+                writers,
+            },
             seen,
             first_run,
         })

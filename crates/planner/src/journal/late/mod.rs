@@ -7,6 +7,7 @@ mod inserted;
 mod updated;
 mod watch;
 mod witness;
+mod writers;
 
 use super::statement::DataStatement;
 use super::steps::{Tables, creating, discarding};
@@ -31,6 +32,7 @@ use std::sync::Arc;
 use updated::Updated;
 use watch::{Start, Watch};
 use witness::Witness;
+use writers::WriterNotes;
 
 /// The states of a late row: either release may have written it; only the old one can have; the statement cannot be repeated for it.
 const UNKNOWN: u8 = 0;
@@ -144,6 +146,8 @@ struct Repetition {
     is_complete: bool,
     /// Set if a second run on a row gives another result.
     witness: Option<Witness>,
+    /// Set if database users tell the releases apart.
+    writers: Option<WriterNotes>,
 }
 
 impl Follower {
@@ -184,6 +188,10 @@ impl Follower {
         }
     }
 
+    fn writers(&self) -> Option<&WriterNotes> {
+        self.repetition()?.writers.as_ref()
+    }
+
     pub(super) fn covers(&self, table: &str) -> bool {
         self.repetition().is_some_and(|repetition| repetition.covered.contains(table))
     }
@@ -218,8 +226,15 @@ impl Follower {
         let witness = self.repetition().and_then(|repetition| repetition.witness.as_ref());
         tables.working.extend(witness.map(|witness| witness.table.clone()));
         let before = |step: Draft, draft: &Draft| Draft { journaled: draft.journaled.clone(), ..step };
+        let mut steps = Vec::new();
+        if let Some(writers) = self.writers() {
+            tables.working.push(writers.journal.clone());
+            drafts.helpers.extend(writers.function().map(|function| function.key()));
+            let [start, _] = writers.trigger_steps();
+            steps.push(before(beside(draft, start), draft));
+        }
         match &self.way {
-            Way::Updated(_) => Vec::from_iter(witness.map(|witness| {
+            Way::Updated(_) => steps.extend(witness.map(|witness| {
                 let name = format!("begin the journal: {}", draft.step.name);
                 let step = Draft::traceless(name, Phase::Backfill, together(witness.insertion())).why(
                     "Without this note, the statement is not repeated on a node: it may have run there already.",
@@ -229,13 +244,13 @@ impl Follower {
             Way::Inserted(inserted) => {
                 tables.working.push(inserted.seen.clone());
                 draft.step.forward = together(unbatched(&inserted.first_run));
-                Vec::new()
             }
             Way::Watched(watches) => {
                 tables.working.extend(watches.iter().map(|watch| watch.journal.clone()));
-                self.watching(draft, Start::Statement).map(|step| before(step, draft)).collect()
+                steps.extend(self.watching(draft, Start::Statement).map(|step| before(step, draft)));
             }
         }
+        steps
     }
 
     /// The steps that note the watched rows at this moment.
@@ -249,9 +264,9 @@ impl Follower {
         self.watching(first, Start::EndOfPrepare)
     }
 
-    /// The step that lists the late rows. `first` is the statement's own step.
-    fn search(&self, first: &Draft) -> Option<Draft> {
-        let Repetition { list, search, .. } = self.repetition()?;
+    /// The steps that list the late rows. `first` is the statement's own step.
+    fn search(&self, first: &Draft) -> Vec<Draft> {
+        let Some(Repetition { list, search, writers, .. }) = self.repetition() else { return Vec::new() };
         let forward = match &first.step.forward {
             Action::Backfill(batches) if matches!(&self.way, Way::Updated(updated) if updated.is_row_by_row) => {
                 let write = list.described();
@@ -263,7 +278,11 @@ impl Follower {
         let draft = Draft::traceless(name, Phase::Backfill, forward)
             .goes_through(first.impact.rows_estimate)
             .why("Clients have written rows since the statement ran. No row is locked or changed.");
-        Some(beside(first, draft))
+        let by_writers = writers.iter().flat_map(|writers| {
+            let [_, stop] = writers.trigger_steps();
+            [writers.judgement(format!("sort late rows by release: {}", first.step.name), list), stop]
+        });
+        [draft].into_iter().chain(by_writers).map(|draft| beside(first, draft)).collect()
     }
 
     /// The step that migrates them. `asks` is false where the new release has not started yet.
@@ -287,8 +306,8 @@ impl Follower {
             format!("answer with `release finish --late-rows`. As the agent's user, find the rows with: {rows}");
         let claim = format!("{} has missed no row that either release may have written", self.shown);
         let check = assertion(claim, counted(list.engine, &rows, "", &remedy));
-        draft.step.question =
-            (asks && !self.needs_no_answer).then(|| Question { check, if_kept, is_repeatable: true }.into());
+        draft.step.question = (asks && !self.needs_no_answer)
+            .then(|| Question { check, if_kept, is_repeatable: true, is_about_return: false }.into());
         Some(beside(first, draft))
     }
 
@@ -336,7 +355,8 @@ fn by_hand(keys: &str) -> String {
 /// A step that waits until the check holds, or an operator keeps the rows as they are.
 fn unrepeatable(name: String, check: Assertion) -> Draft {
     let mut draft = Draft::traceless(name, Phase::Backfill, Action::Nothing);
-    draft.step.question = Some(Question { check, if_kept: Action::Nothing, is_repeatable: false }.into());
+    draft.step.question =
+        Some(Question { check, if_kept: Action::Nothing, is_repeatable: false, is_about_return: false }.into());
     draft
 }
 
@@ -375,10 +395,12 @@ pub(super) fn steps(
 
     // A question may stay open for hours, while the new release writes. So each search runs as early as it can.
     let independent = followed.iter().filter(|(follower, _)| !follower.is_dependent);
-    steps.extend(independent.filter_map(|(follower, first)| follower.search(first)));
+    steps.extend(independent.flat_map(|(follower, first)| follower.search(first)));
     steps.extend(followed.iter().filter_map(|(follower, first)| follower.comparison(first)));
     for (follower, first) in &followed {
-        steps.extend(follower.is_dependent.then(|| follower.search(first)).flatten());
+        if follower.is_dependent {
+            steps.extend(follower.search(first));
+        }
         steps.extend(follower.migration(first, !has_gap));
     }
     steps.extend(parts.keys().filter_map(|part| left_over(&of_part(part))));

@@ -7,7 +7,7 @@ use super::super::clauses::Change;
 use super::super::table::{BATCH, Field, Images, Journal, ROW, STATE, all, new, update_from};
 use super::super::update::{self, Update};
 use super::super::{Writer, volatile};
-use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, Witness, answers};
+use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, Witness, WriterNotes, answers};
 use crate::name::{has_word, joined};
 use crate::rules::copied_rows::constant_default;
 use crate::rules::outline::check_condition;
@@ -96,7 +96,10 @@ impl Updated {
 
         let is_complete =
             !reads_other_columns || (can_compare && stable.len() == update.assigned && search.is_own.is_empty());
+        // A client may have computed its value from the one that the other release left.
+        let decisive = if witness.is_some() { &[] } else { &search.list.values[..] };
         let repetition = Repetition {
+            writers: WriterNotes::of(upgrade, &update.table, &search.list, decisive),
             migrate: answers(&search.list).map(|[is_due, is_done]| search.migration(&is_due, &is_done)),
             search: statements,
             covered: if is_complete { data.named.clone() } else { BTreeSet::new() },

@@ -12,7 +12,7 @@ pub(super) mod dialect;
 mod dml;
 pub(super) mod dynamic;
 mod index;
-mod lock;
+pub(crate) mod lock;
 mod object;
 pub(super) mod outline;
 mod revert_clause;

@@ -35,10 +35,10 @@ pub(crate) fn triggers(
     Triggers { create, drop }
 }
 
-/// An expression over the columns of the row NEW. The table's own name may stand before a column.
-pub(crate) fn over_new(found: &TableInfo, expression: &str) -> String {
-    let of_new = |name: &str| found.column(name).ok().map(|known| format!("NEW.{}", quote(&known.name)));
-    format!("({})", text::with_columns(expression, &found.name, of_new))
+/// An expression over the columns of the row `NEW` or `OLD`. The table's own name may stand before a column.
+pub(crate) fn over_row(row: &str, found: &TableInfo, expression: &str) -> String {
+    let of_row = |name: &str| found.column(name).ok().map(|known| format!("{row}.{}", quote(&known.name)));
+    format!("({})", text::with_columns(expression, &found.name, of_row))
 }
 
 /// A block that runs `body`, and `instead` if that fails to give a column of this type its value. SQLEXCEPTION does not cover 1265,

@@ -5,7 +5,7 @@ mod column;
 mod computed_update;
 mod constraint;
 mod dependents;
-pub(super) mod dialect;
+pub(crate) mod dialect;
 mod dml;
 mod do_block;
 mod index;

@@ -1,10 +1,11 @@
 //! Gives every row a value in a column: batches fill existing rows, and triggers fill what older clients leave out.
 
-use crate::draft::{Draft, Finish, Mode, switch, together};
+use crate::draft::{Draft, Finish, Mode, Role, switch, together};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::{RuleContext, TableInfo};
 use crate::wording::{Hazard, Refused, hazard};
 use lockstep_core::step::{Action, Backfill, Phase, RowWrite};
+use lockstep_sql::token::plain_words;
 
 /// The step that runs the batches. `shown` is the column.
 pub(crate) fn fill<D: Dialect>(found: &TableInfo<D>, shown: &str, batches: Action) -> Draft {
@@ -29,6 +30,19 @@ pub(crate) fn directed_revert<D>(rule: &RuleContext<'_, D>) -> Result<Option<Act
 pub(crate) fn gaps(shown: &str, expression: &str) -> Option<Hazard> {
     let is_text = expression.split('\'').step_by(2).all(str::is_empty);
     (!is_text && expression.parse::<f64>().is_err()).then(|| hazard!(FillLeavesNull { column: shown, expression }))
+}
+
+/// True when an expression reads columns, and only those that this change adds. Only the new release can change its result then.
+pub(crate) fn is_of_new_columns<D: Dialect>(
+    rule: &RuleContext<'_, D>,
+    found: &TableInfo<D>,
+    expression: &str,
+) -> bool {
+    let words = plain_words(D::ENGINE, expression);
+    let mut read =
+        found.table.columns.iter().filter(|column| words.contains(&column.name.to_lowercase())).peekable();
+    read.peek().is_some()
+        && read.all(|column| rule.catalog.is_column_created_here(&found.to_string(), &column.name))
 }
 
 /// Triggers that fill a column until every client writes it.
@@ -64,6 +78,24 @@ impl<D: Dialect> Triggers<'_, D> {
             .why("Clients that omit the column get its value from the directive.");
         steps.extend([create.scaffolding(), fill]);
         steps
+    }
+
+    /// For a required column that is dropped: the steps before the new release starts, and the one before the column is hidden.
+    /// `batches` fill the rows that have no value when a rollback makes the column required again.
+    pub(crate) fn until_drop(self, lock: Mode, batches: Action) -> ([Draft; 2], Draft) {
+        let Self { found, column, create, drop } = self;
+        let shown = found.display_name(column);
+        let refill = found
+            .dml(format!("backfill {shown} (rollback only)"), Phase::Expand, Action::Nothing)
+            .reverted_by(batches)
+            .why("No-op; a rollback backfills the rows that were written without the column.");
+        // In this phase, the columns that its value is made of have been filled.
+        let start =
+            D::ddl(format!("add the fill trigger of {shown}"), Phase::Validate, create.clone(), drop.clone())
+                .holds(found, lock)
+                .why("Older releases read the directive's value in rows that are written without the column.");
+        let stop = found.ddl(format!("drop the fill trigger of {shown}"), Phase::Contract, drop, create);
+        ([refill, start], stop.role(Role::Hiding).unmerged().why("No remaining client reads the column."))
     }
 
     pub(crate) fn stop(self) -> Draft {

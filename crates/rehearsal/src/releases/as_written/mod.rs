@@ -3,6 +3,7 @@
 //! A comparison of the end cannot see that a table was dropped and created again, or what was locked on the way.
 
 mod others;
+mod partitioned;
 mod postgres;
 pub(crate) mod untried;
 
@@ -87,17 +88,26 @@ struct Watch<'a> {
     /// Those of them that have rows.
     filled: BTreeSet<String>,
     untouched: BTreeSet<String>,
+    /// Those that the open transaction has renamed, each with its id.
+    set_aside: BTreeMap<String, i64>,
     trial: &'a mut Trial,
 }
 
 impl<'a> Watch<'a> {
     async fn new(copy: &'a Copy, upgrade: &Upgrade<'_>, trial: &'a mut Trial) -> Result<Self, Error> {
         let (old, present) = (upgrade.old(), copy.database().schema().await?);
-        let (tables, filled) = Default::default();
+        let (tables, filled, set_aside) = Default::default();
         let untouched = old.schema().tables.iter().filter(|(_, table)| !table.is_partition());
         let untouched = untouched.map(|(name, _)| name.clone()).collect();
-        let mut watch =
-            Self { engine: upgrade.engine, connection: copy.connection(), tables, filled, untouched, trial };
+        let mut watch = Self {
+            engine: upgrade.engine,
+            connection: copy.connection(),
+            tables,
+            filled,
+            untouched,
+            set_aside,
+            trial,
+        };
         for name in old.touched_tables() {
             watch.untouched.remove(name);
             let Some(now) = present.tables.get(name) else { continue };
@@ -123,7 +133,9 @@ impl<'a> Watch<'a> {
 
     /// Reads each table as the old release would.
     async fn read_tables(&mut self) -> Result<(), Error> {
-        for (table, columns) in self.tables.clone() {
+        let mut tables = self.tables.clone();
+        tables.retain(|table, _| !self.set_aside.contains_key(table));
+        for (table, columns) in tables {
             match self.has_rows(&table, &columns).await? {
                 Some(false) if self.filled.contains(&table) => self.lose(Loss::Rows(table)),
                 Some(_) => {}

@@ -1,6 +1,6 @@
 //! PostgreSQL shows within a transaction which tables it has locked, read and written, and gives tables and columns identities.
 
-use super::Watch;
+use super::{Watch, partitioned};
 use crate::releases::answer::rejection;
 use lockstep_core::as_written::{Locked, Loss};
 use lockstep_core::tenant_schema::Part;
@@ -75,12 +75,18 @@ pub(super) async fn run(
         }
         let commits = Control::of(Engine::Postgres, sql) == Some(Control::Commit);
         if (commits || !(is_joined || has_begun))
-            && let Err(reason) = rejection(connection.batch("COMMIT").await)?
+            && let Err(reason) = commit(watch).await?
         {
             return Ok(Err(reason));
         }
     }
-    rejection(connection.batch("COMMIT").await)
+    commit(watch).await
+}
+
+async fn commit(watch: &mut Watch<'_>) -> Result<Result<(), String>, Error> {
+    let outcome = rejection(watch.connection.batch("COMMIT").await)?;
+    partitioned::settle(watch).await?;
+    Ok(outcome)
 }
 
 async fn look(connection: &Connection) -> Result<BTreeMap<String, Seen>, Error> {
@@ -102,17 +108,27 @@ async fn look(connection: &Connection) -> Result<BTreeMap<String, Seen>, Error> 
     Ok(connection.query(TABLES, &[]).await?.into_iter().map(seen).collect())
 }
 
+fn with_id(tables: &BTreeMap<String, Seen>, id: i64) -> Option<&Seen> {
+    tables.values().find(|seen| seen.id == id)
+}
+
 /// Notes what one statement has done. Returns whether requests would have waited meanwhile.
 fn compare(watch: &mut Watch<'_>, before: &BTreeMap<String, Seen>, after: &BTreeMap<String, Seen>) -> bool {
     let is_old = |name: &String| watch.tables.contains_key(name) || watch.untouched.contains(name);
-    let tables = Vec::from_iter(before.iter().filter(|(name, _)| is_old(name)));
+    let in_place = before.iter().filter(|(name, _)| is_old(name) && !watch.set_aside.contains_key(*name));
+    let mut tables = Vec::from_iter(in_place.map(|(name, seen)| (name.clone(), seen)));
+    tables.extend(watch.set_aside.iter().filter_map(|(name, id)| Some((name.clone(), with_id(before, *id)?))));
+    let in_place = |name: &String, old: &Seen| after.get(name).filter(|new| new.id == old.id);
     let blocks = |seen: &Seen| seen.is_blocked || seen.updated + seen.deleted > 0;
-    let is_blocking = tables.iter().any(|(name, _)| after.get(*name).is_none_or(blocks));
-    for (name, old) in tables {
-        let Some(new) = after.get(name).filter(|new| new.id == old.id) else {
+    let is_blocking = tables.iter().any(|(name, old)| in_place(name, old).is_none_or(blocks));
+    for (name, old) in &tables {
+        let Some(new) = in_place(name, old).or_else(|| with_id(after, old.id)) else {
             watch.lose(Loss::Table(name.clone()));
             continue;
         };
+        if in_place(name, old).is_none() {
+            watch.set_aside.insert(name.clone(), old.id);
+        }
         let columns = watch.tables.get(name).cloned().unwrap_or_default();
         for column in columns.into_iter().filter(|column| new.columns.get(column) != old.columns.get(column)) {
             watch.lose(Loss::Column(name.clone(), column));

@@ -3,6 +3,7 @@
 use crate::releases::Catalog;
 use crate::releases::definition::bare;
 use lockstep_core::Engine;
+use lockstep_core::schema::Table;
 use lockstep_sql::session::begins_with_any;
 use lockstep_sql::token::opened;
 use std::collections::BTreeSet;
@@ -22,8 +23,12 @@ pub(crate) fn changes(old: &Catalog, before: &Catalog, after: &Catalog) -> Vec<S
         }
     }
     for name in old.schema.tables.keys() {
-        let [before, after] = [before, after].map(|catalog| Some(&catalog.schema.tables.get(name)?.options));
-        if before.zip(after).is_some_and(|(before, after)| before != after) {
+        let [before, after] = [before, after].map(|catalog| catalog.schema.tables.get(name));
+        // The file is refused unless such a table has the old one's policies.
+        let is_changed = |(before, after): (&Table, &Table)| {
+            before.options != after.options && (before.is_partitioned() || !after.is_partitioned())
+        };
+        if before.zip(after).is_some_and(is_changed) {
             changed.push(format!("the options or policies of {name}"));
         }
     }

@@ -5,7 +5,7 @@ use crate::fold::mysql::clause;
 use crate::fold::mysql::column::put_column;
 use crate::rules::mysql::column::{self, fill, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
-use crate::rules::mysql::lock::{COPY, EXCLUSIVE};
+use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE};
 use crate::rules::mysql::{constraint, index};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::{backfill, unknown_objects};
@@ -73,7 +73,9 @@ fn added(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Draft {
     let (forward, revert) = (rule.add_column(found, new), rule.drop_column(found, &new.name));
     let mut added = found.ddl(format!("add {}", found.display_name(&new.name)), Phase::Expand, forward, revert);
     unknown_objects::guard_added_column(rule, found, &new.name, &mut added);
-    rule.with_room_for_versions(added, &found.name)
+    let follows_writes = new.generated.is_some() || new.check.is_some() || new.on_update.is_some();
+    let is_instant = rule.adding_column(new.position.is_some()) == Algorithm::Instant;
+    rule.with_room_for_versions(added.only_adding_if(is_instant && !follows_writes), &found.name)
 }
 
 /// NOT NULL and no default: rows that are there get what the server itself would put in; so do those that clients of an older

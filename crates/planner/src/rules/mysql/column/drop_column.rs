@@ -6,7 +6,7 @@ use crate::draft::{Draft, Role};
 use crate::fold::mysql::column::{drop_column, rename_column};
 use crate::fold::mysql::schema;
 use crate::name;
-use crate::rules::mysql::column::{self, as_restored, shadow, types};
+use crate::rules::mysql::column::{self, as_restored, fill, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::Algorithm;
 use crate::rules::mysql::{index, revert_clause};
@@ -100,6 +100,11 @@ fn steps(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Result<V
     let [hide, drop] =
         removal::DropColumn { hidden, hide, show, drop, add_again }.steps(rule, found, &column.name);
     let mut steps = Vec::from_iter(needs_value.then(|| optional(rule, found, column)));
+    if let Some(expression) = rule.backfill_of(&column.name).filter(|_| needs_value) {
+        let (start, stop) = fill::until_drop(rule, found, column, expression)?;
+        steps.extend(start);
+        narrowed.insert(0, stop);
+    }
     steps.push(removal::do_without(found.display_name(&column.name)));
     steps.extend(removal::detached_and_hidden(narrowed, hide));
     Ok([steps, without_indexes, vec![rule.with_room_for_versions(drop, &found.name)]].concat())
@@ -126,7 +131,10 @@ fn without_column(rule: &RuleContext<'_>, found: &TableInfo, key: &Key, column: 
 fn optional(rule: &RuleContext<'_>, found: &TableInfo, column: &Column) -> Draft {
     let shown = found.display_name(&column.name);
     let why = "Clients that no longer write the column must be able to omit it.";
-    if let Some(value) = column::placeholder(rule.target.engine, column) {
+    // A trigger could not tell a default from a value that a client wrote.
+    if let Some(value) =
+        column::placeholder(rule.target.engine, column).filter(|_| rule.backfill_of(&column.name).is_none())
+    {
         let clauses = [Some(&*value), None].map(|default| column::defaulting(&column.name, default));
         return rule.instant(found, format!("set the default of {shown}"), Phase::Expand, clauses).why(why);
     }

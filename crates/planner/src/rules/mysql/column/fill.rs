@@ -14,6 +14,7 @@ use crate::wording::Refused;
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 use lockstep_core::step::{Action, Phase, RowWrite};
+use lockstep_sql::kept::is_same;
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::text::{quote, same};
 
@@ -27,15 +28,46 @@ pub(crate) fn steps(
     revert: Option<Action>,
 ) -> Result<Vec<Draft>, Refused> {
     let column = &new.name;
-    let (field, value) = (format!("NEW.{}", quote(column)), sync::over_new(found, expression));
-    // An error of the expression must not fail the client's write.
-    let body = format!("IF {field} IS NULL THEN SET {field} = {value}; END IF");
-    let body = sync::attempt(&new.data_type, &body, &format!("SET {field} = NULL"));
+    let body = if_null(found, new, expression);
     let sync::Triggers { create, drop } = sync::triggers(found, "fill", column, &body, &body);
     let triggers = backfill::Triggers { found, column, create, drop };
     let mut steps = triggers.start(EXCLUSIVE, backfill(rule, found, column, expression)?, revert);
     steps.extend([written(&found.display_name(column)), not_null(rule, found, new)?, triggers.stop()]);
     Ok(steps)
+}
+
+/// A trigger's block that fills the column. An error of the expression must not fail the client's write.
+fn if_null(found: &TableInfo, column: &NewColumn, expression: &str) -> String {
+    let (field, value) = (format!("NEW.{}", quote(&column.name)), sync::over_row("NEW", found, expression));
+    let body = format!("IF {field} IS NULL THEN SET {field} = {value}; END IF");
+    sync::attempt(&column.data_type, &body, &format!("SET {field} = NULL"))
+}
+
+/// See [`backfill::Triggers::until_drop`]. The column may be NULL by then.
+pub(crate) fn until_drop(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    column: &Column,
+    expression: &str,
+) -> Result<([Draft; 2], Draft), Refused> {
+    let on_insert = if_null(found, &as_written(column), expression);
+    let mut on_update = on_insert.clone();
+    if backfill::is_of_new_columns(rule, found, expression) {
+        // It follows its sources as long as nobody has given it another value.
+        let [old, new] = ["OLD", "NEW"].map(|row| format!("{row}.{}", quote(&column.name)));
+        let [was, value] = ["OLD", "NEW"].map(|row| sync::over_row(row, found, expression));
+        let [is_unwritten, is_derived] = [&new, &was].map(|other| is_same(rule.target.engine, &old, other));
+        let follow =
+            format!("IF {is_unwritten} AND {is_derived} THEN SET {new} = COALESCE({value}, {old}); END IF");
+        on_update = format!(
+            "BEGIN {}; {on_insert}; END",
+            sync::attempt(&column.data_type, &follow, &format!("SET {new} = {old}"))
+        );
+    }
+    let sync::Triggers { create, drop } =
+        sync::triggers(found, "until_drop", &column.name, &on_update, &on_insert);
+    let triggers = backfill::Triggers { found, column: &column.name, create, drop };
+    Ok(triggers.until_drop(EXCLUSIVE, batches(found, &column.name, expression)?))
 }
 
 /// After this step every client writes the column.
@@ -74,8 +106,7 @@ pub(crate) fn backfill(
     name: &str,
     expression: &str,
 ) -> Result<Draft, Refused> {
-    let write = RowWrite::Set(set(found, name, &format!("({expression})"), None));
-    let batches = found.batches(found.batch_key()?, write, Some(format!("{} IS NULL", quote(name))));
+    let batches = batches(found, name, expression)?;
     let was_there = rule
         .catalog
         .schema
@@ -84,6 +115,11 @@ pub(crate) fn backfill(
         .is_some_and(|table| table.columns.iter().any(|column| same(&column.name, name)));
     let is_new = !was_there || rule.catalog.is_column_created_here(&found.name, name);
     Ok(backfill::fill(found, &found.display_name(name), batches).copying_if(is_new))
+}
+
+fn batches(found: &TableInfo, name: &str, expression: &str) -> Result<Action, Refused> {
+    let write = RowWrite::Set(set(found, name, &format!("({expression})"), None));
+    Ok(found.batches(found.batch_key()?, write, Some(format!("{} IS NULL", quote(name)))))
 }
 
 /// What an UPDATE of Lockstep's own sets: one column, and each that the server would move to the present time to what it is. `come` is

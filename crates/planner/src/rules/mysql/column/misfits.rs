@@ -31,7 +31,7 @@ impl Seal {
         let message = format!("the value of {} does not fit into {}", old.name, new.name);
         Self {
             check: misfits::none(with_both, [old, new], &is_misfit),
-            triggers: rejecting(with_both, &old.name, &sync::over_new(with_both, &is_misfit), &message),
+            triggers: rejecting(with_both, &old.name, &sync::over_row("NEW", with_both, &is_misfit), &message),
         }
     }
 

@@ -352,7 +352,7 @@ impl<'a> Both<'a> {
         let Self { change: Redefinition { rule, found, there, new: last, .. }, coming, going, .. } = self;
         let (with, outlives) = (self.with_both(), sync::OUTLIVES_COLUMN);
         let [old, new] = [going, coming].map(|column| format!("NEW.{}", quote(&column.name)));
-        let [using, back] = [&self.using, &self.back].map(|expression| sync::over_new(&with, expression));
+        let [using, back] = [&self.using, &self.back].map(|expression| sync::over_row("NEW", &with, expression));
         let (mut declared, mut is_left_out) = initial(&found.table, coming, "lockstep_default");
         if last.not_null && coming.default.is_some() {
             // An ORM may write the NULL that it read before the backfill.

@@ -133,7 +133,7 @@ fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Ve
         default.kind == ExpressionKind::Literal(Literal::Null) && !new.data_type.contains('(')
     };
     let default = new.default.as_ref().filter(|default| !is_none(default));
-    let add_bare = |why| expand(found, new, add(found, new, "")).why(why);
+    let add_bare = |why| expand(found, new, add(found, new, "")).only_adding_if(true).why(why);
     let write =
         switch(Phase::SwitchWrites, format!("wait until all clients write {}", found.display_name(&new.name)))
             .why("From this step on, a row that is written without the column would have no value.");
@@ -158,10 +158,12 @@ fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Ve
             let filled = fill::backfill(rule, found, &new.name, directive.unwrap_or(&default))?;
             [added, filled].into_iter().chain(new.not_null.then(|| not_null::step(found, &new.name))).collect()
         }
-        (_, None) => vec![expand(found, new, add_complete(found, new, default)).why(
-            "Only the catalog changes: it records the column and its default, \
+        (_, None) => vec![
+            expand(found, new, add_complete(found, new, default)).only_adding_if(new.generated.is_none()).why(
+                "Only the catalog changes: it records the column and its default, \
              and no row is written (PostgreSQL 11 or later).",
-        )],
+            ),
+        ],
         (_, Some(expression)) => {
             let added = add_bare("Only the catalog changes.");
             if new.not_null {

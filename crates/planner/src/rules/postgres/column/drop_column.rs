@@ -17,7 +17,7 @@ use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::removal;
 use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::schema::Column;
-use lockstep_core::step::{Action, Assertion, Phase};
+use lockstep_core::step::{Assertion, Phase};
 
 pub(crate) fn plan(
     rule: &mut RuleContext<'_>,
@@ -167,21 +167,21 @@ fn steps(
     rule: &RuleContext<'_>,
     found: &TableInfo,
     known: &Column,
-    detach: Vec<Draft>,
+    mut detach: Vec<Draft>,
 ) -> Result<Vec<Draft>, Refused> {
     let (table, column, shown) = (&found.name, &known.name, found.display_name(&known.name));
-    let unused = dependents::no_trigger_uses(found, column);
+    let mut unused = dependents::no_trigger_uses(found, column);
     let why = "Clients that no longer write the column must be able to omit it.";
     let children = stricter_children(rule, found, known);
     let mut steps: Vec<Draft> = children.iter().map(|child| not_null::drop(child, column).why(why)).collect();
     let mut leave = removal::do_without(&shown);
     if needs_value(known) {
         steps.push(not_null::drop(found, column).with_precondition(unused.clone()).why(why));
-        // Rows that were written without the column get a value before it becomes NOT NULL again.
         if let Some(expression) = rule.statement.backfill_of(column) {
-            let step = found.dml(format!("backfill {shown} (rollback only)"), Phase::Expand, Action::Nothing);
-            let why = "No-op; a rollback backfills the rows that were written without the column.";
-            steps.push(step.reverted_by(fill::batches(rule, found, column, expression)?).why(why));
+            let (start, stop) = fill::until_drop(rule, found, column, expression)?;
+            steps.extend(start);
+            detach.insert(0, stop);
+            unused = dependents::no_other_trigger_uses(found, column);
         }
     } else {
         leave.require([unused.clone()]);

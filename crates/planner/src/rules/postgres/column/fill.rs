@@ -19,7 +19,7 @@ pub(crate) fn steps(
     expression: &str,
     revert: Option<Action>,
 ) -> Result<Vec<Draft>, Refused> {
-    let trigger = trigger(found, column, expression);
+    let trigger = trigger(found, ("fill", column), expression, follows_source(found, column, expression));
     let triggers = backfill::Triggers { found, column, create: trigger.create(), drop: trigger.drop() };
     let mut steps = triggers.start(SHARE_ROW_EXCLUSIVE, backfill(rule, found, column, expression)?, revert);
     let shown = found.display_name(column);
@@ -51,14 +51,29 @@ pub(crate) fn hazard(found: &TableInfo, column: &str, expression: &str) -> Optio
         .then(|| hazard!(FollowsSource { column: found.display_name(column), expression }))
 }
 
-fn trigger(found: &TableInfo, name: &str, expression: &str) -> Trigger {
+/// See [`backfill::Triggers::until_drop`].
+pub(crate) fn until_drop(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    column: &str,
+    expression: &str,
+) -> Result<([Draft; 2], Draft), Refused> {
+    // By its name it fires after the triggers that fill new columns, so these do not take its value for the old release's.
+    let trigger =
+        trigger(found, ("until_drop", column), expression, backfill::is_of_new_columns(rule, found, expression));
+    let triggers = backfill::Triggers { found, column, create: trigger.create(), drop: trigger.drop() };
+    Ok(triggers.until_drop(SHARE_ROW_EXCLUSIVE, batches(rule, found, column, expression)?))
+}
+
+/// `follows`: an UPDATE of the expression's columns changes this one too.
+fn trigger(found: &TableInfo, (purpose, name): (&str, &str), expression: &str, follows: bool) -> Trigger {
     let column = format!("NEW.{}", quote(name));
     let value = sync::over_row("NEW", &found.name, expression);
     // An error of the expression must not fail the client's write.
     let guarded = |body: String| format!("    BEGIN\n{body}    EXCEPTION WHEN OTHERS THEN NULL;\n    END;\n");
     let filled = format!("  IF {column} IS NULL THEN\n{}", guarded(format!("      {column} := {value};\n")));
-    if !follows_source(found, name, expression) {
-        return Trigger::new(&found.name, "fill", name, "", &format!("{filled}  END IF;\n"));
+    if !follows {
+        return Trigger::new(&found.name, purpose, name, "", &format!("{filled}  END IF;\n"));
     }
     // A release that does not know the column changes what it is made of: it follows as long as nobody gave it another value.
     let before = format!("OLD.{}", quote(name));
@@ -71,7 +86,7 @@ fn trigger(found: &TableInfo, name: &str, expression: &str) -> Trigger {
     ));
     let is_written = sync::differs(&column, &before);
     let body = format!("{filled}  ELSIF TG_OP = 'UPDATE' AND NOT ({is_written}) THEN\n{follow}  END IF;\n");
-    Trigger::new(&found.name, "fill", name, &format!("  {was} {type_of};\n"), &body)
+    Trigger::new(&found.name, purpose, name, &format!("  {was} {type_of};\n"), &body)
 }
 
 /// Fills the rows that have NULL, in batches.

@@ -43,7 +43,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, new: &NewColumn) -> 
     let mut add = if is_tested {
         add.scans(found.rows).why("Writes are blocked while SQLite checks every row against the new constraint.")
     } else {
-        add.why("Only the definition changes; existing rows get the default when they are read.")
+        add.only_adding_if(column.generated.is_none() && !found.is_new)
+            .why("Only the definition changes; existing rows get the default when they are read.")
     };
     unknown_objects::guard_added_column(rule, &found, name, &mut add);
     let fill = rule.backfill_of(name).map(|value| fill(&found, column, value)).transpose()?;
