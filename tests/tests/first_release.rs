@@ -191,7 +191,8 @@ async fn django_code_becomes_jobs(engine: Engine) {
     let said = prepare_with_all_accepted(&shop, 0, "shop 2 may start");
     assert!(said.contains("job shop.0004_lower on us"), "{said}");
     shop.run("release deployed 2", 0, "");
-    shop.run("release finish 2 --old-release-stopped", 0, " is finished");
+    shop.run("release finish 2 --old-release-stopped", 4, "job shop.0004_lower may have missed");
+    shop.run("release finish 2 --late-rows keep", 0, " is finished");
 
     let customers = "SELECT mail FROM shop_customer ORDER BY id";
     assert_eq!(texts(&shop, "us", customers).await, ["ann@example.org", "shop@example.org"]);
@@ -307,7 +308,8 @@ async fn a_loop_between_ddl_becomes_a_job(shop: &Shop, command: &[&str]) {
     shop.sql(&["us"], "UPDATE users SET slug = NULL").await;
     repeat_job_during(shop, job, "UPDATE users SET name = 'late', slug = 'etal' WHERE id = 3").await;
     assert_eq!(texts(shop, "us", "SELECT slug FROM users WHERE slug = reverse(name)").await.len(), 3);
-    shop.run("release finish 2 --old-release-stopped", 0, "--again");
+    shop.run("release finish 2 --old-release-stopped", 4, "--again");
+    shop.run("release finish 2 --late-rows keep", 0, "");
 }
 
 /// An application's own command, which goes on after Alembic.

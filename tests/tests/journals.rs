@@ -137,6 +137,27 @@ async fn a_converted_value_is_never_converted_again() {
 }
 
 #[tokio::test]
+async fn an_edited_conversion_waits_for_the_rows_that_a_rollback_has_left() {
+    let shop = prepared(Sqlite, "UPDATE orders SET cents = cents * 100;").await;
+    shop.sql(&["eu"], "UPDATE orders SET cents = cents + 100 WHERE id = 1").await;
+    shop.run("release rollback 2 --reason test --yes", 0, "are rolled back");
+
+    shop.write("migrations/0001_orders.sql", "UPDATE orders SET cents = cents * 1000;");
+    let prepare = "release prepare 2 --allow update_of_column_in_use";
+    let mut waiting = shop.command().args(prepare.split(' ')).spawn().unwrap();
+    let remedy = async || {
+        let why = String::from_utf8(shop.command().args(["cluster", "why"]).output().unwrap().stdout).unwrap();
+        let remedy = why.split_once("then run: ").and_then(|(_, rest)| rest.lines().next()).map(str::to_owned);
+        remedy.ok_or(why)
+    };
+    let remedy = lockstep_tests::wait::until("the statement waits", remedy).await;
+    shop.sql(&["eu"], &format!("UPDATE orders SET cents = 2000 WHERE id = 1; {remedy}")).await;
+    assert!(waiting.wait().unwrap().success());
+    let cents = "SELECT CAST(cents AS text) FROM orders ORDER BY id";
+    assert_eq!(texts(&shop, "eu", cents).await, ["2000", "2000", "3000"]);
+}
+
+#[tokio::test]
 async fn an_old_release_that_returns_holds_up_the_finish() {
     let shop = prepared(Sqlite, "UPDATE orders SET state = 'pending' WHERE state = 'open';").await;
     shop.run("release deployed 2", 0, "");

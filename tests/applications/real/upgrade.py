@@ -93,7 +93,7 @@ class Upgrade:
         self.old.serve()
 
     def finish(self):
-        self.lockstep("release", "finish", self.new.version, "--now", "--reason", "a test")
+        self.lockstep("release", "finish", self.new.version, "--late-rows", "keep", "--now", "--reason", "a test")
         self.lockstep("change", "wait", max(self.project.migrations.glob("*.sql")).stem)
         self.new.serve()
         self.new.verify_all_records()

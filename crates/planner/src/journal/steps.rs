@@ -66,7 +66,6 @@ pub(crate) fn add(steps: &mut Vec<Draft>, drafted: &mut Drafted<'_>) {
         }
         placed.push(draft);
     }
-    parts.retain(|_, tables| tables.early().chain(&tables.late).next().is_some());
 
     early = deployment(&placed);
     let catch_up = late::steps(engine, &followed, &parts, &placed[early..]);
@@ -75,7 +74,7 @@ pub(crate) fn add(steps: &mut Vec<Draft>, drafted: &mut Drafted<'_>) {
         placed[..early].iter().rposition(|draft| draft.step.is_needed_by_new_release()).map_or(0, |last| last + 1);
     let followers = followed.iter().filter_map(|(journaled, first)| Some((journaled.follower.as_ref()?, first)));
     placed.splice(needed..needed, followers.flat_map(|(follower, first)| follower.at_end_of_prepare(first)));
-    for (part, tables) in &parts {
+    for (part, tables) in parts.iter().filter(|(_, tables)| tables.early().chain(&tables.late).next().is_some()) {
         // A rollback needs such a journal until it has kept the values of the new column.
         let is_first =
             |draft: &Draft| draft.step.part == *part && (draft.journaled.is_some() || !tables.fills.is_empty());
@@ -116,6 +115,9 @@ impl Journaled {
             return false;
         };
         draft.step.forward = forward;
+        if let Writer::Update(update, _) = writer {
+            draft.require(update.is_unedited());
+        }
         tables.statements.insert(self.at);
 
         let journals = writer.journals();
@@ -190,7 +192,11 @@ impl Undo {
 /// Statements that create tables, as the engine can run them.
 pub(super) fn creating<'j>(engine: Engine, journals: impl Iterator<Item = &'j Journal>) -> Action {
     let statements = Vec::from_iter(journals.flat_map(Journal::create));
-    if is_mysql(engine) { one_by_one(statements) } else { together(statements) }
+    match is_mysql(engine) {
+        _ if statements.is_empty() => Action::Nothing,
+        true => one_by_one(statements),
+        false => together(statements),
+    }
 }
 
 pub(super) fn discarding<'j>(engine: Engine, journals: impl Iterator<Item = &'j Journal>) -> Option<String> {

@@ -1,17 +1,20 @@
 //! The journal of an UPDATE: the old and the new values of the columns that it changes.
 
 use super::clauses::Change;
+use super::late::counted;
 use super::statement::{Because, DataStatement};
 use super::table::{BATCH, Field, Images, Journal, ROW, STATE, all, locking, new, old, update_from};
 use super::triggers::Triggers;
 use super::{Undo, volatile};
 use crate::catalog::Catalog;
 use crate::catalog::trigger::Event;
+use crate::draft::assertion;
 use crate::name::joined;
 use lockstep_core::Engine;
-use lockstep_core::step::RowWrite;
+use lockstep_core::step::{Assertion, RowWrite};
 use lockstep_sql::kept::{Fill, Object, is_same};
 use lockstep_sql::token::{Token, tokens};
+use sha2::{Digest, Sha256};
 
 /// The state of a row between its note and its write.
 const PENDING: u8 = 1;
@@ -28,7 +31,9 @@ pub(super) struct Update {
     /// The positions of the new columns whose values the next attempt computes again.
     recomputed: Vec<usize>,
     /// True when a second run would change a row again, as `n = n * 100` does. Rows that the journal has are then left out.
-    pub(super) skips_noted: bool,
+    skips_noted: bool,
+    /// The state of a written row. If such rows are left out, it stands for the statement's text.
+    written: u16,
 }
 
 impl Update {
@@ -63,14 +68,16 @@ impl Update {
         if !journal.fits() {
             return Err("the rows of its journal would be too large".to_owned());
         }
+        // The author's revert leaves the journal as it is.
+        let skips_noted = builds_on_old_values(engine, change) && data.statement.reverts().is_empty();
         let update = Self {
             recomputed: recomputed(data, table, change).into_iter().filter(|at| *at < assigned).collect(),
             table: table.clone(),
             table_sql: data.table_sql(table),
             journal,
             assigned,
-            // The author's revert leaves the journal as it is.
-            skips_noted: builds_on_old_values(engine, change) && data.statement.reverts().is_empty(),
+            skips_noted,
+            written: if skips_noted { state_of(&data.tokens) } else { 0 },
         };
         let undo = triggers.and_then(|triggers| update.undo(data, before, triggers));
         Ok((update, undo))
@@ -87,6 +94,19 @@ impl Update {
         })
     }
 
+    /// A check that no row would be left out which an earlier text of the statement has written, and a rollback could not restore.
+    pub(super) fn is_unedited(&self) -> Option<Assertion> {
+        let Self { journal, written, table, .. } = self;
+        let rows = format!("SELECT {} FROM {} WHERE {STATE} <> {written}", journal.key_list(), journal.sql());
+        let remedy = format!(
+            "have given them the values that the edited statement should give. As the agent's user, find them with: {rows}; then run: \
+             UPDATE {} SET {STATE} = {written}",
+            journal.sql()
+        );
+        let claim = format!("no row of {table} has kept the values of this statement from before it was edited");
+        self.skips_noted.then(|| assertion(claim, counted(journal.engine, &rows, "", &remedy)))
+    }
+
     /// The statements before and after another write to those rows of a batch that meet a condition on [`ROW`].
     pub(super) fn around(&self, condition: &str) -> [String; 2] {
         [self.note(&format!("{} AS {ROW}", self.table_sql), ROW, &format!("{BATCH} AND {condition}")), self.seal()]
@@ -94,7 +114,7 @@ impl Update {
 
     /// The statements of a batch. `set` and `condition` use the table's own name.
     pub(super) fn in_batch(&self, set: &str, condition: &str) -> Vec<String> {
-        let Self { table_sql: table, journal, .. } = self;
+        let Self { table_sql: table, journal, written, .. } = self;
         let rows = format!("{BATCH} AND ({condition}){}", self.unless_noted(""));
         if journal.engine != Engine::Postgres {
             let is_pending = journal.has(table, &format!("{STATE} = {PENDING}"));
@@ -112,7 +132,7 @@ impl Update {
             locking(journal.engine, true)
         );
         let write = format!(
-            "UPDATE {table} SET {set} FROM ({locked}) AS lockstep_locked WHERE {BATCH} AND {} RETURNING {}, 0{}{}",
+            "UPDATE {table} SET {set} FROM ({locked}) AS lockstep_locked WHERE {BATCH} AND {} RETURNING {}, {written}{}{}",
             joined(keys(), " AND ", |(name, field)| format!("{} = {name}", field.sql())),
             journal.key_list(),
             joined(olds(), "", |(name, _)| format!(", {name}")),
@@ -175,7 +195,7 @@ impl Update {
         let written = format!("(SELECT {columns} FROM {} WHERE {BATCH}) AS {ROW}", self.table_sql);
         let news =
             journal.values.iter().enumerate().map(|(at, field)| (new(at), field.stored(&field.of_row(ROW))));
-        let sets = Vec::from_iter(news.chain([(STATE.to_owned(), "0".to_owned())]));
+        let sets = Vec::from_iter(news.chain([(STATE.to_owned(), self.written.to_string())]));
         let condition = format!("{} AND {STATE} = {PENDING}", journal.is_of(ROW));
         update_from(journal.engine, (&journal.sql(), &journal.row()), &sets, &written, &condition)
     }
@@ -228,6 +248,12 @@ impl Update {
             triggers,
         })
     }
+}
+
+/// A number above [`PENDING`] for a statement. Comments and spacing do not change it.
+fn state_of(tokens: &[Token]) -> u16 {
+    let hash = Sha256::digest(joined(tokens, " ", |token| token.text.clone()));
+    2 + u16::from_be_bytes([hash[0], hash[1]]) % 30_000
 }
 
 /// True when a new value may depend on the old value of an assigned column.

@@ -20,6 +20,7 @@ messages! {
     CreatedAgain { name, line }: "{name} is not dropped: line {line} recreates it unchanged";
     Exists { kind, name }: "{kind} {name} already exists: skipped";
     HasValue { name, value }: "type {name} already has {value}: skipped";
+    JobAsks: "the job does not list its tables, so the finish waits until you confirm that it has missed no row";
     Journal { readers }: "a journal keeps the old values for a rollback, until the retention time after the finish has passed{readers}";
     LateRowsAsk: "Lockstep cannot repeat this for single rows: if clients write its tables before the old release \
          has left, the finish waits for your decision";

@@ -129,6 +129,8 @@ enum Way {
     Updated(Updated),
     Inserted(Inserted),
     Watched(Vec<Watch>),
+    /// A job of this name that does not list its tables. Any write may matter to it.
+    Unseen(String),
 }
 
 /// The work of the two steps for one statement.
@@ -158,6 +160,10 @@ impl Follower {
         }
         let is_followed = |(table, write): &(String, Write)| *write != Write::Delete && !is_of_framework(table);
         let repeated = match (&upgrade.journaled[upgrade.position].writer, data.write().map(|(_, write)| write)) {
+            _ if data.writes.is_none() => {
+                upgrade.catalogs[0].schema.tables.keys().find(|table| !is_of_framework(table))?;
+                Some(Way::Unseen(data.statement.job()?.0.to_owned()))
+            }
             _ if !data.writes.as_ref()?.iter().any(is_followed) => return None,
             _ if !upgrade.can_run_again() => None,
             (Some(Writer::Update(update, change)), _) => Updated::of(upgrade, update, change).map(Way::Updated),
@@ -184,7 +190,7 @@ impl Follower {
             Way::Updated(Updated { repetition, .. }) | Way::Inserted(Inserted { repetition, .. }) => {
                 Some(repetition)
             }
-            Way::Watched(_) => None,
+            Way::Watched(_) | Way::Unseen(_) => None,
         }
     }
 
@@ -218,10 +224,10 @@ impl Follower {
                 _ => true,
             });
         }
-        drafts.notices.push(if self.repetition().is_some() {
-            Notice::LateRowsFollow
-        } else {
-            Notice::LateRowsAsk
+        drafts.notices.push(match self.way {
+            Way::Updated(_) | Way::Inserted(_) => Notice::LateRowsFollow,
+            Way::Watched(_) => Notice::LateRowsAsk,
+            Way::Unseen(_) => Notice::JobAsks,
         });
         let witness = self.repetition().and_then(|repetition| repetition.witness.as_ref());
         tables.working.extend(witness.map(|witness| witness.table.clone()));
@@ -249,6 +255,7 @@ impl Follower {
                 tables.working.extend(watches.iter().map(|watch| watch.journal.clone()));
                 steps.extend(self.watching(draft, Start::Statement).map(|step| before(step, draft)));
             }
+            Way::Unseen(_) => {}
         }
         steps
     }
@@ -311,9 +318,17 @@ impl Follower {
         Some(beside(first, draft))
     }
 
-    /// The step that waits while the tables of a statement that cannot be repeated have changed.
-    fn comparison(&self, first: &Draft) -> Option<Draft> {
-        let Way::Watched(watches) = &self.way else { return None };
+    /// The step that waits while the tables of a statement that cannot be repeated have changed, or may have.
+    fn comparison(&self, engine: Engine, first: &Draft) -> Option<Draft> {
+        let name = format!("look for late rows: {}", first.step.name);
+        let watches = match &self.way {
+            Way::Watched(watches) => watches,
+            Way::Unseen(job) => {
+                let why = "The job does not list its tables, so only you know whether it has missed rows.";
+                return Some(beside(first, unrepeatable(name, always_asks(engine, job)).why(why)));
+            }
+            Way::Updated(_) | Way::Inserted(_) => return None,
+        };
         let report = |watch: &Watch| {
             let rows = watch.written_rows();
             counted(watch.journal.engine, &rows, &format!(" of {}", watch.table), &by_hand(&rows))
@@ -323,7 +338,7 @@ impl Follower {
             joined(watches, " UNION ALL ", report),
         );
         let why = "Lockstep cannot repeat the statement for single rows, so it only notices such rows.";
-        Some(beside(first, unrepeatable(format!("look for late rows: {}", first.step.name), check).why(why)))
+        Some(beside(first, unrepeatable(name, check).why(why)))
     }
 }
 
@@ -334,7 +349,7 @@ fn beside(first: &Draft, mut draft: Draft) -> Draft {
 }
 
 /// A guard's query that reports the number of these `rows`, unless there are none. `what` follows that number.
-fn counted(engine: Engine, rows: &str, what: &str, remedy: &str) -> String {
+pub(super) fn counted(engine: Engine, rows: &str, what: &str, remedy: &str) -> String {
     let [one, several] = ["row", "rows"].map(|unit| literal(engine, &format!(" {unit}{what}")));
     let unit = format!("CASE late_rows WHEN 1 THEN {one} ELSE {several} END");
     let problem =
@@ -352,6 +367,17 @@ fn by_hand(keys: &str) -> String {
     )
 }
 
+/// The check for a job whose tables are unknown. It never holds.
+fn always_asks(engine: Engine, job: &str) -> Assertion {
+    let remedy = format!(
+        "have run `lockstep change job {job} --again` if it needs that, and answer `release finish --late-rows keep`"
+    );
+    let [problem, remedy] = ["the job does not list its tables", &remedy].map(|text| literal(engine, text));
+    let query =
+        guard::Query { problem: &problem, remedy: &remedy, rows: "FROM (SELECT 1 AS one) AS lockstep_once" };
+    assertion(format!("no row was written that job {job} may have missed"), query.to_string())
+}
+
 /// A step that waits until the check holds, or an operator keeps the rows as they are.
 fn unrepeatable(name: String, check: Assertion) -> Draft {
     let mut draft = Draft::traceless(name, Phase::Backfill, Action::Nothing);
@@ -367,12 +393,13 @@ pub(super) fn steps(
     parts: &BTreeMap<Option<Part>, Tables>,
     later: &[Draft],
 ) -> Vec<Draft> {
-    let followed =
+    // The new release starts only after the old one has stopped, so it has written no row. Jobs wait for that, too.
+    let has_gap = later.iter().any(|draft| draft.step.is_needed_by_new_release());
+    let mut followed =
         Vec::from_iter(followed.iter().filter_map(|(one, first)| Some((one.follower.as_ref()?, first))));
+    followed.retain(|(follower, _)| !(has_gap && matches!(follower.way, Way::Unseen(_))));
     let of_part =
         |part: &Option<Part>| Vec::from_iter(followed.iter().filter(|(_, first)| first.step.part == *part));
-    // The new release starts only after the old one has stopped, so it has written no row.
-    let has_gap = later.iter().any(|draft| draft.step.is_needed_by_new_release());
 
     let mut steps = Vec::new();
     for (part, tables) in parts.iter().filter(|(part, _)| !of_part(part).is_empty()) {
@@ -396,7 +423,7 @@ pub(super) fn steps(
     // A question may stay open for hours, while the new release writes. So each search runs as early as it can.
     let independent = followed.iter().filter(|(follower, _)| !follower.is_dependent);
     steps.extend(independent.flat_map(|(follower, first)| follower.search(first)));
-    steps.extend(followed.iter().filter_map(|(follower, first)| follower.comparison(first)));
+    steps.extend(followed.iter().filter_map(|(follower, first)| follower.comparison(engine, first)));
     for (follower, first) in &followed {
         if follower.is_dependent {
             steps.extend(follower.search(first));
