@@ -31,7 +31,8 @@ pub(super) fn apply(
     // The index of a new table is built with it.
     let is_index = drafts.steps.iter().all(builds_index)
         || plain_words(engine, &statement.sql).starts_with(&["create", "index"].map(String::from));
-    if !(writes_rows || (moment == Moment::After && (statement.job().is_some() || is_index))) {
+    let is_job = statement.job().is_some() && moment != Moment::BeforeAndAfter;
+    if !(writes_rows || is_job || (moment == Moment::After && is_index)) {
         return Err(Refused::MisplacedRun);
     }
 

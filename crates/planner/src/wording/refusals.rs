@@ -65,7 +65,7 @@ messages! {
     NoColumn { table, column }: "table {table} has no column `{column}`", "{CORRECT_NAME}";
     NoConstraint { table, name }: "table {table} has no constraint {name}", "{CORRECT_NAME}";
     MisplacedRun: "the directive `run` does not apply to this statement",
-        "remove it: it is for an INSERT, UPDATE or DELETE of a release, and `run after` also for a job or an index that is not unique";
+        "remove it: it is for an INSERT, UPDATE or DELETE of a release, `run before` also for a job, and `run after` also for a job or an index that is not unique";
     JobInsideGroup { name }: "this statement runs together with the statements after job {name}",
         "move the job above or below them";
     OperationWithoutSql: "Django runs Python code here, which is not in the file",
