@@ -326,13 +326,16 @@ impl Walk<'_, '_> {
 }
 
 /// A table before the upgrade, and the columns that a row of the old release has in it. The files may have dropped some of them
-/// already, but the steps do that only after the deployment.
+/// already, but the steps do that only after the deployment. A new table is taken as it is now.
 pub(super) fn stored_columns<'c>(
-    data: &DataStatement<'_>,
+    data: &'c DataStatement<'_>,
     before: &'c Catalog,
     table: &str,
 ) -> Result<(&'c Table, Vec<Column>), Because> {
-    let old = before.schema.tables.get(table).ok_or_else(|| format!("an earlier statement renames {table}"))?;
+    let new = data.tables.get(table).filter(|_| data.new_tables.contains(table));
+    let old = new
+        .or_else(|| before.schema.tables.get(table))
+        .ok_or_else(|| format!("an earlier statement renames {table}"))?;
     let as_it_is = |column: &Column| match data.tables.get(table).and_then(|now| data.column(now, &column.name)) {
         Some(now) if data.is_alike(now, column) => Ok(now.clone()),
         Some(_) if data.engine != Engine::Sqlite => {

@@ -89,8 +89,10 @@ pub(crate) struct Journals(Vec<Journaled>);
 impl Journals {
     /// `catalogs` are those before and after the upgrade.
     pub(crate) fn of(all: &[DataStatement<'_>], drafted: &Drafted<'_>, catalogs: [&Catalog; 2]) -> Self {
-        let is_seed = |data: &DataStatement<'_>| literal_keys(data, drafted).is_some();
-        let of_tables_in_use = Vec::from_iter(all.iter().filter(|data| data.named.len() > data.new_named()));
+        let names_old_table = |data: &DataStatement<'_>| data.named.len() > data.new_named();
+        let is_seed = |data: &DataStatement<'_>| !names_old_table(data) || literal_keys(data, drafted).is_some();
+        let of_tables_in_use =
+            Vec::from_iter(all.iter().filter(|data| names_old_table(data) || !data.referring.is_empty()));
         let others = of_tables_in_use.iter().filter(|data| !is_seed(data)).count();
         if others > STATEMENTS_MAX || !catalogs[0].is_complete || catalogs[0].has_no_journals {
             return Self(Vec::new());
@@ -159,14 +161,15 @@ impl Journaled {
             journaled.undo = is_compound.then(|| Err("it is code, or writes in several ways".to_owned()));
             return journaled;
         };
-        if data.new_tables.contains(table) || statement.only_converts {
+        let must_let_go = !data.referring.is_empty();
+        if (data.new_tables.contains(table) && !must_let_go) || statement.only_converts {
             return journaled;
         }
         let keeps_old = !statement.says(&Directive::Irreversible);
         let by_key = literal_keys(data, drafted);
         let needs_undo = keeps_old
             && statement.reverts().is_empty()
-            && (drafts.steps[at].step.revert.is_none() || by_key.is_some());
+            && (drafts.steps[at].step.revert.is_none() || by_key.is_some() || must_let_go);
 
         let clauses =
             || Change::parse(data.engine, &statement.sql, table).ok_or("its rows cannot be noted one by one");

@@ -45,6 +45,9 @@ pub(crate) struct DataStatement<'a> {
     pub(super) reads_unknown_table: bool,
     /// True when it only assigns the constants that later rows get by default.
     pub(super) sets_defaults: bool,
+    /// The new columns of its table, in lower case, by which it may refer to rows that the upgrade has inserted into a table in use.
+    /// A rollback must take these references back before it can delete those rows.
+    pub(super) referring: BTreeSet<String>,
     /// True when a table inherits from one that it writes, other than as a partition.
     has_heirs: bool,
 }
@@ -55,7 +58,7 @@ impl<'a> DataStatement<'a> {
         engine: Engine,
         (at, statements): (usize, &'a [ScriptStatement]),
         drafts: &Drafts,
-        catalog: &Catalog,
+        (catalog, earlier): (&Catalog, &[Self]),
     ) -> Option<Self> {
         let statement = statements.first().filter(|first| first.is_of_upgrade() && !drafts.is_rebuild())?;
         let outlines = Vec::from_iter(statements.iter().map(|one| Outline::of(engine, one)));
@@ -111,7 +114,7 @@ impl<'a> DataStatement<'a> {
                 && table.parents().any(|parent| writes.iter().flatten().any(|(name, _)| name == parent))
         };
         let new_columns = catalog.created_columns().filter(|(table, _)| tables.contains_key(table));
-        Some(Self {
+        let mut data = Self {
             engine,
             at,
             statement,
@@ -134,7 +137,33 @@ impl<'a> DataStatement<'a> {
             tables,
             named,
             objects,
-        })
+            referring: BTreeSet::new(),
+        };
+        data.referring = data.references_to_inserts(earlier).unwrap_or_default();
+        Some(data)
+    }
+
+    /// See [`Self::referring`].
+    fn references_to_inserts(&self, earlier: &[Self]) -> Option<BTreeSet<String>> {
+        let (table, write) = self.write()?;
+        let parents = earlier.iter().filter_map(|other| match other.write()? {
+            (parent, Write::Insert { .. }) if !other.new_tables.contains(parent) => Some(parent),
+            _ => None,
+        });
+        let keys = parents.flat_map(|parent| keys_to(self.engine, &self.tables[table], parent));
+        let is_written = |column: &&String| match write {
+            Write::Insert { .. } => self.new_tables.contains(table),
+            _ => {
+                self.may_assign(table, column)
+                    && (self.new_tables.contains(table) || self.is_new_column(table, column))
+            }
+        };
+        Some(
+            keys.flat_map(|(key, _)| &key.columns)
+                .filter(is_written)
+                .map(|column| column.to_lowercase())
+                .collect(),
+        )
     }
 
     /// The table of a [plain](Self::is_plain) statement, and what happens to it.

@@ -42,14 +42,15 @@ impl Triggers {
             Event::Update => Event::Update,
             Event::Delete => Event::Insert,
         };
-        let (engine, known) = (data.engine, &data.tables[table]);
+        // An earlier statement may have dropped the key by which a cascade reaches the table.
+        let (engine, known) = (data.engine, data.tables.get(table).or_else(|| before.schema.tables.get(table)));
+        let known = known.ok_or_else(|| format!("{table} is not known"))?;
         let mut found = Self::default();
         let follows_updates = known.columns.iter().filter(|column| Attributes::of(column).on_update.is_some());
         found.columns.extend(follows_updates.map(|column| column.name.to_lowercase()));
 
-        let family =
-            data.tables.iter().filter(|(name, one)| *name == table || one.parents().any(|parent| parent == table));
-        for (owner, definitions) in family {
+        let partitions = data.tables.iter().filter(|(_, one)| one.parents().any(|parent| parent == table));
+        for (owner, definitions) in partitions.map(|(name, one)| (name.as_str(), one)).chain([(table, known)]) {
             let earlier = before.schema.tables.get(owner).into_iter().flat_map(|old| &old.triggers);
             let dropped = Vec::from_iter(earlier.filter(|(name, _)| !definitions.triggers.contains_key(*name)));
             for (trigger, definition) in definitions.triggers.iter().chain(dropped.iter().copied()) {

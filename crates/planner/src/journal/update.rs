@@ -200,13 +200,13 @@ impl Update {
         update_from(journal.engine, (&journal.sql(), &journal.row()), &sets, &written, &condition)
     }
 
-    /// Restores each row that still has what the statement wrote into its existing columns. A rollback drops the others.
+    /// Restores each row that still has what the statement wrote into its existing and [referring](DataStatement::referring) columns. A rollback drops the others.
     fn undo(&self, data: &DataStatement<'_>, before: &Catalog, triggers: Triggers) -> Result<Undo, Because> {
         let journal = &self.journal;
-        let existing = || {
-            (0..journal.values.len())
-                .filter(|at| !data.is_new_column(&self.table, &journal.values[*at].column.name))
+        let is_restored = |name: &String| {
+            !data.is_new_column(&self.table, name) || data.referring.contains(&name.to_lowercase())
         };
+        let existing = || (0..journal.values.len()).filter(|at| is_restored(&journal.values[*at].column.name));
         for at in existing() {
             let column = &journal.values[at].column.name;
             let children = data.tables.iter().chain(&before.schema.tables);

@@ -101,7 +101,7 @@ pub(super) fn draft<'a>(
         guard_irreversible_steps(statement, &mut drafts);
         judge_plain_index_drops(target.engine, statement, &mut drafts);
         drafts.extend_scaffolding();
-        data.extend(DataStatement::of(target.engine, (drafted.len(), &rest[..taken]), &drafts, catalog));
+        data.extend(DataStatement::of(target.engine, (drafted.len(), &rest[..taken]), &drafts, (catalog, &data)));
         drafted.push((statement, drafts));
         drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
         rest = &rest[taken..];
