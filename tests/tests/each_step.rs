@@ -63,7 +63,17 @@ fn assert_has(name: &str, found: &Comparison, (release, effect, text): Expected)
 }
 
 /// Plans a file as an upgrade, and rehearses the planner's own steps.
-async fn rehearsed(ground: &Ground, name: &str, [before, sql]: [&str; 2]) -> (Plan, Comparison) {
+async fn rehearsed(ground: &Ground, name: &str, case: [&str; 2]) -> (Plan, Comparison) {
+    rehearsed_with(ground, name, case, |step| step).await
+}
+
+/// The same with a `fault` in each step.
+async fn rehearsed_with(
+    ground: &Ground,
+    name: &str,
+    [before, sql]: [&str; 2],
+    fault: fn(Step) -> Step,
+) -> (Plan, Comparison) {
     let stand = stand(ground, name, before).await;
     let file = File { shown: "1.sql".to_owned(), path: "1_file.sql".to_owned(), text: sql.to_owned() };
     let (schema, facts) = stand.database().schema_with_facts().await.unwrap();
@@ -74,7 +84,8 @@ async fn rehearsed(ground: &Ground, name: &str, [before, sql]: [&str; 2]) -> (Pl
     let plan = plan_upgrade(target, name, &changes, &mut catalog).unwrap();
     assert!(plan.gaps.is_empty(), "{name}: {:?}", plan.gaps);
 
-    let (steps, statements) = (plan.change.steps.clone(), plan.plain_statements());
+    let (steps, statements) =
+        (Vec::from_iter(plan.change.steps.iter().cloned().map(fault)), plan.plain_statements());
     let meeting_point = Some(steps_before_deployment(&steps));
     let outcome =
         ground.rehearse(&stand, Change { name: name.to_owned(), steps, statements, meeting_point }).await;
@@ -378,4 +389,21 @@ async fn a_slow_rehearsal_names_the_steps_that_it_leaves_out() {
         Details: after step `1` and 1 more, up to step `3`";
     assert_eq!(found.not_tried, [left_out]);
     assert_has("slow", &found, (Release::New, Effect::ReadsDiffer, "b = "));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lost_writes_are_found_among_late_rows() {
+    let ground = &Ground::ready(Target { engine: Engine::Sqlite, version: 3 }).await;
+    let case = ["CREATE TABLE t (id int NOT NULL PRIMARY KEY, state text);", "UPDATE t SET state = 'new';"];
+    passes(ground, "late", case).await;
+
+    let finds_none = |step: Step| match step.name.starts_with("look for late rows") {
+        true => Step { forward: Action::Nothing, ..step },
+        false => step,
+    };
+    let (plan, found) = rehearsed_with(ground, "missed", case, finds_none).await;
+    assert!(
+        found.differences.iter().any(|one| one.effect == Effect::WriteLost && !plan.announces(one)),
+        "{found:#?}"
+    );
 }

@@ -98,8 +98,19 @@ impl<'a, 'b> Upgrade<'a, 'b> {
             data.tables[table].columns.iter().any(|column| self.stays(table, column))
                 && named.all(|column| self.stays(table, column))
         };
+        // A dropped type lasts as long as the columns that have it.
+        let is_held = |name: &String| {
+            let has_it = |table: &String| {
+                data.tables[table]
+                    .columns
+                    .iter()
+                    .any(|column| column.data_type == *name && self.stays(table, column))
+            };
+            self.catalogs[1].object("type", name).is_none() && data.named.iter().any(has_it)
+        };
         let is_kept = |(kind, name, definition): &(String, String, String)| {
-            kind != "view" && self.catalogs[1].object(kind, name) == Some(definition)
+            (kind != "view" && self.catalogs[1].object(kind, name) == Some(definition))
+                || (kind == "type" && is_held(name))
         };
         let has_effects =
             self.drafted[data.at].1.hazards.iter().any(|one| matches!(one, Hazard::CallMayWrite { .. }));

@@ -22,7 +22,10 @@ LEFT JOIN LATERAL (
         EXCEPT SELECT grantee, privilege_type FROM pg_catalog.aclexplode(coalesce(new.relacl, pg_catalog.acldefault('r', new.relowner)))
         EXCEPT SELECT grantee, pg_catalog.format('%s (%I)', privilege_type, attname)
             FROM pg_catalog.pg_attribute, pg_catalog.aclexplode(attacl) WHERE attrelid = new.oid) AS rights
-    UNION SELECT 'row security' WHERE old.relrowsecurity AND NOT new.relrowsecurity
+    UNION SELECT 'row security' WHERE old.relrowsecurity > new.relrowsecurity OR old.relforcerowsecurity > new.relforcerowsecurity
+    UNION SELECT 'publication ' || pubname FROM pg_catalog.pg_publication WHERE oid IN (
+        SELECT prpubid FROM pg_catalog.pg_publication_rel WHERE prrelid = old.oid
+        EXCEPT SELECT prpubid FROM pg_catalog.pg_publication_rel WHERE prrelid = new.oid)
     UNION (SELECT 'policy ' || polname FROM pg_catalog.pg_policy WHERE polrelid = old.oid
         EXCEPT SELECT 'policy ' || polname FROM pg_catalog.pg_policy WHERE polrelid = new.oid)
     UNION (SELECT 'trigger ' || tgname FROM pg_catalog.pg_trigger WHERE tgrelid = old.oid AND NOT tgisinternal
