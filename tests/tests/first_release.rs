@@ -191,7 +191,7 @@ async fn django_code_becomes_jobs(engine: Engine) {
     let said = prepare_with_all_accepted(&shop, 0, "shop 2 may start");
     assert!(said.contains("job shop.0004_lower on us"), "{said}");
     shop.run("release deployed 2", 0, "");
-    shop.run("release finish 2 --old-release-stopped", 4, "job shop.0004_lower may have missed");
+    shop.run("release finish 2 --old-release-stopped", 4, "(job shop.0004_lower) may have missed");
     shop.run("release finish 2 --late-rows keep", 0, " is finished");
 
     let customers = "SELECT mail FROM shop_customer ORDER BY id";

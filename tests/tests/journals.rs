@@ -158,6 +158,25 @@ async fn an_edited_conversion_waits_for_the_rows_that_a_rollback_has_left() {
 }
 
 #[tokio::test]
+async fn only_a_second_run_after_the_old_release_answers_for_a_job() {
+    let shop = project_with(Sqlite, &NODES).await;
+    shop.init(&["--release", "1"], 0, "");
+    shop.write("migrations/0001_fill.sql", "-- lockstep: job fill\n");
+    shop.run("release prepare 2 --allow job", 4, "waits for job fill");
+    shop.run("change job fill -- true {node}", 0, "");
+    shop.run("release prepare 2", 0, "may start");
+    let again = "change job fill --again -- true {node}";
+    shop.run(again, 0, "is done");
+    shop.run("release deployed 2", 0, "");
+
+    shop.run(FINISH, 4, "lockstep change job fill --again");
+    shop.run("change job fill --again --node eu -- true", 0, "is done");
+    shop.run(FINISH, 4, "--late-rows keep");
+    shop.run(again, 0, "is done");
+    shop.run(FINISH, 0, " is finished");
+}
+
+#[tokio::test]
 async fn an_old_release_that_returns_holds_up_the_finish() {
     let shop = prepared(Sqlite, "UPDATE orders SET state = 'pending' WHERE state = 'open';").await;
     shop.run("release deployed 2", 0, "");

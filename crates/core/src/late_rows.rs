@@ -25,6 +25,9 @@ pub struct Question {
     /// True when it is asked because an older release has run again, whatever the rows are.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub is_about_return: bool,
+    /// Set if it is about the rows that this job has missed. A second run of the job settles it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub job: Option<String>,
 }
 
 /// The database users by which the writes of a new release can be told from those of the older ones.
@@ -111,7 +114,7 @@ impl Question {
     pub(crate) fn about_return(release: &ReleaseName, step: &Step) -> Self {
         let name = format!("{release} has not run again since its late rows were migrated");
         let check = Assertion { name, violations_query: Self::ALWAYS.to_owned(), names_remedies: false };
-        Self { check, if_kept: step.forward.clone(), is_repeatable: false, is_about_return: true }
+        Self { check, if_kept: step.forward.clone(), is_repeatable: false, is_about_return: true, job: None }
     }
 }
 

@@ -100,6 +100,7 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
             if_kept: Action::Nothing,
             is_repeatable: true,
             is_about_return: true,
+            job: Some("fill".into()),
         })),
         drops_journals: true,
         writers: Some(Box::new(lockstep_core::late_rows::Writers {

@@ -98,6 +98,32 @@ async fn kept_data_is_neither_published_nor_readable_and_stops_no_subscriber() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn data_statements_and_their_rollback_reach_a_subscriber() {
+    let cluster = joined("ALL TABLES", "", &FULL).await;
+    let folder = cluster.shards.directory().join("migrations");
+    std::fs::create_dir(&folder).unwrap();
+    std::fs::write(folder.join("1_hits.sql"), "UPDATE items SET hits = 7000 WHERE hits <> 7000;").unwrap();
+    run(&cluster, "release add shop 1", 0).await;
+    run(&cluster, "release deployed shop 1", 0).await;
+    let prepare = format!("release prepare shop 2 {} --yes --allow update_of_column_in_use", folder.display());
+    let migrated = async || cluster.count(SUBSCRIBER, "SELECT count(*) FROM items WHERE hits = 7000").await;
+
+    run(&cluster, &prepare, 0).await;
+    let rows = cluster.count(PUBLISHER, "SELECT count(*) FROM items").await;
+    assert_eq!(migrated().await, rows);
+    run(&cluster, "release rollback shop 2 --reason test --yes", 0).await;
+    assert_eq!(migrated().await, 0);
+
+    run(&cluster, &prepare, 0).await;
+    cluster.sql(PUBLISHER, "UPDATE items SET hits = 1 WHERE id = 1").await;
+    run(&cluster, "release deployed shop 2", 0).await;
+    run(&cluster, "release finish shop 2 --old-release-stopped --late-rows repeat --now --reason test", 0).await;
+    assert_equal(&cluster, "items", "items").await;
+    assert_eq!(migrated().await, rows);
+    cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_file_as_written_reaches_a_subscriber_or_is_refused() {
     let cluster = joined("ALL TABLES", "", &FULL).await;
     let folder = cluster.shards.directory().join("migrations");

@@ -118,6 +118,12 @@ impl Filter {
         !self.with.is_empty()
     }
 
+    /// The same with one more query in its WITH clause, before the others.
+    pub(super) fn with_first(&self, definition: &str) -> Self {
+        let others = self.with.get("with".len()..).map(|others| format!(",{others}")).unwrap_or_default();
+        Self { with: format!("WITH {definition}{others}"), ..self.clone() }
+    }
+
     /// A query over the rows that the statement finds, as far as they meet `more` too.
     pub(super) fn select(&self, list: &str, more: &str) -> String {
         self.select_from(list, &self.from, &format!("({}) AND {more}", self.condition))
@@ -229,6 +235,59 @@ fn assignments(engine: Engine, mut item: Reader<'_>) -> Vec<Assignment> {
 pub(super) fn only_inserts(engine: Engine, sql: &str) -> bool {
     let all = tokens(engine, sql);
     Reader::new(&all).find(&["returning", "do update", "on duplicate key", "or replace", "replace into"]).is_none()
+}
+
+/// An `INSERT ... SELECT` with any query.
+pub(super) struct InsertQuery {
+    /// `None`: it does not list them.
+    pub(super) columns: Option<Vec<String>>,
+    /// With its WITH clause.
+    pub(super) query: String,
+    /// The list of its first SELECT, or nothing if that has a `*`; and the rest of the query.
+    pub(super) items: Vec<String>,
+    pub(super) beside_items: String,
+    pub(super) skips_conflicts: bool,
+    /// The statement before and after the query.
+    around: [String; 2],
+}
+
+impl InsertQuery {
+    /// `None` if it may change rows that exist, or its query begins with a bracket.
+    pub(super) fn parse(engine: Engine, sql: &str) -> Option<Self> {
+        let all = tokens(engine, sql);
+        let mut rest = Reader::new(&all);
+        let with = rest.take_until(&["insert"]);
+        let head = rest.take_until(&["select", "with"]);
+        let mut query = rest.take_until(INSERT_ENDINGS);
+        let has_own_select = !query.is_empty() && !head.rest.iter().any(|token| token.is_word("select"));
+        (only_inserts(engine, sql) && has_own_select && (with.is_empty() || !query.is_word("with")))
+            .then_some(())?;
+
+        let bracket = head.rest.iter().position(|token| token.is_symbol("("));
+        let names = bracket.and_then(|at| Reader::new(&head.rest[at..]).group());
+        let columns = names.map(|names| names.items().into_iter().filter_map(|mut item| item.name()).collect());
+        let (whole, before) = (query.text(), query.take_until(&["select"]));
+        query.word("select");
+        let distinct_on = query.word("distinct on").then(|| query.group()).flatten();
+        query.one_of(&["distinct", "all"]);
+        let mut items = query.take_until(&["from"]).items();
+        if items.iter().any(|item| item.rest.last().is_some_and(|last| last.is_symbol("*"))) {
+            items.clear();
+        }
+        Some(Self {
+            columns,
+            query: format!("{} {whole}", with.text()).trim_start().to_owned(),
+            items: items.into_iter().map(Reader::text).collect(),
+            beside_items: name::joined([with, before, query].into_iter().chain(distinct_on), " ", Reader::text),
+            skips_conflicts: !rest.is_empty() || head.find(&["ignore"]).is_some(),
+            around: [head.text(), rest.text()],
+        })
+    }
+
+    /// The statement with another query.
+    pub(super) fn with_query(&self, query: &str) -> String {
+        format!("{} {query} {}", self.around[0], self.around[1]).trim_end().to_owned()
+    }
 }
 
 /// The query of an `INSERT ... SELECT`, if each of its rows comes from one row of each table.

@@ -302,6 +302,11 @@ impl Journal {
         if is_mysql(self.engine) { format!("VALUES({column})") } else { format!("excluded.{column}") }
     }
 
+    /// Deletes all its rows.
+    pub(super) fn clear(&self) -> String {
+        format!("DELETE FROM {}", self.sql())
+    }
+
     /// Deletes the rows of a batch that meet a condition.
     pub(super) fn delete(&self, condition: &str) -> String {
         format!("DELETE FROM {} WHERE {BATCH} AND {condition}", self.sql())

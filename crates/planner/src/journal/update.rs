@@ -1,17 +1,19 @@
 //! The journal of an UPDATE: the old and the new values of the columns that it changes.
 
-use super::clauses::Change;
+use super::clauses::{Assignment, Change, Filter};
 use super::late::counted;
 use super::statement::{Because, DataStatement};
 use super::table::{BATCH, Field, Images, Journal, ROW, STATE, all, locking, new, old, update_from};
 use super::triggers::Triggers;
 use super::{Undo, volatile};
 use crate::catalog::Catalog;
+use crate::catalog::column::Attributes;
 use crate::catalog::trigger::Event;
 use crate::draft::assertion;
 use crate::name::joined;
 use lockstep_core::Engine;
 use lockstep_core::step::{Assertion, RowWrite};
+use lockstep_sql::is_mysql;
 use lockstep_sql::kept::{Fill, Object, is_same};
 use lockstep_sql::token::{Token, tokens};
 use sha2::{Digest, Sha256};
@@ -34,6 +36,8 @@ pub(super) struct Update {
     skips_noted: bool,
     /// The state of a written row. If such rows are left out, it stands for the statement's text.
     written: u16,
+    /// True when a query on a row tells which values the statement will store in it. Its journal is then written only once.
+    is_predictable: bool,
 }
 
 impl Update {
@@ -71,6 +75,7 @@ impl Update {
         // The author's revert leaves the journal as it is.
         let skips_noted = builds_on_old_values(engine, change) && data.statement.reverts().is_empty();
         let update = Self {
+            is_predictable: journal.values.len() == assigned && is_predictable(data, change, &journal),
             recomputed: recomputed(data, table, change).into_iter().filter(|at| *at < assigned).collect(),
             table: table.clone(),
             table_sql: data.table_sql(table),
@@ -116,6 +121,9 @@ impl Update {
     pub(super) fn in_batch(&self, set: &str, condition: &str) -> Vec<String> {
         let Self { table_sql: table, journal, written, .. } = self;
         let rows = format!("{BATCH} AND ({condition}){}", self.unless_noted(""));
+        if let Some(statements) = self.predicted(set, condition) {
+            return statements;
+        }
         if journal.engine != Engine::Postgres {
             let is_pending = journal.has(table, &format!("{STATE} = {PENDING}"));
             let write = format!("UPDATE {table} SET {set} WHERE {BATCH} AND {is_pending}");
@@ -138,10 +146,48 @@ impl Update {
             joined(olds(), "", |(name, _)| format!(", {name}")),
             joined(&journal.values, "", |field| format!(", {}", field.stored(&field.sql())))
         );
-        let news = (0..journal.values.len()).map(|at| (new(at), journal.offered(&new(at))));
-        let upsert =
-            journal.upsert("SELECT * FROM lockstep_written", &Vec::from_iter(self.first_olds().chain(news)));
+        let upsert = journal.upsert("SELECT * FROM lockstep_written", &self.rewriting());
         vec![format!("WITH lockstep_written AS ({write}) {upsert}")]
+    }
+
+    /// The statements of a batch that notes the new values together with the old ones, before it writes them.
+    fn predicted(&self, set: &str, condition: &str) -> Option<Vec<String>> {
+        let Self { table_sql: table, journal, written, .. } = self;
+        let (engine, write) = (journal.engine, format!("UPDATE {table} SET {set}"));
+        let assignments = Change::parse(engine, &write, &self.table).filter(|_| self.is_predictable)?.assignments;
+        let is_alike = |(one, field): (&Assignment, &Field)| one.column.eq_ignore_ascii_case(&field.column.name);
+        (assignments.len() == journal.values.len() && assignments.iter().zip(&journal.values).all(is_alike))
+            .then_some(())?;
+        let values: Vec<String> = assignments.into_iter().map(|one| one.value).collect::<Option<_>>()?;
+
+        let query = format!(
+            "SELECT {}, {written}{}, {} FROM {table} WHERE {BATCH} AND ({condition}){}{}",
+            journal.key_of(table),
+            journal.values_of(table),
+            values.join(", "),
+            self.unless_noted(""),
+            locking(engine, true)
+        );
+        let mut note = journal.upsert(&query, &self.rewriting());
+        if is_mysql(engine) {
+            // For a value that does not fit, the UPDATE's error names the application's column.
+            note = note.replacen("INSERT", "INSERT IGNORE", 1);
+        }
+
+        let has_old = |(at, field): (usize, &Field)| is_same(engine, &field.of_row(table), &journal.old(at));
+        let is_noted = match engine {
+            _ if self.skips_noted => journal.has(table, &all(journal.values.iter().enumerate().map(has_old))),
+            // No other writer can have made a row match since.
+            Engine::Sqlite => Filter::ALL_ROWS.to_owned(),
+            _ => journal.has(table, Filter::ALL_ROWS),
+        };
+        Some(vec![note, format!("{write} WHERE {BATCH} AND ({condition}) AND {is_noted}")])
+    }
+
+    /// The assignments for a row of the journal that the statement writes again.
+    fn rewriting(&self) -> Vec<(String, String)> {
+        let news = (0..self.journal.values.len()).map(|at| (new(at), self.journal.offered(&new(at))));
+        self.first_olds().chain(news).collect()
     }
 
     /// The statements for all rows at once.
@@ -248,6 +294,29 @@ impl Update {
             triggers,
         })
     }
+}
+
+/// See [`Update::is_predictable`]. The values are computed twice, so they must be cheap, and the same both times. PostgreSQL returns
+/// them from the UPDATE.
+fn is_predictable(data: &DataStatement<'_>, change: &Change, journal: &Journal) -> bool {
+    let reads_own_row = !change.has_other_sources()
+        && !data.tokens.iter().any(|token| token.is_word("select"))
+        && data.named.len() == 1
+        && data.objects.is_empty();
+    let is_stable =
+        stable(data, change).len() == change.assignments.len() && !volatile::is_in(data, &change.filter.condition);
+    // There, an assignment sees the results of those before it, and NULL may become a time or a number.
+    let is_stored_as_given = !is_mysql(data.engine)
+        || ((journal.values.len() == 1 || !builds_on_old_values(data.engine, change))
+            && journal.values.iter().all(|Field { column, .. }| {
+                !column.data_type.starts_with("timestamp") && !Attributes::of(column).auto_increment
+            }));
+    data.engine != Engine::Postgres
+        && journal.images == Images::Both
+        && !change.ignores_errors
+        && reads_own_row
+        && is_stable
+        && is_stored_as_given
 }
 
 /// A number above [`PENDING`] for a statement. Comments and spacing do not change it.

@@ -76,8 +76,8 @@ impl From<Step> for v1::Step {
 }
 
 impl From<Question> for v1::LateRowsQuestion {
-    fn from(Question { check, if_kept, is_repeatable, is_about_return }: Question) -> Self {
-        Self { check: Some(check.into()), if_kept: Some(if_kept.into()), is_repeatable, is_about_return }
+    fn from(Question { check, if_kept, is_repeatable, is_about_return, job }: Question) -> Self {
+        Self { check: Some(check.into()), if_kept: Some(if_kept.into()), is_repeatable, is_about_return, job }
     }
 }
 
@@ -85,13 +85,14 @@ impl TryFrom<v1::LateRowsQuestion> for Question {
     type Error = Error;
 
     fn try_from(
-        v1::LateRowsQuestion { check, if_kept, is_repeatable, is_about_return }: v1::LateRowsQuestion,
+        v1::LateRowsQuestion { check, if_kept, is_repeatable, is_about_return, job }: v1::LateRowsQuestion,
     ) -> Result<Self, Error> {
         Ok(Self {
             check: required("check", check)?,
             if_kept: required("if_kept", if_kept)?,
             is_repeatable,
             is_about_return,
+            job,
         })
     }
 }

@@ -1,5 +1,5 @@
 -- The drop of a column waits while it has a write that an UPDATE behind WITH has missed.
--- hazard: update_misses_writes
+-- late rows: repeat
 CREATE TABLE site (id int PRIMARY KEY, is_open bool);
 INSERT INTO site VALUES (1, true);
 -- file

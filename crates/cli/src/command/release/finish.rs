@@ -85,7 +85,11 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let (stopped, unconfirmed) =
         confirm_stopped(arguments, &client, release, &releases[position + 1..], has_shared_users).await?;
     if unconfirmed.is_empty() && !arguments.yes {
-        jobs = job::offer_repeats(jobs, context).await?;
+        let left = job::offer_repeats(jobs.clone(), context).await?;
+        for repeated in jobs.iter().filter(|job| !left.contains(job)) {
+            job::settle_question(&client, repeated).await?;
+        }
+        jobs = left;
     }
     // A rollback may have begun meanwhile, and needs the older release.
     refuse_overtaken(&client, release, &changes).await?;

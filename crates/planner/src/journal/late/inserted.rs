@@ -6,15 +6,15 @@ use super::super::statement::{DataStatement, keys_to};
 use super::super::table::{BATCH, Field, Images, Journal, all};
 use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, Witness, WriterNotes, answers};
 use crate::rules::copied_rows::digest;
-use lockstep_sql::quote;
+use lockstep_sql::{Write, quote};
 use std::collections::BTreeSet;
 
-/// An INSERT of which each row comes from one row of each of its tables.
+/// An INSERT that can be repeated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Inserted {
     pub(super) repetition: Repetition,
-    /// The keys of the source rows that it has copied, each with a digest of the values that it has read.
-    pub(super) seen: Journal,
+    /// The tables in which it notes what it has copied.
+    pub(super) notes: Vec<Journal>,
     /// The statements that replace its own.
     pub(super) first_run: Vec<String>,
 }
@@ -23,21 +23,16 @@ pub(super) struct Inserted {
 type Joined<'f> = Vec<(&'f String, &'f Source)>;
 
 impl Inserted {
-    /// `None` if it reads no table in use in that way, or later statements write what it reads or inserts.
+    /// For one of which each row comes from one row of each of its tables. `None` if none of them is in use, or later statements write what it reads or inserts.
     pub(super) fn of(upgrade: &Upgrade<'_, '_>) -> Option<Self> {
         let (data, engine) = (upgrade.data(), upgrade.data().engine);
         let (destination, _) = data.write()?;
         let filter = row_by_row_query(engine, &data.statement.sql)?;
         let sources = joined_tables(upgrade, &filter)?;
-        let changes_it = |later: &DataStatement<'_>| match later.write() {
-            Some((table, lockstep_sql::Write::Insert { .. })) if table == destination => false,
-            Some((table, _)) if table == destination => true,
-            _ => later.affects(data),
-        };
         let is_in_use = |(table, _): &(&String, _)| !data.new_tables.contains(*table);
         if sources.iter().any(|(table, _)| *table == destination)
             || !sources.iter().any(is_in_use)
-            || upgrade.later().any(|(later, _)| changes_it(later))
+            || is_changed_later(upgrade, destination)
         {
             return None;
         }
@@ -59,6 +54,7 @@ impl Inserted {
         let journal = |purpose: &str, values: Vec<Field>| {
             Journal::new(engine, &[destination, &upgrade.origin(), purpose], key.clone(), values, Images::New)
         };
+        // The keys of the source rows that it has copied, each with a digest of the values that it has read.
         let (seen, list) = (journal("seen", vec![Field::digest(engine, "digest")]), journal("late", Vec::new()));
         let (keys, digest) = (key_values.join(", "), digest(engine, read.into_iter()));
         let is_of = |journal: &Journal| {
@@ -80,11 +76,8 @@ impl Inserted {
         // Unlike a join, this leaves the order of the rows as it is, and with it their generated keys.
         let is_seen = format!("(SELECT count(*) FROM {} WHERE {}) > 0", seen.sql(), is_of(&seen));
         let witness = Witness::of(upgrade, destination);
-        let first_run = [
-            vec![witness.insertion(), format!("DELETE FROM {}", seen.sql()), note(Filter::ALL_ROWS)],
-            insert(&is_seen),
-        ]
-        .concat();
+        let first_run =
+            [vec![witness.insertion(), seen.clear(), note(Filter::ALL_ROWS)], insert(&is_seen)].concat();
 
         let is_dropped = |(table, _): &(&String, _)| !upgrade.catalogs[1].schema.tables.contains_key(*table);
         let state = if sources.iter().all(is_dropped) { SURE } else { UNKNOWN };
@@ -122,10 +115,18 @@ impl Inserted {
                 witness: Some(witness),
                 writers,
             },
-            seen,
+            notes: vec![seen],
             first_run,
         })
     }
+}
+
+/// True when a later statement changes what it reads, or the rows that it inserts.
+pub(super) fn is_changed_later(upgrade: &Upgrade<'_, '_>, destination: &str) -> bool {
+    upgrade.later().any(|(later, _)| match later.write() {
+        Some((table, write)) if table == destination => !matches!(write, Write::Insert { .. }),
+        _ => later.affects(upgrade.data()),
+    })
 }
 
 /// `None` if a query in the FROM or WITH clause may read a table.

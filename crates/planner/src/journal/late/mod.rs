@@ -3,6 +3,8 @@
 //! When the old release is gone, one step lists them in a table, and another migrates them. A row that the new release may have
 //! written needs an operator's answer first. Where a statement cannot be repeated for single rows, its tables are only [watched](watch).
 
+mod combined;
+mod earlier_rows;
 mod inserted;
 mod updated;
 mod watch;
@@ -129,6 +131,8 @@ pub(super) struct Follower {
     way: Way,
     /// The statement and its place, for messages.
     shown: String,
+    /// Set if it is a job.
+    job: Option<String>,
     /// True when the author has said that it is repeated, whoever wrote the row.
     needs_no_answer: bool,
     /// True when it may use what an earlier statement writes for late rows.
@@ -140,8 +144,8 @@ enum Way {
     Updated(Updated),
     Inserted(Inserted),
     Watched(Vec<Watch>),
-    /// A job of this name that does not list its tables. Any write may matter to it.
-    Unseen(String),
+    /// A job that does not list its tables. Any write may matter to it.
+    Unseen,
 }
 
 /// The work of the two steps for one statement.
@@ -173,12 +177,14 @@ impl Follower {
         let repeated = match (&upgrade.journaled[upgrade.position].writer, data.write().map(|(_, write)| write)) {
             _ if data.writes.is_none() => {
                 upgrade.catalogs[0].schema.tables.keys().find(|table| !is_of_framework(table))?;
-                Some(Way::Unseen(data.statement.job()?.0.to_owned()))
+                Some(Way::Unseen)
             }
             _ if !data.writes.as_ref()?.iter().any(is_followed) => return None,
             _ if !upgrade.can_run_again() => None,
             (Some(Writer::Update(update, change)), _) => Updated::of(upgrade, update, change).map(Way::Updated),
-            (_, Some(Write::Insert { .. })) => Inserted::of(upgrade).map(Way::Inserted),
+            (_, Some(Write::Insert { .. })) => {
+                Inserted::of(upgrade).or_else(|| combined::of(upgrade)).map(Way::Inserted)
+            }
             _ => None,
         };
         let way =
@@ -187,10 +193,12 @@ impl Follower {
         let earlier = upgrade.all.iter().zip(upgrade.journaled).take(upgrade.position);
         let is_repeated = |one: &Journaled| one.follower.as_ref().is_some_and(|own| own.repetition().is_some());
         let (line, words) = (&data.statement.line, Vec::from_iter(data.statement.sql.split_whitespace()));
-        let job = data.statement.job().map(|(name, _)| format!("job {name}"));
+        let job = data.statement.job().map(|(name, _)| name.to_owned());
+        let text = job.as_ref().map_or_else(|| words.join(" "), |name| format!("job {name}"));
         Some(Self {
             way,
-            shown: format!("line {line} ({})", cut(&job.unwrap_or_else(|| words.join(" ")), SHOWN_CHARS_MAX)),
+            shown: format!("line {line} ({})", cut(&text, SHOWN_CHARS_MAX)),
+            job,
             needs_no_answer: data.statement.moment() == Some(Moment::BeforeAndAfter),
             is_dependent: earlier.filter(|(_, one)| is_repeated(one)).any(|(other, _)| other.affects(data)),
         })
@@ -201,7 +209,7 @@ impl Follower {
             Way::Updated(Updated { repetition, .. }) | Way::Inserted(Inserted { repetition, .. }) => {
                 Some(repetition)
             }
-            Way::Watched(_) | Way::Unseen(_) => None,
+            Way::Watched(_) | Way::Unseen => None,
         }
     }
 
@@ -238,7 +246,7 @@ impl Follower {
         drafts.notices.push(match self.way {
             Way::Updated(_) | Way::Inserted(_) => Notice::LateRowsFollow,
             Way::Watched(_) => Notice::LateRowsAsk,
-            Way::Unseen(_) => Notice::JobAsks,
+            Way::Unseen => Notice::JobAsks,
         });
         let witness = self.repetition().and_then(|repetition| repetition.witness.as_ref());
         tables.working.extend(witness.map(|witness| witness.table.clone()));
@@ -259,14 +267,14 @@ impl Follower {
                 before(beside(draft, step), draft)
             })),
             Way::Inserted(inserted) => {
-                tables.working.push(inserted.seen.clone());
+                tables.working.extend_from_slice(&inserted.notes);
                 draft.step.forward = together(unbatched(&inserted.first_run));
             }
             Way::Watched(watches) => {
                 tables.working.extend(watches.iter().map(|watch| watch.journal.clone()));
                 steps.extend(self.watching(draft, Start::Statement).map(|step| before(step, draft)));
             }
-            Way::Unseen(_) => {}
+            Way::Unseen => {}
         }
         steps
     }
@@ -325,31 +333,48 @@ impl Follower {
         let claim = format!("{} has missed no row that either release may have written", self.shown);
         let check = assertion(claim, counted(list.engine, &rows, "", &remedy));
         draft.step.question = (asks && !self.needs_no_answer)
-            .then(|| Question { check, if_kept, is_repeatable: true, is_about_return: false }.into());
+            .then(|| Question { check, if_kept, is_repeatable: true, is_about_return: false, job: None }.into());
         Some(beside(first, draft))
     }
 
     /// The step that waits while the tables of a statement that cannot be repeated have changed, or may have.
     fn comparison(&self, engine: Engine, first: &Draft) -> Option<Draft> {
-        let name = format!("look for late rows: {}", first.step.name);
-        let watches = match &self.way {
-            Way::Watched(watches) => watches,
-            Way::Unseen(job) => {
-                let why = "The job does not list its tables, so only you know whether it has missed rows.";
-                return Some(beside(first, unrepeatable(name, always_asks(engine, job)).why(why)));
+        let report = |watch: &Watch| {
+            let rows = watch.written_rows();
+            counted(engine, &rows, &format!(" of {}", watch.table), &self.remedy(&rows))
+        };
+        let (query, why) = match &self.way {
+            Way::Watched(watches) => (
+                joined(watches, " UNION ALL ", report),
+                "Lockstep cannot repeat the statement for single rows, so it only notices such rows.",
+            ),
+            Way::Unseen => {
+                let [problem, remedy] =
+                    ["the job does not list its tables", &self.remedy("")].map(|text| literal(engine, text));
+                let query = guard::Query {
+                    problem: &problem,
+                    remedy: &remedy,
+                    rows: "FROM (SELECT 1 AS one) AS lockstep_once",
+                };
+                (
+                    query.to_string(),
+                    "The job does not list its tables, so only you know whether it has missed rows.",
+                )
             }
             Way::Updated(_) | Way::Inserted(_) => return None,
         };
-        let report = |watch: &Watch| {
-            let rows = watch.written_rows();
-            counted(watch.journal.engine, &rows, &format!(" of {}", watch.table), &by_hand(&rows))
-        };
-        let check = assertion(
-            format!("no row was written that {} may have missed", self.shown),
-            joined(watches, " UNION ALL ", report),
-        );
-        let why = "Lockstep cannot repeat the statement for single rows, so it only notices such rows.";
-        Some(beside(first, unrepeatable(name, check).why(why)))
+        let check = assertion(format!("no row was written that {} may have missed", self.shown), query);
+        let mut draft = unrepeatable(format!("look for late rows: {}", first.step.name), check).why(why);
+        draft.step.question.iter_mut().for_each(|question| question.job.clone_from(&self.job));
+        Some(beside(first, draft))
+    }
+
+    /// What an operator does about the rows that this query finds.
+    fn remedy(&self, keys: &str) -> String {
+        let Some(job) = &self.job else { return by_hand(keys) };
+        format!(
+            "have run `lockstep change job {job} --again`, or answer `release finish --late-rows keep` if there is no need"
+        )
     }
 }
 
@@ -378,22 +403,13 @@ fn by_hand(keys: &str) -> String {
     )
 }
 
-/// The check for a job whose tables are unknown. It never holds.
-fn always_asks(engine: Engine, job: &str) -> Assertion {
-    let remedy = format!(
-        "have run `lockstep change job {job} --again` if it needs that, and answer `release finish --late-rows keep`"
-    );
-    let [problem, remedy] = ["the job does not list its tables", &remedy].map(|text| literal(engine, text));
-    let query =
-        guard::Query { problem: &problem, remedy: &remedy, rows: "FROM (SELECT 1 AS one) AS lockstep_once" };
-    assertion(format!("no row was written that job {job} may have missed"), query.to_string())
-}
-
 /// A step that waits until the check holds, or an operator keeps the rows as they are.
 fn unrepeatable(name: String, check: Assertion) -> Draft {
     let mut draft = Draft::traceless(name, Phase::Backfill, Action::Nothing);
-    draft.step.question =
-        Some(Question { check, if_kept: Action::Nothing, is_repeatable: false, is_about_return: false }.into());
+    draft.step.question = Some(
+        Question { check, if_kept: Action::Nothing, is_repeatable: false, is_about_return: false, job: None }
+            .into(),
+    );
     draft
 }
 
@@ -408,7 +424,7 @@ pub(super) fn steps(
     let has_gap = later.iter().any(|draft| draft.step.is_needed_by_new_release());
     let mut followed =
         Vec::from_iter(followed.iter().filter_map(|(one, first)| Some((one.follower.as_ref()?, first))));
-    followed.retain(|(follower, _)| !(has_gap && matches!(follower.way, Way::Unseen(_))));
+    followed.retain(|(follower, _)| !(has_gap && matches!(follower.way, Way::Unseen)));
     let of_part =
         |part: &Option<Part>| Vec::from_iter(followed.iter().filter(|(_, first)| first.step.part == *part));
 

@@ -7,7 +7,7 @@ use super::super::clauses::Change;
 use super::super::table::{BATCH, Field, Images, Journal, ROW, STATE, all, new, update_from};
 use super::super::update::{self, Update};
 use super::super::{Writer, volatile};
-use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, Witness, WriterNotes, answers};
+use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, Witness, WriterNotes, answers, earlier_rows};
 use crate::name::{has_word, joined};
 use crate::rules::copied_rows::constant_default;
 use crate::rules::outline::check_condition;
@@ -32,6 +32,8 @@ struct Search<'a, 'b> {
     upgrade: &'a Upgrade<'a, 'b>,
     update: &'a Update,
     change: &'a Change,
+    /// The table, as the statement's queries can name it.
+    table: String,
     /// What is assigned to each column, as the journal stores it.
     values: Vec<String>,
     list: Journal,
@@ -50,7 +52,7 @@ impl Updated {
             Some(field.stored(&field.assigned(change.assignments.get(at)?.value.as_ref()?)))
         };
         let values: Vec<String> = fields.iter().zip(0..).map(value).collect::<Option<_>>()?;
-        if change.assignments.len() != update.assigned || !is_independent(upgrade, update, change) {
+        if change.assignments.len() != update.assigned || !can_be_queried(upgrade, change) {
             return None;
         }
 
@@ -64,10 +66,17 @@ impl Updated {
         let stable = update::stable(data, change);
 
         let is_own = later_writes(upgrade, update)?;
+        let columns = Vec::from_iter(known.columns.iter().filter(|column| upgrade.stays(&update.table, column)));
+        let reads_own_writes = earlier_rows::are_read(upgrade, update, change);
+        let (repeated, table) = match reads_own_writes {
+            true => earlier_rows::shown_to(upgrade, update, change, &columns)?,
+            false => (change.clone(), update.table_sql.clone()),
+        };
         let search = Search {
             upgrade,
             update,
-            change,
+            change: &repeated,
+            table,
             values,
             list: Journal::new(
                 data.engine,
@@ -76,21 +85,25 @@ impl Updated {
                 fields,
                 Images::Both,
             ),
-            columns: known.columns.iter().filter(|column| upgrade.stays(&update.table, column)).collect(),
+            columns,
             is_own,
         };
         let can_compare = journal.images == Images::Both && !volatile::is_in(data, &change.filter.condition);
         let mut statements = vec![search.missed(stable.len() == update.assigned)];
+        let reads_other_columns = reads_other_columns || reads_own_writes;
         if reads_other_columns && can_compare {
             statements.extend(search.outdated(&stable));
         }
         statements.push(search.list.delete(&all((0..update.assigned).map(|at| search.is_unchanged(at)))));
         statements.extend(search.reset());
         statements.extend(search.sure());
-        let witness =
-            update::builds_on_old_values(data.engine, change).then(|| Witness::of(upgrade, &update.table));
-        statements
-            .extend(witness.iter().flat_map(|witness| [witness.marking(&search.list), search.unrepeatable()]));
+        let witness = (reads_own_writes || update::builds_on_old_values(data.engine, change))
+            .then(|| Witness::of(upgrade, &update.table));
+        statements.extend(
+            witness
+                .iter()
+                .flat_map(|witness| [witness.marking(&search.list), search.unrepeatable(reads_own_writes)]),
+        );
         let only_fills = witness.is_none()
             && change.assignments.iter().all(|one| data.is_new_column(&update.table, &one.column));
 
@@ -112,14 +125,12 @@ impl Updated {
     }
 }
 
-/// False when the statement reads what it writes in other rows, or cannot be read with a query in its table's place.
-fn is_independent(upgrade: &Upgrade<'_, '_>, update: &Update, change: &Change) -> bool {
+/// False when the statement cannot be read with a query in its table's place.
+fn can_be_queried(upgrade: &Upgrade<'_, '_>, change: &Change) -> bool {
     let data = upgrade.data();
     let times = |name: &str| {
         data.tokens.iter().filter(|token| token.is_name() && token.value.eq_ignore_ascii_case(name)).count()
     };
-    let reads_own_writes =
-        data.mentions_of(&update.table) > 1 && change.assignments.iter().any(|one| times(&one.column) > 1);
     // There, an assignment sees the results of those before it.
     let builds_on_earlier = is_mysql(data.engine)
         && change.assignments.iter().enumerate().any(|(at, one)| {
@@ -130,7 +141,7 @@ fn is_independent(upgrade: &Upgrade<'_, '_>, update: &Update, change: &Change) -
         });
     let has_long_name = data.tokens.windows(3).any(|three| three[0].is_symbol(".") && three[2].is_symbol("."));
     let has_system_column = ["ctid", "rowid", "_rowid_", "tableoid", "xmin"].iter().any(|name| times(name) > 0);
-    !(reads_own_writes || builds_on_earlier || has_long_name || has_system_column || change.ignores_errors)
+    !(builds_on_earlier || has_long_name || has_system_column || change.ignores_errors)
 }
 
 /// Conditions that [`ROW`] does not have the values of a later statement. `None` if no journal tells.
@@ -170,7 +181,7 @@ impl Search<'_, '_> {
         };
         let columns = joined(&self.columns, ", ", |column| quote(self.engine(), &column.name));
         let conditions = all([BATCH.to_owned()].into_iter().chain(conditions));
-        format!("SELECT {columns} FROM {} AS {ROW} WHERE {conditions}{fence}", self.update.table_sql)
+        format!("SELECT {columns} FROM {} AS {ROW} WHERE {conditions}{fence}", self.table)
     }
 
     /// A query for the rows of a batch that `journal` has. Their assigned columns have `values`, and `lockstep_new_N` are the journal's.
@@ -347,9 +358,18 @@ impl Search<'_, '_> {
     }
 
     /// Marks the rows whose value a client may have derived from the statement's own, unless a second run would change nothing.
-    fn unrepeatable(&self) -> String {
+    /// That cannot be tried for a statement that `reads_own_writes`.
+    fn unrepeatable(&self, reads_own_writes: bool) -> String {
         let (journal, row, assigned) = (&self.update.journal, &self.change.target.row, self.update.assigned);
         let is_rewritten = journal.has(ROW, &format!("NOT ({})", journal.is_intact(ROW, 0..assigned)));
+        if reads_own_writes {
+            let is_meant =
+                format!("SELECT 1 FROM {} AS {ROW} WHERE {} AND {is_rewritten}", self.table, self.list.is_of(ROW));
+            return format!(
+                "UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND EXISTS ({is_meant})",
+                self.list.sql()
+            );
+        }
         let rows = self.rows_with(&self.list, Journal::new_value, &is_rewritten);
         let differs = self.differs(&Vec::from_iter(0..assigned), |at| format!("{row}.{}", new(at)));
         let keys = Journal { values: Vec::new(), ..self.list.clone() };

@@ -18,6 +18,7 @@ use lockstep_client::Client;
 use lockstep_client::view::{ClusterStatus, Job, JobRun, JobStatus};
 use lockstep_core::Engine;
 use lockstep_core::change::{Change, StepRecord, StepStatus};
+use lockstep_core::late_rows::Answer;
 use lockstep_core::node::Node;
 use lockstep_core::step::ClientRequirement;
 use lockstep_presentation::{sentence, wording};
@@ -162,6 +163,10 @@ async fn repeat(runner: &Runner<'_>, job: &Job, primaries: &[&Node]) -> Result<E
             .hint("run it without --again"));
     }
 
+    // An earlier run would miss the old release's last rows.
+    let change = runner.client.change(&job.change).await?.change;
+    let is_after_old_release = change.steps.iter().filter(|record| record.step.follows_deployment).all(is_settled);
+
     let runs = primaries.iter().filter(|node| arguments.selects(&node.name)).map(async |node| {
         if !node.is_active() {
             return Err(Failure::new(Exit::Failed, format!("{} is not active", node.name)));
@@ -177,8 +182,24 @@ async fn repeat(runner: &Runner<'_>, job: &Job, primaries: &[&Node]) -> Result<E
             Failure::new(Exit::Failed, problems.join("\n")).hint("fix that, and repeat this command with --node")
         );
     }
+    if is_after_old_release && arguments.node.is_empty() {
+        settle_question(runner.client, name).await?;
+    }
     context.output.say(&format!("job {name} is done"));
     Ok(Exit::Ok)
+}
+
+/// After a job has run again on every node, the finish need not ask about the rows that it had missed.
+pub(crate) async fn settle_question(client: &Client, job: &str) -> Result<(), Failure> {
+    let change = client.change(&client.job(job).await?.change).await?.change;
+    let asks = |record: &&StepRecord| {
+        record.answer.is_none()
+            && record.pending_question().is_some_and(|question| question.job.as_deref() == Some(job))
+    };
+    for record in change.steps.iter().filter(asks) {
+        client.answer_late_rows(&change.name, &record.step.name, Answer::Keep).await?;
+    }
+    Ok(())
 }
 
 impl Arguments {
