@@ -117,6 +117,60 @@ async fn late_rows_wait_on_sqlite() {
     late_rows_wait_for_an_answer(Sqlite).await;
 }
 
+async fn rows_from_before_a_rollback_are_asked_about(engine: Engine) {
+    let shop = prepared(engine, "UPDATE orders SET cents = cents * 100;").await;
+    shop.sql(&["eu"], "INSERT INTO orders VALUES (4, 'converted', 400), (5, 'late', 5), (6, 'free', 0)").await;
+    shop.run("release rollback 2 --reason test --yes", 0, "are rolled back");
+    shop.run("kept list", 0, "orders");
+    shop.sql(&["eu"], "DELETE FROM orders WHERE id = 4").await;
+
+    shop.accepting("release prepare 2", 0);
+    shop.run("release deployed 2", 0, "");
+    let said = shop.run(FINISH, 4, "failed: 1 row");
+    answer(&shop, &said, "repeat", 0);
+    let converted = "SELECT state FROM orders WHERE cents = 100 * id ORDER BY id";
+    assert_eq!(texts(&shop, "eu", converted).await, ["open", "open", "void", "late"]);
+}
+
+#[tokio::test]
+async fn rows_from_before_a_rollback_are_asked_about_on_postgres() {
+    rows_from_before_a_rollback_are_asked_about(Postgres).await;
+}
+
+#[tokio::test]
+async fn rows_from_before_a_rollback_are_asked_about_on_mariadb_or_mysql() {
+    rows_from_before_a_rollback_are_asked_about(chosen()).await;
+}
+
+#[tokio::test]
+async fn rows_from_before_a_rollback_are_asked_about_on_sqlite() {
+    rows_from_before_a_rollback_are_asked_about(Sqlite).await;
+}
+
+#[tokio::test]
+async fn a_question_shows_all_rows_that_its_answer_serves() {
+    let file = "UPDATE orders SET cents = (SELECT count(*) OVER () FROM items WHERE order_id = orders.id);";
+    let shop = prepared(Sqlite, file).await;
+    let writes = "UPDATE orders SET cents = 9 WHERE id = 1; INSERT INTO orders VALUES (4, 'late', 4); INSERT INTO items VALUES (3, 2)";
+    shop.sql(&["eu"], writes).await;
+    shop.run("release deployed 2", 0, "");
+    shop.run(FINISH, 4, "1 row of items; 2 rows of orders");
+}
+
+#[tokio::test]
+async fn a_restore_brings_no_outdated_reference_back() {
+    let file = "CREATE TABLE states (id integer PRIMARY KEY, name text NOT NULL UNIQUE);
+        INSERT INTO states (name) SELECT DISTINCT state FROM orders ORDER BY state;
+        ALTER TABLE orders ADD COLUMN state_id int;
+        UPDATE orders SET state_id = (SELECT id FROM states WHERE name = state);";
+    let shop = prepared(Sqlite, file).await;
+    shop.run("release rollback 2 --reason test --yes", 0, "are rolled back");
+    shop.sql(&["eu"], "UPDATE orders SET state = 'void' WHERE id = 2").await;
+    shop.accepting("release prepare 2 --kept-data restore", 0);
+    let names = "SELECT name FROM orders JOIN states ON states.id = state_id ORDER BY orders.id";
+    assert_eq!(texts(&shop, "eu", names).await, ["open", "void", "void"]);
+}
+
 #[tokio::test]
 async fn a_converted_value_is_never_converted_again() {
     let shop = prepared(Sqlite, "UPDATE orders SET cents = cents * 100;").await;

@@ -106,7 +106,14 @@ impl Journals {
         let mut journaled = Vec::from_iter(all.iter().enumerate().map(of));
         for position in 0..all.len() {
             let upgrade = late::Upgrade { all, journaled: &journaled, position, drafted, catalogs };
-            journaled[position].follower = Follower::of(&upgrade);
+            journaled[position].follower = Follower::of(&upgrade, true);
+        }
+        for position in (0..all.len()).rev() {
+            let (follower, later) = (&journaled[position].follower, &journaled[position + 1..]);
+            if follower.as_ref().is_some_and(|follower| !follower.can_rely_on(later)) {
+                let upgrade = late::Upgrade { all, journaled: &journaled, position, drafted, catalogs };
+                journaled[position].follower = Follower::of(&upgrade, false);
+            }
         }
         journaled.iter_mut().filter(|one| !one.needs_journal()).for_each(|one| one.writer = None);
         Self(journaled)

@@ -1,6 +1,7 @@
 //! A data statement of an upgrade, with what the catalog had when its turn came.
 
 use super::table::{Field, is_user_type};
+use super::volatile;
 use crate::catalog::Catalog;
 use crate::catalog::table::Options;
 use crate::draft::{Draft, Drafts, Finish, Role};
@@ -43,6 +44,8 @@ pub(crate) struct DataStatement<'a> {
     pub(super) objects: Vec<(String, String, String)>,
     /// True when it names a table of the upgrade whose columns are not known.
     pub(super) reads_unknown_table: bool,
+    /// True when it names a table of the upgrade that another attempt may fill with other values.
+    pub(super) reads_random_rows: bool,
     /// True when it only assigns the constants that later rows get by default.
     pub(super) sets_defaults: bool,
     /// The new columns of its table, in lower case, by which it may refer to rows that the upgrade has inserted into a table in use.
@@ -125,6 +128,7 @@ impl<'a> DataStatement<'a> {
                 && drafts.job_tables().is_none()
                 && writes.as_ref().is_some_and(|writes| writes.len() == 1),
             reads_unknown_table,
+            reads_random_rows: false,
             sets_defaults: writes
                 .iter()
                 .flatten()
@@ -140,7 +144,20 @@ impl<'a> DataStatement<'a> {
             referring: BTreeSet::new(),
         };
         data.referring = data.references_to_inserts(earlier).unwrap_or_default();
+        data.reads_random_rows =
+            data.named.intersection(&data.new_tables).any(|table| data.may_vary(table, earlier));
         Some(data)
+    }
+
+    /// True when chance, a clock or code decides the values that it reads in a table of the upgrade. A sequence starts again.
+    fn may_vary(&self, table: &str, earlier: &[Self]) -> bool {
+        let read = self.tables[table].columns.iter().filter(|column| self.names(&column.name));
+        let mut defaults = read.filter_map(|column| column.default.as_deref());
+        let mut writers = earlier.iter().filter(|other| other.may_write(table, |_| true));
+        defaults.any(|default| !default.starts_with("nextval(") && volatile::is_in(self, default))
+            || writers.any(|other| {
+                !other.is_plain || other.reads_random_rows || volatile::is_in(other, &other.statement.sql)
+            })
     }
 
     /// See [`Self::referring`].

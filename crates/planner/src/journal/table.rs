@@ -219,6 +219,11 @@ impl Journal {
         !is_mysql(self.engine) || fields.filter_map(bytes).sum::<usize>() <= ROW_BYTES_MAX
     }
 
+    /// The same table, for statements that leave its values NULL.
+    pub(super) fn only_keys(&self) -> Self {
+        Self { values: Vec::new(), ..self.clone() }
+    }
+
     pub(super) fn key_list(&self) -> String {
         joined(&self.key, ", ", Field::sql)
     }
@@ -354,5 +359,23 @@ pub(super) fn locking(engine: Engine, keeps_key: bool) -> &'static str {
         Engine::Postgres if keeps_key => " FOR NO KEY UPDATE",
         Engine::Postgres | Engine::Mariadb | Engine::Mysql => " FOR UPDATE",
         Engine::Sqlite => "",
+    }
+}
+
+/// Ends a subquery that the server must not merge into the query around it.
+pub(super) fn fence(engine: Engine) -> &'static str {
+    match engine {
+        Engine::Postgres => " OFFSET 0",
+        Engine::Mariadb | Engine::Mysql => " LIMIT 18446744073709551615",
+        Engine::Sqlite => " LIMIT -1 OFFSET 0",
+    }
+}
+
+/// A query whose results compare like these columns of `table`. On SQLite, a `CASE` has no affinity and no collation, but a compound
+/// query takes them from its first part.
+pub(super) fn typed_like(engine: Engine, table: &str, columns: &[String], query: String) -> String {
+    match engine {
+        Engine::Sqlite => format!("SELECT {} FROM {table} WHERE 0 UNION ALL {query}", columns.join(", ")),
+        Engine::Postgres | Engine::Mariadb | Engine::Mysql => query,
     }
 }

@@ -21,6 +21,9 @@ use sha2::{Digest, Sha256};
 /// The state of a row between its note and its write.
 const PENDING: u8 = 1;
 
+/// The state of a row that was late when a rollback began. It has no values, and is a late row of the next attempt.
+pub(super) const CARRIED_OVER: u16 = 32_000;
+
 /// An UPDATE and its journal.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Update {
@@ -33,7 +36,7 @@ pub(super) struct Update {
     /// The positions of the new columns whose values the next attempt computes again.
     recomputed: Vec<usize>,
     /// True when a second run would change a row again, as `n = n * 100` does. Rows that the journal has are then left out.
-    skips_noted: bool,
+    pub(super) skips_noted: bool,
     /// The state of a written row. If such rows are left out, it stands for the statement's text.
     written: u16,
     /// True when a query on a row tells which values the statement will store in it. Its journal is then written only once.
@@ -88,6 +91,31 @@ impl Update {
         Ok((update, undo))
     }
 
+    pub(super) fn assigned_fields(&self) -> &[Field] {
+        &self.journal.values[..self.assigned]
+    }
+
+    /// True when both assign one column.
+    pub(super) fn overwrites(&self, earlier: &Self) -> bool {
+        let is_shared = |field: &Field| earlier.assigned_fields().iter().any(|one| one.sql() == field.sql());
+        self.table == earlier.table && self.assigned_fields().iter().any(is_shared)
+    }
+
+    /// A condition that the journal's row is that of [`ROW`], which still has its new values.
+    pub(super) fn has_written(&self) -> String {
+        format!("{} AND {}", self.journal.is_of(ROW), self.journal.is_intact(ROW, 0..self.assigned))
+    }
+
+    /// A column of [`ROW`] as it was before the statement, after a `LEFT JOIN` of the journal on [`Self::has_written`].
+    pub(super) fn earlier_value(&self, column_sql: &str) -> String {
+        let (journal, present) = (&self.journal, format!("{ROW}.{column_sql}"));
+        let Some(at) = self.assigned_fields().iter().position(|field| field.sql() == column_sql) else {
+            return present;
+        };
+        let (key, old) = (journal.key[0].of_row(&journal.row()), journal.values[at].loaded(&journal.old(at)));
+        format!("CASE WHEN {key} IS NOT NULL THEN {old} ELSE {present} END AS {column_sql}")
+    }
+
     /// Where its journal has the values that a rollback need not keep.
     pub(super) fn fills(&self) -> impl Iterator<Item = (Fill, Object)> {
         self.recomputed.iter().map(|at| {
@@ -102,10 +130,11 @@ impl Update {
     /// A check that no row would be left out which an earlier text of the statement has written, and a rollback could not restore.
     pub(super) fn is_unedited(&self) -> Option<Assertion> {
         let Self { journal, written, table, .. } = self;
-        let rows = format!("SELECT {} FROM {} WHERE {STATE} <> {written}", journal.key_list(), journal.sql());
+        let is_other = format!("{STATE} NOT IN ({written}, {CARRIED_OVER})");
+        let rows = format!("SELECT {} FROM {} WHERE {is_other}", journal.key_list(), journal.sql());
         let remedy = format!(
             "have given them the values that the edited statement should give. As the agent's user, find them with: {rows}; then run: \
-             UPDATE {} SET {STATE} = {written}",
+             UPDATE {} SET {STATE} = {written} WHERE {is_other}",
             journal.sql()
         );
         let claim = format!("no row of {table} has kept the values of this statement from before it was edited");
@@ -283,8 +312,9 @@ impl Update {
             all(decisive().map(|at| is_same(data.engine, &journal.values[at].of_row(ROW), &journal.old(at))));
         let differs =
             format!("SELECT 1 FROM {} AS {ROW} WHERE {} AND NOT ({has_old})", self.table_sql, journal.is_of(ROW));
-        let was_unchanged =
-            all(decisive().map(|at| is_same(data.engine, &journal.old(at), &journal.new_value(at))));
+        let was_unchanged = all(decisive()
+            .map(|at| is_same(data.engine, &journal.old(at), &journal.new_value(at)))
+            .chain(self.skips_noted.then(|| format!("{STATE} <> {CARRIED_OVER}"))));
         let described =
             RowWrite::Set(joined(existing(), ", ", |at| format!("{} = {}", journal.values[at].sql(), old(at))));
         Ok(Undo {
@@ -359,7 +389,9 @@ fn recomputed(data: &DataStatement<'_>, table: &str, change: &Change) -> Vec<usi
             data.is_new_column(other, name) && data.names(name) && !(other == table && is_assigned(name))
         })
     };
-    if data.new_named() > 0 || data.named.iter().any(reads_new_column) || builds_on_old_values(data.engine, change)
+    if data.reads_random_rows
+        || data.named.iter().any(reads_new_column)
+        || builds_on_old_values(data.engine, change)
     {
         return Vec::new();
     }

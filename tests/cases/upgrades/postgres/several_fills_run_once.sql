@@ -1,5 +1,4 @@
 -- UPDATEs of one new column that nothing must repeat run before the deployment.
--- hazard: old_rows_keep_default
 CREATE TABLE users (id int PRIMARY KEY);
 CREATE TABLE posts (id int PRIMARY KEY, author int, editor int);
 INSERT INTO users VALUES (1), (2), (3);

@@ -1,14 +1,16 @@
--- A late write to another table changes the value of a row that the UPDATE has written.
+-- A late reply is counted, also where the new release has counted on from a value that lacks it.
 -- late rows: repeat
-CREATE TABLE topics (id int NOT NULL PRIMARY KEY);
-CREATE TABLE replies (id int NOT NULL PRIMARY KEY, topic_id int);
-INSERT INTO topics VALUES (1), (2), (3);
-INSERT INTO replies VALUES (1, 1), (2, 2), (3, 3);
+CREATE TABLE post (id int NOT NULL PRIMARY KEY);
+CREATE TABLE reply (id int NOT NULL PRIMARY KEY, post_id int NOT NULL);
+CREATE INDEX reply_post ON reply (post_id);
+INSERT INTO post VALUES (1), (2);
+INSERT INTO reply VALUES (1, 1), (2, 2);
 -- file
-ALTER TABLE topics ADD replies_count int;
-UPDATE topics SET replies_count = (SELECT count(*) FROM replies WHERE topic_id = topics.id);
+ALTER TABLE post ADD COLUMN replies int NOT NULL DEFAULT 0;
+UPDATE post SET replies = (SELECT count(*) FROM reply WHERE reply.post_id = post.id);
 -- both releases
-INSERT INTO replies VALUES (4, 1), (5, 3), (6, 3);
-UPDATE topics SET replies_count = 9 WHERE id = 3;
+INSERT INTO post (id, replies) VALUES (3, 1);
+INSERT INTO reply VALUES (3, 1), (4, 1), (5, 3), (6, 3), (7, 2);
+UPDATE post SET replies = replies + 1 WHERE id = 1;
 -- nowhere
-SELECT id FROM topics WHERE replies_count <> CASE id WHEN 1 THEN 2 WHEN 2 THEN 1 ELSE 9 END;
+SELECT * FROM post WHERE replies <> (SELECT count(*) FROM reply WHERE reply.post_id = post.id);

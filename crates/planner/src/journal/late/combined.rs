@@ -3,11 +3,12 @@
 
 use super::super::clauses::{Filter, InsertQuery};
 use super::super::statement::DataStatement;
-use super::super::table::{Field, Images, Journal, ROW, all, update_from};
+use super::super::table::{Field, Images, Journal, ROW, STATE, all, update_from};
 use super::super::volatile;
 use super::inserted::{Inserted, is_changed_later};
 use super::{Repetition, UNKNOWN, UNREPEATABLE, Upgrade, Witness, answers};
 use crate::name::joined;
+use crate::rules::placeholder;
 use lockstep_core::schema::{Column, Table};
 use lockstep_sql::kept::is_same;
 use std::collections::BTreeSet;
@@ -77,7 +78,8 @@ pub(super) fn of(upgrade: &Upgrade<'_, '_>) -> Option<Inserted> {
 
     let witness = Witness::of(upgrade, destination);
     let first_run = [vec![witness.insertion(), data.statement.sql.clone()], combined.note()].concat();
-    let search = [combined.search(), vec![witness.marking(&combined.list)]].concat();
+    let marks = [witness.marking(&combined.list)].into_iter().chain(placeholders(upgrade, &combined.list));
+    let search = combined.search().into_iter().chain(marks).collect();
     // No row is surely the old release's.
     let [[is_due, is_done], _] = answers(&combined.list);
     let done = vec![combined.list.delete(&is_done)];
@@ -162,6 +164,24 @@ impl Combined {
         ));
         [self.compute()].into_iter().chain((!sets.is_empty()).then_some(update)).chain([insert]).collect()
     }
+}
+
+/// The statements that mark the listed keys with a value that the new release leaves in a required column which the upgrade drops.
+fn placeholders(upgrade: &Upgrade<'_, '_>, list: &Journal) -> Vec<String> {
+    let data = upgrade.data();
+    let mut values = BTreeSet::new();
+    for table in &data.named {
+        let is_dropped =
+            |column: &&Column| data.names(&column.name) && upgrade.in_the_end(table, column).is_none();
+        values.extend(
+            data.tables[table].columns.iter().filter(is_dropped).filter_map(|one| placeholder(data.engine, one)),
+        );
+    }
+    let mark = |value: String| {
+        let has_it = joined(&list.key, " OR ", |part| is_same(data.engine, &part.sql(), &value));
+        format!("UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {has_it}", list.sql())
+    };
+    values.into_iter().map(mark).collect()
 }
 
 /// The columns that get the same values from a second run. `None` if that may give other rows altogether.

@@ -2,7 +2,7 @@
 //! were before.
 
 use super::super::clauses::Change;
-use super::super::table::{Images, ROW};
+use super::super::table::{Images, ROW, typed_like};
 use super::super::update::Update;
 use super::Upgrade;
 use crate::name::{bare, joined};
@@ -42,23 +42,11 @@ pub(super) fn shown_to(
         return None;
     }
 
-    let is_own = format!("{} AND {}", journal.is_of(ROW), journal.is_intact(ROW, 0..update.assigned));
-    let is_noted = format!("{} IS NOT NULL", journal.key[0].of_row(&journal.row()));
-    let earlier = |column: &&Column| {
-        let sql = quote(data.engine, &column.name);
-        match journal.values[..update.assigned].iter().position(|field| field.column.name == column.name) {
-            Some(at) => {
-                let old = journal.values[at].loaded(&journal.old(at));
-                format!("CASE WHEN {is_noted} THEN {old} ELSE {ROW}.{sql} END AS {sql}")
-            }
-            None => format!("{ROW}.{sql}"),
-        }
-    };
-    let definition = format!(
-        "{} AS NOT MATERIALIZED (SELECT {} FROM {table} AS {ROW} LEFT JOIN {} ON {is_own})",
-        quote(data.engine, name),
-        joined(columns, ", ", earlier),
-        journal.sql()
-    );
+    let names = Vec::from_iter(columns.iter().map(|column| quote(data.engine, &column.name)));
+    let values = joined(&names, ", ", |name| update.earlier_value(name));
+    let query =
+        format!("SELECT {values} FROM {table} AS {ROW} LEFT JOIN {} ON {}", journal.sql(), update.has_written());
+    let query = typed_like(data.engine, &table, &names, query);
+    let definition = format!("{} AS NOT MATERIALIZED ({query})", quote(data.engine, name));
     Some((Change { filter: change.filter.with_first(&definition), ..change.clone() }, table))
 }

@@ -6,6 +6,7 @@
 mod combined;
 mod earlier_rows;
 mod inserted;
+mod later_writes;
 mod updated;
 mod watch;
 mod witness;
@@ -121,7 +122,10 @@ impl<'a, 'b> Upgrade<'a, 'b> {
             && data.statement.time_zone.is_none()
             && !has_effects
             && !data.reads_unknown_table
-            && !data.tokens.iter().any(|token| token.is_word("over") || token.text.starts_with('@'))
+            && !data
+                .tokens
+                .iter()
+                .any(|token| token.is_word("over") || (is_mysql(data.engine) && token.text.starts_with('@')))
     }
 }
 
@@ -135,7 +139,7 @@ pub(super) struct Follower {
     job: Option<String>,
     /// True when the author has said that it is repeated, whoever wrote the row.
     needs_no_answer: bool,
-    /// True when it may use what an earlier statement writes for late rows.
+    /// True when it may use what an earlier statement, or an operator in its place, writes for late rows.
     is_dependent: bool,
 }
 
@@ -168,7 +172,8 @@ struct Repetition {
 }
 
 impl Follower {
-    pub(super) fn of(upgrade: &Upgrade<'_, '_>) -> Option<Self> {
+    /// Unless it `may_repeat` the statement, it only watches.
+    pub(super) fn of(upgrade: &Upgrade<'_, '_>, may_repeat: bool) -> Option<Self> {
         let data = upgrade.data();
         if runs_once(data) || data.statement.only_converts || data.sets_defaults {
             return None;
@@ -180,7 +185,7 @@ impl Follower {
                 Some(Way::Unseen)
             }
             _ if !data.writes.as_ref()?.iter().any(is_followed) => return None,
-            _ if !upgrade.can_run_again() => None,
+            _ if !(may_repeat && upgrade.can_run_again()) => None,
             (Some(Writer::Update(update, change)), _) => Updated::of(upgrade, update, change).map(Way::Updated),
             (_, Some(Write::Insert { .. })) => {
                 Inserted::of(upgrade).or_else(|| combined::of(upgrade)).map(Way::Inserted)
@@ -191,7 +196,7 @@ impl Follower {
             repeated.or_else(|| Some(Watch::all(upgrade)).filter(|all| !all.is_empty()).map(Way::Watched))?;
 
         let earlier = upgrade.all.iter().zip(upgrade.journaled).take(upgrade.position);
-        let is_repeated = |one: &Journaled| one.follower.as_ref().is_some_and(|own| own.repetition().is_some());
+        let is_followed = |one: &Journaled| one.follower.as_ref().is_some_and(|own| own.way != Way::Unseen);
         let (line, words) = (&data.statement.line, Vec::from_iter(data.statement.sql.split_whitespace()));
         let job = data.statement.job().map(|(name, _)| name.to_owned());
         let text = job.as_ref().map_or_else(|| words.join(" "), |name| format!("job {name}"));
@@ -200,8 +205,21 @@ impl Follower {
             shown: format!("line {line} ({})", cut(&text, SHOWN_CHARS_MAX)),
             job,
             needs_no_answer: data.statement.moment() == Some(Moment::BeforeAndAfter),
-            is_dependent: earlier.filter(|(_, one)| is_repeated(one)).any(|(other, _)| other.affects(data)),
+            is_dependent: earlier.filter(|(_, one)| is_followed(one)).any(|(other, _)| other.affects(data)),
         })
+    }
+
+    /// False when it relies on one of these `later` statements, which has no journal or is not repeated.
+    pub(super) fn can_rely_on(&self, later: &[Journaled]) -> bool {
+        let Way::Updated(Updated { reliance, .. }) = &self.way else { return true };
+        later.iter().all(|one| {
+            (one.needs_journal() || !reliance.journaled.contains(&one.at))
+                && (one.follower.as_ref().is_some_and(Self::needs_journal) || !reliance.repeated.contains(&one.at))
+        })
+    }
+
+    fn carrying(&self) -> Option<&(Journal, Vec<String>)> {
+        if let Way::Updated(updated) = &self.way { updated.carrying.as_ref() } else { None }
     }
 
     fn repetition(&self) -> Option<&Repetition> {
@@ -250,6 +268,7 @@ impl Follower {
         });
         let witness = self.repetition().and_then(|repetition| repetition.witness.as_ref());
         tables.working.extend(witness.map(|witness| witness.table.clone()));
+        tables.working.extend(self.carrying().map(|(list, _)| list.clone()));
         let before = |step: Draft, draft: &Draft| Draft { journaled: draft.journaled.clone(), ..step };
         let mut steps = Vec::new();
         if let Some(writers) = self.writers() {
@@ -287,19 +306,32 @@ impl Follower {
 
     /// The steps after the last one that the new release needs.
     pub(super) fn at_end_of_prepare(&self, first: &Draft) -> impl Iterator<Item = Draft> {
-        self.watching(first, Start::EndOfPrepare)
+        let carrying = self.carrying().map(|(list, statements)| {
+            let (name, revert) = (format!("prepare a rollback: {}", first.step.name), self.through_rows(first, list, statements));
+            let why = "A rollback notes the rows that were written since, so that the next attempt does not convert them twice.";
+            beside(first, Draft::new(name, Phase::Backfill, Action::Nothing, Some(revert)).why(why))
+        });
+        self.watching(first, Start::EndOfPrepare).chain(carrying)
+    }
+
+    /// Runs the statements of a search, which fill `list`, in the batches of the `first` step if that is cheap.
+    fn through_rows(&self, first: &Draft, list: &Journal, statements: &[String]) -> Action {
+        match &first.step.forward {
+            Action::Backfill(batches) if matches!(&self.way, Way::Updated(updated) if updated.is_row_by_row) => {
+                scripted(
+                    Backfill { write: list.described(), only_where: None, ..batches.clone() },
+                    statements,
+                    false,
+                )
+            }
+            _ => together(unbatched(statements)),
+        }
     }
 
     /// The steps that list the late rows. `first` is the statement's own step.
     fn search(&self, first: &Draft) -> Vec<Draft> {
         let Some(Repetition { list, search, writers, .. }) = self.repetition() else { return Vec::new() };
-        let forward = match &first.step.forward {
-            Action::Backfill(batches) if matches!(&self.way, Way::Updated(updated) if updated.is_row_by_row) => {
-                let write = list.described();
-                scripted(Backfill { write, only_where: None, ..batches.clone() }, search, false)
-            }
-            _ => together(unbatched(search)),
-        };
+        let forward = self.through_rows(first, list, search);
         let name = format!("look for late rows: {}", first.step.name);
         let draft = Draft::traceless(name, Phase::Backfill, forward)
             .goes_through(first.impact.rows_estimate)
@@ -339,13 +371,13 @@ impl Follower {
 
     /// The step that waits while the tables of a statement that cannot be repeated have changed, or may have.
     fn comparison(&self, engine: Engine, first: &Draft) -> Option<Draft> {
-        let report = |watch: &Watch| {
-            let rows = watch.written_rows();
-            counted(engine, &rows, &format!(" of {}", watch.table), &self.remedy(&rows))
+        let report = |watches: &[Watch]| {
+            let rows = joined(watches, " UNION ", Watch::written_rows);
+            counted(engine, &rows, &format!(" of {}", watches[0].table), &self.remedy(&rows))
         };
         let (query, why) = match &self.way {
             Way::Watched(watches) => (
-                joined(watches, " UNION ALL ", report),
+                joined(watches.chunk_by(|one, next| one.table == next.table), " UNION ALL ", report),
                 "Lockstep cannot repeat the statement for single rows, so it only notices such rows.",
             ),
             Way::Unseen => {
@@ -405,6 +437,8 @@ fn by_hand(keys: &str) -> String {
 
 /// A step that waits until the check holds, or an operator keeps the rows as they are.
 fn unrepeatable(name: String, check: Assertion) -> Draft {
+    // One answer serves all its findings, so each must be shown.
+    let check = Assertion { names_remedies: true, ..check };
     let mut draft = Draft::traceless(name, Phase::Backfill, Action::Nothing);
     draft.step.question = Some(
         Question { check, if_kept: Action::Nothing, is_repeatable: false, is_about_return: false, job: None }

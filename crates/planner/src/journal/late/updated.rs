@@ -4,18 +4,19 @@
 //! still has the former, so a later write of the new release wins.
 
 use super::super::clauses::Change;
-use super::super::table::{BATCH, Field, Images, Journal, ROW, STATE, all, new, update_from};
-use super::super::update::{self, Update};
+use super::super::table::{BATCH, Field, Images, Journal, ROW, STATE, all, fence, new, update_from};
+use super::super::update::{self, CARRIED_OVER, Update};
 use super::super::{Writer, volatile};
+use super::later_writes::{LaterWrites, Reliance};
 use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, Witness, WriterNotes, answers, earlier_rows};
 use crate::name::{has_word, joined};
 use crate::rules::copied_rows::constant_default;
 use crate::rules::outline::check_condition;
-use crate::rules::placeholder;
+use crate::rules::{placeholder, usage};
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 use lockstep_sql::kept::is_same;
-use lockstep_sql::{Write, is_mysql, quote};
+use lockstep_sql::{is_mysql, quote};
 use std::collections::BTreeSet;
 
 /// An UPDATE that can be repeated for single rows.
@@ -26,8 +27,12 @@ pub(super) struct Updated {
     pub(super) only_fills: bool,
     /// True when a batch of the search costs no more than its rows.
     pub(super) is_row_by_row: bool,
+    pub(super) reliance: Reliance,
+    /// Set if a second run on a row gives another result: a table, and the statements of [`Search::carry_over`].
+    pub(super) carrying: Option<(Journal, Vec<String>)>,
 }
 
+#[derive(Clone)]
 struct Search<'a, 'b> {
     upgrade: &'a Upgrade<'a, 'b>,
     update: &'a Update,
@@ -39,8 +44,9 @@ struct Search<'a, 'b> {
     list: Journal,
     /// The columns of the table that exist while both releases can run.
     columns: Vec<&'a Column>,
-    /// Conditions that no later statement has written [`ROW`].
-    is_own: Vec<String>,
+    later: &'a LaterWrites<'a>,
+    /// True when it counts or adds up other rows. The new release then builds on a value that lacks the old release's rows.
+    is_tally: bool,
 }
 
 impl Updated {
@@ -65,7 +71,12 @@ impl Updated {
                 > 1;
         let stable = update::stable(data, change);
 
-        let is_own = later_writes(upgrade, update)?;
+        let later = LaterWrites::of(upgrade, update, reads_other_columns)?;
+        let tallies = |text: &str| usage::call(&usage::code(data.engine, text), "count sum").is_some();
+        let is_tally = (values.iter().any(|value| tallies(value))
+            || (change.has_other_sources() && tallies(&data.statement.sql)))
+            && stable.len() == update.assigned
+            && !update::builds_on_old_values(data.engine, change);
         let columns = Vec::from_iter(known.columns.iter().filter(|column| upgrade.stays(&update.table, column)));
         let reads_own_writes = earlier_rows::are_read(upgrade, update, change);
         let (repeated, table) = match reads_own_writes {
@@ -86,13 +97,15 @@ impl Updated {
                 Images::Both,
             ),
             columns,
-            is_own,
+            later: &later,
+            is_tally,
         };
         let can_compare = journal.images == Images::Both && !volatile::is_in(data, &change.filter.condition);
         let mut statements = vec![search.missed(stable.len() == update.assigned)];
         let reads_other_columns = reads_other_columns || reads_own_writes;
         if reads_other_columns && can_compare {
             statements.extend(search.outdated(&stable));
+            statements.extend(search.erased());
         }
         statements.push(search.list.delete(&all((0..update.assigned).map(|at| search.is_unchanged(at)))));
         statements.extend(search.reset());
@@ -108,11 +121,14 @@ impl Updated {
             && change.assignments.iter().all(|one| data.is_new_column(&update.table, &one.column));
 
         let is_complete =
-            !reads_other_columns || (can_compare && stable.len() == update.assigned && search.is_own.is_empty());
+            !reads_other_columns || (can_compare && stable.len() == update.assigned && later.excluded.is_empty());
         // A client may have computed its value from the one that the other release left.
         let decisive = if witness.is_some() { &[] } else { &search.list.values[..] };
+        let writers = WriterNotes::of(upgrade, &update.table, &search.list, decisive);
+        let carrying = (update.skips_noted && upgrade.journaled[upgrade.position].restores())
+            .then(|| search.carry_over(stable.len() == update.assigned, reads_own_writes, writers.as_ref()));
         let repetition = Repetition {
-            writers: WriterNotes::of(upgrade, &update.table, &search.list, decisive),
+            writers,
             migrate: answers(&search.list).map(|[is_due, is_done]| search.migration(&is_due, &is_done)),
             search: statements,
             covered: if is_complete { data.named.clone() } else { BTreeSet::new() },
@@ -121,7 +137,7 @@ impl Updated {
             witness,
         };
         let is_computed_once = upgrade.drafted[data.at].1.steps[0].impact.scans;
-        Some(Self { repetition, only_fills, is_row_by_row: !is_computed_once })
+        Some(Self { repetition, only_fills, is_row_by_row: !is_computed_once, reliance: later.reliance, carrying })
     }
 }
 
@@ -144,24 +160,6 @@ fn can_be_queried(upgrade: &Upgrade<'_, '_>, change: &Change) -> bool {
     !(builds_on_earlier || has_long_name || has_system_column || change.ignores_errors)
 }
 
-/// Conditions that [`ROW`] does not have the values of a later statement. `None` if no journal tells.
-fn later_writes(upgrade: &Upgrade<'_, '_>, update: &Update) -> Option<Vec<String>> {
-    let mut conditions = Vec::new();
-    for (later, journaled) in upgrade.later().filter(|(later, _)| later.affects(upgrade.data())) {
-        let (table, write) = later.write().filter(|(table, _)| *table == update.table)?;
-        let journal = match (&journaled.writer, write) {
-            (_, Write::Delete) if upgrade.data().named.len() == 1 => continue,
-            (Some(Writer::Update(other, _)), _) => (&other.journal, other.assigned),
-            (Some(Writer::Insert(insert)), _) if journaled.restores() => (&insert.journal, 0),
-            _ => return None,
-        };
-        let stays = |field: &Field| upgrade.stays(table, &field.column);
-        (journal.0.key == update.journal.key && journal.0.values[..journal.1].iter().all(stays)).then_some(())?;
-        conditions.push(format!("NOT {}", journal.0.has_in_batch(ROW, &journal.0.is_intact(ROW, 0..journal.1))));
-    }
-    Some(conditions)
-}
-
 impl Search<'_, '_> {
     fn engine(&self) -> Engine {
         self.list.engine
@@ -174,14 +172,13 @@ impl Search<'_, '_> {
     /// A query for the rows of a batch that meet conditions on [`ROW`].
     fn rows(&self, conditions: impl IntoIterator<Item = String>) -> String {
         // The server must not compute the statement's values for other rows, where that may fail.
-        let fence = match self.engine() {
-            Engine::Postgres => " OFFSET 0",
-            Engine::Mariadb | Engine::Mysql => " LIMIT 18446744073709551615",
-            Engine::Sqlite => "",
-        };
+        let fence = if self.engine() == Engine::Sqlite { "" } else { fence(self.engine()) };
         let columns = joined(&self.columns, ", ", |column| quote(self.engine(), &column.name));
         let conditions = all([BATCH.to_owned()].into_iter().chain(conditions));
-        format!("SELECT {columns} FROM {} AS {ROW} WHERE {conditions}{fence}", self.table)
+        format!(
+            "SELECT {columns} FROM {} AS {ROW} WHERE {conditions}{fence}",
+            self.later.rewound_rows(&self.table, &self.columns)
+        )
     }
 
     /// A query for the rows of a batch that `journal` has. Their assigned columns have `values`, and `lockstep_new_N` are the journal's.
@@ -196,7 +193,7 @@ impl Search<'_, '_> {
                 None => format!("{ROW}.{}", quote(self.engine(), &column.name)),
             };
         let news = joined(0..self.update.assigned, "", |at| format!(", {}", journal.new_value(at)));
-        let (rows, is_of) = (self.rows(self.is_own.clone()), journal.is_of(ROW));
+        let (rows, is_of) = (self.rows(self.later.excluded.clone()), journal.is_of(ROW));
         format!(
             "SELECT {}{news} FROM ({rows}) AS {ROW}, {} WHERE {is_of} AND {condition}",
             joined(&self.columns, ", ", column),
@@ -225,27 +222,27 @@ impl Search<'_, '_> {
         let is_missed =
             format!("NOT {}", journal.has_in_batch(ROW, &journal.is_intact(ROW, 0..self.update.assigned)));
         let new_columns = (0..self.update.assigned).filter_map(|at| self.is_left_to_old_release(at));
-        let rows = self.rows([is_missed].into_iter().chain(new_columns).chain(self.is_own.clone()));
+        let rows = self.rows([is_missed].into_iter().chain(new_columns).chain(self.later.excluded.clone()));
         let present = |at: usize| self.list.values[at].stored(&self.list.values[at].of_row(row));
         let differs = if is_stable {
             self.differs(&Vec::from_iter(0..self.values.len()), present)
         } else {
             "1 = 1".to_owned()
         };
-        let list = format!(
-            "{}, {UNKNOWN}{}, {}",
-            self.list.key_of(row),
-            self.list.values_of(row),
-            self.values.join(", ")
-        );
-        self.list.upsert(&self.found(&list, &rows, &differs), &[])
+        self.list.upsert(&self.found(&self.entry(), &rows, &differs), &[])
+    }
+
+    /// A row of the list, for one that the statement finds.
+    fn entry(&self) -> String {
+        let row = &self.change.target.row;
+        format!("{}, {UNKNOWN}{}, {}", self.list.key_of(row), self.list.values_of(row), self.values.join(", "))
     }
 
     /// For a new column, a condition that [`ROW`] has a value which the old release or the upgrade has left there. Any other is the new
     /// release's. `None`: every value may be the old release's.
     fn is_left_to_old_release(&self, at: usize) -> Option<String> {
         let (field, table, data) = (&self.list.values[at], &self.update.table, self.upgrade.data());
-        data.is_new_column(table, &field.column.name).then_some(())?;
+        (data.is_new_column(table, &field.column.name) && !self.is_tally).then_some(())?;
         let mut defaults = Vec::new();
         for column in [&field.column, self.upgrade.in_the_end(table, &field.column)?] {
             defaults.extend(match &column.default {
@@ -312,6 +309,30 @@ impl Search<'_, '_> {
         queries.into_iter().flatten().map(|query| self.list.upsert(&query, &[])).collect()
     }
 
+    /// Marks the rows that would lose values from a table of the upgrade, although no source of their own is NULL. Only the new release
+    /// writes that table, and may just have renamed the row that they refer to.
+    fn erased(&self) -> Option<String> {
+        let (Self { list, update, .. }, data) = (self, self.upgrade.data());
+        let is_erased = |at: usize| {
+            let next = list.new_value(at);
+            format!("({next} IS NULL OR {})", is_same(self.engine(), &next, &update.journal.old(at)))
+        };
+        let is_source = |column: &&&Column| {
+            column.nullable && data.names(&column.name) && !data.is_new_column(&update.table, &column.name)
+        };
+        let sources = self.columns.iter().filter(is_source);
+        let has_sources =
+            joined(sources, "", |column| format!(" AND {ROW}.{} IS NOT NULL", quote(self.engine(), &column.name)));
+        let mark = format!(
+            "UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND {} AND EXISTS (SELECT 1 FROM {} AS {ROW} WHERE {}{has_sources})",
+            list.sql(),
+            update.journal.has(&list.row(), &all((0..update.assigned).map(is_erased))),
+            self.table,
+            list.is_of(ROW)
+        );
+        (data.new_named() > 0).then_some(mark)
+    }
+
     /// Marks the rows whose new columns had the statement's values, and have lost them. Either the new release has reset them, or the
     /// old one has inserted a row with a used key: no single answer is right for both.
     fn reset(&self) -> Option<String> {
@@ -325,7 +346,7 @@ impl Search<'_, '_> {
             all((0..*assigned).map(|at| is_same(self.engine(), &self.list.old(at), &journal.new_value(at))));
         let is_reset = journal.has(&self.list.row(), &format!("NOT ({has_own})"));
         let mark = format!("UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND {is_reset}", self.list.sql());
-        self.list.values.iter().all(is_own).then_some(mark)
+        (self.list.values.iter().all(is_own) && !self.is_tally).then_some(mark)
     }
 
     /// Marks the rows that break a rule of the new schema. The new release cannot mean that.
@@ -360,8 +381,13 @@ impl Search<'_, '_> {
     /// Marks the rows whose value a client may have derived from the statement's own, unless a second run would change nothing.
     /// That cannot be tried for a statement that `reads_own_writes`.
     fn unrepeatable(&self, reads_own_writes: bool) -> String {
-        let (journal, row, assigned) = (&self.update.journal, &self.change.target.row, self.update.assigned);
-        let is_rewritten = journal.has(ROW, &format!("NOT ({})", journal.is_intact(ROW, 0..assigned)));
+        let (journal, assigned) = (&self.update.journal, self.update.assigned);
+        let is_changed = format!(
+            "{}.{STATE} <> {CARRIED_OVER} AND NOT ({})",
+            journal.row(),
+            journal.is_intact(ROW, 0..assigned)
+        );
+        let is_rewritten = journal.has(ROW, &is_changed);
         if reads_own_writes {
             let is_meant =
                 format!("SELECT 1 FROM {} AS {ROW} WHERE {} AND {is_rewritten}", self.table, self.list.is_of(ROW));
@@ -370,16 +396,53 @@ impl Search<'_, '_> {
                 self.list.sql()
             );
         }
-        let rows = self.rows_with(&self.list, Journal::new_value, &is_rewritten);
-        let differs = self.differs(&Vec::from_iter(0..assigned), |at| format!("{row}.{}", new(at)));
-        let keys = Journal { values: Vec::new(), ..self.list.clone() };
-        let query = self.found(&format!("DISTINCT {}, {UNREPEATABLE}", keys.key_of(row)), &rows, &differs);
-        keys.upsert(&query, &[(STATE.to_owned(), UNREPEATABLE.to_string())])
+        let query = self.changed_again(UNREPEATABLE.into(), &is_rewritten);
+        self.list.only_keys().upsert(&query, &[(STATE.to_owned(), UNREPEATABLE.to_string())])
+    }
+
+    /// A query for the key and a `state` of each listed row that meets a condition on [`ROW`], and that a second run would change again.
+    fn changed_again(&self, state: u16, condition: &str) -> String {
+        let (row, rows) = (&self.change.target.row, self.rows_with(&self.list, Journal::new_value, condition));
+        let differs = self.differs(&Vec::from_iter(0..self.update.assigned), |at| format!("{row}.{}", new(at)));
+        self.found(&format!("DISTINCT {}, {state}", self.list.key_of(row)), &rows, &differs)
+    }
+
+    /// For a rollback: the statements that note a batch's late rows in the journal, and the table that they need. The new release may have
+    /// written values that are converted already, so the next attempt must ask about them.
+    fn carry_over(
+        &self,
+        is_stable: bool,
+        reads_own_writes: bool,
+        writers: Option<&WriterNotes>,
+    ) -> (Journal, Vec<String>) {
+        let Journal { engine, key, values, images, .. } = self.list.clone();
+        let list =
+            Journal::new(engine, &[&self.update.table, &self.upgrade.origin(), "rollback"], key, values, images);
+        let search = Search { list, ..self.clone() };
+        let may_be_new = |row: &str| all(writers.map(|writers| format!("NOT {}", writers.is_by_old_release(row))));
+        let Search { list, .. } = &search;
+        let query = match reads_own_writes {
+            true => format!("SELECT {}, {CARRIED_OVER} FROM {} WHERE {BATCH}", list.key_list(), list.sql()),
+            false => search.changed_again(CARRIED_OVER, &may_be_new(ROW)),
+        };
+        let statements = vec![
+            search.missed(is_stable),
+            self.update.journal.only_keys().upsert(&query, &[]),
+            list.delete(&all([])),
+        ];
+        (search.list, statements)
     }
 
     /// The statements that write the rows of a batch that are due, and take those off the list that are done.
     fn migration(&self, is_due: &str, is_done: &str) -> Vec<String> {
         let Self { list, update, .. } = self;
+        let rewind = self.later.rewind(list, is_due);
+        // Clients have counted on while the question was open.
+        let recount = (self.is_tally && !self.change.has_other_sources()).then(|| {
+            let rows = self.rows([list.has(ROW, is_due)]);
+            let values = Vec::from_iter(list.replacing().into_iter().filter(|(column, _)| column != STATE));
+            list.upsert(&self.found(&self.entry(), &rows, "1 = 1"), &values)
+        });
         let has_old = all(
             (0..update.assigned).map(|at| is_same(self.engine(), &list.values[at].of_row(ROW), &list.old(at)))
         );
@@ -396,6 +459,7 @@ impl Search<'_, '_> {
         );
         let listed = format!("({}) IN (SELECT {0} FROM {} WHERE {BATCH})", list.key_list(), list.sql());
         let [note, seal] = update.around(&list.has(ROW, &is_due)).map(|sql| sql.replace(BATCH, &listed));
-        vec![note, write, seal, list.delete(is_done)]
+        let rewind = rewind.into_iter().map(|sql| sql.replace(BATCH, &listed));
+        recount.into_iter().chain(rewind).chain([note, write, seal, list.delete(is_done)]).collect()
     }
 }

@@ -131,7 +131,7 @@ impl Watch {
             format!("SELECT {} FROM {table_sql} AS {ROW} WHERE NOT {is_noted}{is_own}", journal.key_of(ROW));
         let exists = format!("SELECT 1 FROM {table_sql} AS {ROW} WHERE {}", journal.is_of(ROW));
         let deleted =
-            format!(" UNION ALL SELECT {} FROM {} WHERE NOT EXISTS ({exists})", journal.key_list(), journal.sql());
+            format!(" UNION SELECT {} FROM {} WHERE NOT EXISTS ({exists})", journal.key_list(), journal.sql());
         if self.notices_deletes { written + &deleted } else { written }
     }
 }

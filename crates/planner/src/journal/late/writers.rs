@@ -133,6 +133,11 @@ impl WriterNotes {
         ]
     }
 
+    /// A condition that only the old release has written `row`.
+    pub(super) fn is_by_old_release(&self, row: &str) -> String {
+        self.journal.has(row, &format!("{}.{STATE} = {OLD}", self.journal.row()))
+    }
+
     /// The step that marks the old release's rows in the `list` as sure, and takes the new release's off it.
     pub(super) fn judgement(&self, name: String, list: &Journal) -> Draft {
         let Self { journal, users, table_sql, .. } = self;
