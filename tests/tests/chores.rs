@@ -204,8 +204,11 @@ async fn a_long_backfill_lets_a_new_column_through(engine: Engine) {
     wait::until("the first node has run the backfill", has_run).await;
     shop.run("change pause 0001_chore --reason test", 0, "");
     holder.batch("ROLLBACK").await.unwrap();
-    let list = shop.run("release list", 0, "node us");
-    assert!(list.contains(" rows") && list.contains("paused"), "{list}");
+    let shows_progress = async || {
+        let list = shop.run("release list", 0, "node us");
+        if list.contains(" rows") && list.contains("paused") { Ok(()) } else { Err(list) }
+    };
+    wait::until("the list shows the progress", shows_progress).await;
 
     shop.write("migrations/0002_note.sql", "ALTER TABLE orders ADD COLUMN note varchar(9) DEFAULT 'none';");
     shop.accepting("release prepare 3", 0);

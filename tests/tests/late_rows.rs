@@ -49,7 +49,8 @@ async fn late_rows_are_filled(framework: Framework, engine: Engine) {
     }
 
     shop.sql(&["us"], "INSERT INTO users (id, name) VALUES (10, 'returned')").await;
-    run_case("returning", "release finish 2 --old-release-stopped --now --reason done", " is finished");
+    let finish = "release finish 2 --old-release-stopped --now --reason done --late-rows keep";
+    run_case("returning", finish, " is finished");
     assert!(column("token").await[5].starts_with("last-"));
 }
 

@@ -13,8 +13,8 @@ use std::process::Stdio;
 
 const NODES: [&str; 2] = ["eu", "us"];
 const FILE: &str = "migrations/0001_state.sql";
-const PREPARE: &str =
-    "release prepare 2 --kept-data leave --allow update_of_column_in_use,irreversible,duplicates_fail";
+const PREPARE: &str = "release prepare 2 --kept-data leave \
+    --allow prepared_select_all,more_columns,update_of_column_in_use,irreversible,duplicates_fail";
 const ADD: &str = "ALTER TABLE users ADD note text;\n";
 const CORRECTED: &str = "UPDATE users SET name = 'done' WHERE id = 1;\n";
 
@@ -70,6 +70,9 @@ async fn the_hints_lead_out(engine: Engine, seed: u64) {
     shop.sql(&NODES, "ALTER TABLE users ADD place int").await;
     shop.sql(&["us"], "UPDATE users SET name = 'void', place = 1 WHERE id > 1").await;
     shop.init(&["--release", "1"], 0, "");
+    for user in ["postgres", "root"] {
+        shop.run(&format!("connection ignore --user {user} --reason tests"), 0, "");
+    }
     let fault = FAULTS[seed as usize % FAULTS.len()];
     stop_half_way(&shop, fault).await;
     let mut story = vec![format!("LOCKSTEP_SEED={seed}\n{fault}")];
