@@ -237,7 +237,7 @@ pub(super) fn only_inserts(engine: Engine, sql: &str) -> bool {
     Reader::new(&all).find(&["returning", "do update", "on duplicate key", "or replace", "replace into"]).is_none()
 }
 
-/// An `INSERT ... SELECT` with any query.
+/// An INSERT of any query, or of one row of values.
 pub(super) struct InsertQuery {
     /// `None`: it does not list them.
     pub(super) columns: Option<Vec<String>>,
@@ -257,7 +257,14 @@ impl InsertQuery {
         let all = tokens(engine, sql);
         let mut rest = Reader::new(&all);
         let with = rest.take_until(&["insert"]);
-        let head = rest.take_until(&["select", "with"]);
+        let head = rest.take_until(&["select", "values", "with"]);
+        if rest.word("values") {
+            let row = rest.group().filter(|row| row.find(&["default"]).is_none() && !rest.is_symbol(","))?;
+            return Self::parse(
+                engine,
+                &format!("{} {} SELECT {} {}", with.text(), head.text(), row.text(), rest.text()),
+            );
+        }
         let mut query = rest.take_until(INSERT_ENDINGS);
         let has_own_select = !query.is_empty() && !head.rest.iter().any(|token| token.is_word("select"));
         (only_inserts(engine, sql) && has_own_select && (with.is_empty() || !query.is_word("with")))

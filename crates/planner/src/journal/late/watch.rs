@@ -1,5 +1,6 @@
 //! For a statement that cannot be repeated: a digest of each row of its tables shows whether clients have written since.
 
+use super::super::statement::DataStatement;
 use super::super::table::{BATCH, Field, Images, Journal, ROW};
 use super::super::{Writer, scripted};
 use super::Upgrade;
@@ -61,7 +62,7 @@ impl Watch {
     /// The statement and the later ones.
     fn writers<'a, 'b>(
         upgrade: &Upgrade<'a, 'b>,
-    ) -> impl Iterator<Item = (&'a super::DataStatement<'b>, &'a super::Journaled)> {
+    ) -> impl Iterator<Item = (&'a DataStatement<'b>, &'a super::Journaled)> {
         [(upgrade.data(), &upgrade.journaled[upgrade.position])].into_iter().chain(upgrade.later())
     }
 
