@@ -130,11 +130,12 @@ impl Combined {
         self.result(field).map_or_else(|| field.of_row(&self.results.row()), |value| field.loaded(&value))
     }
 
-    /// Lists the keys whose results are new, changed or gone.
+    /// Lists the keys whose results are new, changed or gone, and those that the table has lost.
     fn search(&self) -> Vec<String> {
         let Self { seen, results, list, .. } = self;
         let same = |(at, field)| Some(is_same(seen.engine, &seen.new_value(at), &self.result(field)?));
         let is_unchanged = seen.has(&results.row(), &all(seen.values.iter().enumerate().filter_map(same)));
+        let is_there = format!("EXISTS (SELECT 1 FROM {} AS {ROW} WHERE {})", self.table, seen.is_of(ROW));
         let listing = |state: u8, journal: &Journal, unless: &str| {
             list.upsert(
                 &format!("SELECT {}, {state} FROM {} WHERE NOT {unless}", list.key_list(), journal.sql()),
@@ -145,6 +146,8 @@ impl Combined {
             self.compute(),
             listing(UNKNOWN, results, &is_unchanged),
             listing(UNREPEATABLE, seen, &results.has(&seen.row(), Filter::ALL_ROWS)),
+            // A late row may need it, and the new release has renamed or deleted it.
+            listing(UNREPEATABLE, seen, &is_there),
             // The answer may take hours. Its first batch computes them again.
             results.clear(),
         ]
