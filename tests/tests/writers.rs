@@ -37,7 +37,12 @@ async fn send(shop: &Shop, source: &str, sql: &str) {
 }
 
 /// Each row's result depends on that row alone. `#` is the release. The second part reads what the file has added.
-const FILES: [(&str, &str); 6] = [
+const FILES: [(&str, &str); 7] = [
+    (
+        "ALTER TABLE users ADD team_# int NOT NULL DEFAULT 0;
+        UPDATE users SET team_# = 1 WHERE mail LIKE 'a%'; UPDATE users SET team_# = 2 WHERE mail LIKE 'b%';",
+        "team_#",
+    ),
     ("UPDATE users SET state = 'pending' WHERE state = 'open';", "''"),
     ("UPDATE users SET n = n * 10;", "''"),
     ("UPDATE users SET name = lower(name);", "''"),

@@ -106,6 +106,11 @@ impl Update {
         format!("{} AND {}", self.journal.is_of(ROW), self.journal.is_intact(ROW, 0..self.assigned))
     }
 
+    /// A condition that [`ROW`] has the new value of the journal's row in at least one assigned column.
+    pub(super) fn has_any_value(&self) -> String {
+        format!("({})", joined(0..self.assigned, " OR ", |at| self.journal.is_intact(ROW, [at])))
+    }
+
     /// A column of [`ROW`] as it was before the statement, after a `LEFT JOIN` of the journal on [`Self::has_written`].
     pub(super) fn earlier_value(&self, column_sql: &str) -> String {
         let (journal, present) = (&self.journal, format!("{ROW}.{column_sql}"));

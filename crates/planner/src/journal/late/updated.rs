@@ -3,15 +3,16 @@
 //! The search notes the values that a row has, and those that the statement would give it. The migration writes them only if the row
 //! still has the former, so a later write of the new release wins.
 
-use super::super::clauses::Change;
-use super::super::table::{BATCH, Field, Images, Journal, ROW, STATE, all, fence, new, update_from};
-use super::super::update::{self, CARRIED_OVER, Update};
+mod marks;
+
+use super::super::clauses::{Change, Filter};
+use super::super::table::{BATCH, Field, Images, Journal, ROW, STATE, all, fence, new, typed_like, update_from};
+use super::super::update::{self, Update};
 use super::super::{Writer, volatile};
 use super::later_writes::{LaterWrites, Reliance};
-use super::{Repetition, SURE, UNKNOWN, UNREPEATABLE, Upgrade, Witness, WriterNotes, answers, earlier_rows};
-use crate::name::{has_word, joined};
+use super::{Repetition, UNKNOWN, Upgrade, Witness, WriterNotes, answers, earlier_rows};
+use crate::name::joined;
 use crate::rules::copied_rows::constant_default;
-use crate::rules::outline::check_condition;
 use crate::rules::{placeholder, usage};
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
@@ -47,6 +48,8 @@ struct Search<'a, 'b> {
     later: &'a LaterWrites<'a>,
     /// True when it counts or adds up other rows. The new release then builds on a value that lacks the old release's rows.
     is_tally: bool,
+    /// True when a row of which a client has written only some assigned columns is judged with the others' old values.
+    is_by_column: bool,
 }
 
 impl Updated {
@@ -83,6 +86,12 @@ impl Updated {
             true => earlier_rows::shown_to(upgrade, update, change, &columns)?,
             false => (change.clone(), update.table_sql.clone()),
         };
+        let can_compare = journal.images == Images::Both && !volatile::is_in(data, &change.filter.condition);
+        let builds_on_itself = reads_own_writes || update::builds_on_old_values(data.engine, change);
+        let finds_all = change.filter.condition == Filter::ALL_ROWS && !change.has_other_sources();
+        // Its condition may be all that keeps it from a converted value, on which it would fail or go wrong.
+        let is_guarded = builds_on_itself && !finds_all;
+        let is_by_column = can_compare && update.assigned > 1 && stable.len() == update.assigned && !is_guarded;
         let search = Search {
             upgrade,
             update,
@@ -99,24 +108,24 @@ impl Updated {
             columns,
             later: &later,
             is_tally,
+            is_by_column,
         };
-        let can_compare = journal.images == Images::Both && !volatile::is_in(data, &change.filter.condition);
         let mut statements = vec![search.missed(stable.len() == update.assigned)];
         let reads_other_columns = reads_other_columns || reads_own_writes;
-        if reads_other_columns && can_compare {
-            statements.extend(search.outdated(&stable));
+        if (reads_other_columns && can_compare) || is_by_column {
+            statements.extend(search.outdated(&stable, finds_all));
             statements.extend(search.erased());
         }
         statements.push(search.list.delete(&all((0..update.assigned).map(|at| search.is_unchanged(at)))));
         statements.extend(search.reset());
         statements.extend(search.sure());
-        let witness = (reads_own_writes || update::builds_on_old_values(data.engine, change))
-            .then(|| Witness::of(upgrade, &update.table));
+        let witness = builds_on_itself.then(|| Witness::of(upgrade, &update.table));
         statements.extend(
             witness
                 .iter()
                 .flat_map(|witness| [witness.marking(&search.list), search.unrepeatable(reads_own_writes)]),
         );
+        statements.extend((is_guarded && update.assigned > 1).then(|| search.partly_written()));
         let only_fills = witness.is_none()
             && change.assignments.iter().all(|one| data.is_new_column(&update.table, &one.column));
 
@@ -201,6 +210,54 @@ impl Search<'_, '_> {
         )
     }
 
+    /// A query for the rows of a batch that the statement has written, as they would be without that. `lockstep_new_N` are their present values.
+    fn rows_before(&self) -> String {
+        let (journal, fields) = (&self.update.journal, &self.list.values);
+        if !self.is_by_column {
+            return self.rows_with(journal, Journal::old, &self.has_its_values());
+        }
+        let before = |column: &&Column| {
+            let sql = quote(self.engine(), &column.name);
+            let Some(at) = fields.iter().position(|field| field.sql() == sql) else {
+                return format!("{ROW}.{sql}");
+            };
+            let old = fields[at].loaded(&journal.old(at));
+            format!("CASE WHEN {} THEN {old} ELSE {ROW}.{sql} END AS {sql}", journal.is_intact(ROW, [at]))
+        };
+        let query = format!(
+            "SELECT {}{} FROM ({}) AS {ROW}, {} WHERE {} AND {}",
+            joined(&self.columns, ", ", before),
+            joined(0..fields.len(), "", |at| format!(
+                ", {} AS {}",
+                fields[at].stored(&fields[at].of_row(ROW)),
+                new(at)
+            )),
+            self.rows(self.may_be_late()),
+            journal.batch(),
+            journal.is_of(ROW),
+            self.has_its_values()
+        );
+        let presents = (0..fields.len()).map(|at| format!("{} AS {}", fields[at].sql(), new(at)));
+        let names =
+            Vec::from_iter(self.columns.iter().map(|column| quote(self.engine(), &column.name)).chain(presents));
+        typed_like(self.engine(), &self.table, &names, query)
+    }
+
+    /// A condition that [`ROW`] still has the values that the journal's row says the statement gave it: all, or [any](Self::is_by_column).
+    fn has_its_values(&self) -> String {
+        let Update { journal, assigned, .. } = self.update;
+        match self.is_by_column {
+            true => self.update.has_any_value(),
+            false => journal.is_intact(ROW, 0..*assigned),
+        }
+    }
+
+    /// Conditions that [`ROW`] has no values of the new release, nor of a later statement.
+    fn may_be_late(&self) -> impl Iterator<Item = String> {
+        let new_columns = (0..self.update.assigned).filter_map(|at| self.is_left_to_old_release(at));
+        new_columns.chain(self.later.excluded.clone())
+    }
+
     /// A query over those of these `rows` that the statement finds, and for which `differs` holds.
     fn found(&self, list: &str, rows: &str, differs: &str) -> String {
         let condition = &self.change.filter.condition;
@@ -219,10 +276,8 @@ impl Search<'_, '_> {
     /// Lists the rows that the statement finds, and to which it has not given their present values.
     fn missed(&self, is_stable: bool) -> String {
         let (journal, row) = (&self.update.journal, &self.change.target.row);
-        let is_missed =
-            format!("NOT {}", journal.has_in_batch(ROW, &journal.is_intact(ROW, 0..self.update.assigned)));
-        let new_columns = (0..self.update.assigned).filter_map(|at| self.is_left_to_old_release(at));
-        let rows = self.rows([is_missed].into_iter().chain(new_columns).chain(self.later.excluded.clone()));
+        let is_missed = format!("NOT {}", journal.has_in_batch(ROW, &self.has_its_values()));
+        let rows = self.rows([is_missed].into_iter().chain(self.may_be_late()));
         let present = |at: usize| self.list.values[at].stored(&self.list.values[at].of_row(row));
         let differs = if is_stable {
             self.differs(&Vec::from_iter(0..self.values.len()), present)
@@ -276,9 +331,8 @@ impl Search<'_, '_> {
     }
 
     /// Lists the rows that still have the statement's values, but would get others now, or none. `stable` columns can be compared.
-    fn outdated(&self, stable: &[usize]) -> Vec<String> {
-        let (journal, row, assigned) = (&self.update.journal, &self.change.target.row, self.update.assigned);
-        let rows = self.rows_with(journal, Journal::old, &journal.is_intact(ROW, 0..assigned));
+    fn outdated(&self, stable: &[usize], finds_all: bool) -> Vec<String> {
+        let (rows, row, assigned) = (self.rows_before(), &self.change.target.row, self.update.assigned);
         let present = |at: usize| format!("{row}.{}", new(at));
         let next = |at: usize| if stable.contains(&at) { self.values[at].clone() } else { present(at) };
         let head = format!("{}, {UNKNOWN}, {}", self.list.key_of(row), joined(0..assigned, ", ", present));
@@ -303,134 +357,8 @@ impl Search<'_, '_> {
             "SELECT {head}{} FROM ({rows}) AS {row} LEFT JOIN ({found}) AS lockstep_found ON {is_found} WHERE lockstep_key_1 IS NULL",
             self.list.values_of(row)
         );
-        let finds_all =
-            filter.condition == super::super::clauses::Filter::ALL_ROWS && !self.change.has_other_sources();
         let queries = [(!stable.is_empty()).then_some(changed), (!finds_all).then_some(lost)];
         queries.into_iter().flatten().map(|query| self.list.upsert(&query, &[])).collect()
-    }
-
-    /// Marks the rows that would lose values from a table of the upgrade, although no source of their own is NULL. Only the new release
-    /// writes that table, and may just have renamed the row that they refer to.
-    fn erased(&self) -> Option<String> {
-        let (Self { list, update, .. }, data) = (self, self.upgrade.data());
-        let is_erased = |at: usize| {
-            let next = list.new_value(at);
-            format!("({next} IS NULL OR {})", is_same(self.engine(), &next, &update.journal.old(at)))
-        };
-        let is_source = |column: &&&Column| {
-            column.nullable && data.names(&column.name) && !data.is_new_column(&update.table, &column.name)
-        };
-        let sources = self.columns.iter().filter(is_source);
-        let has_sources =
-            joined(sources, "", |column| format!(" AND {ROW}.{} IS NOT NULL", quote(self.engine(), &column.name)));
-        let mark = format!(
-            "UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND {} AND EXISTS (SELECT 1 FROM {} AS {ROW} WHERE {}{has_sources})",
-            list.sql(),
-            update.journal.has(&list.row(), &all((0..update.assigned).map(is_erased))),
-            self.table,
-            list.is_of(ROW)
-        );
-        (data.new_named() > 0).then_some(mark)
-    }
-
-    /// Marks the rows whose new columns had the statement's values, and have lost them. Either the new release has reset them, or the
-    /// old one has inserted a row with a used key: no single answer is right for both.
-    fn reset(&self) -> Option<String> {
-        let (Update { journal, table, assigned, .. }, upgrade) = (self.update, self.upgrade);
-        let is_own = |Field { column, .. }: &Field| {
-            let mut earlier = upgrade.all[..upgrade.position].iter();
-            upgrade.data().is_new_column(table, &column.name)
-                && !earlier.any(|other| other.may_assign(table, &column.name))
-        };
-        let has_own =
-            all((0..*assigned).map(|at| is_same(self.engine(), &self.list.old(at), &journal.new_value(at))));
-        let is_reset = journal.has(&self.list.row(), &format!("NOT ({has_own})"));
-        let mark = format!("UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND {is_reset}", self.list.sql());
-        (self.list.values.iter().all(is_own) && !self.is_tally).then_some(mark)
-    }
-
-    /// Marks the rows that break a rule of the new schema. The new release cannot mean that.
-    fn sure(&self) -> Option<String> {
-        let (table, table_sql) = (&self.update.table, &self.update.table_sql);
-        let last = self.upgrade.catalogs[1].schema.tables.get(table)?;
-        let is_required =
-            |field: &&Field| self.upgrade.in_the_end(table, &field.column).is_some_and(|column| !column.nullable);
-        let mut broken = Vec::from_iter(
-            self.list.values.iter().filter(is_required).map(|field| format!("{} IS NULL", field.sql())),
-        );
-        for check in last.constraints.values().filter_map(|one| check_condition(self.engine(), one)) {
-            let mut used = last.columns.iter().filter(|column| has_word(&check, &column.name));
-            let is_assigned =
-                |column: &Column| self.list.values.iter().any(|field| field.column.name == column.name);
-            if used.clone().any(is_assigned)
-                && used.all(|column| self.columns.iter().any(|own| own.name == column.name))
-            {
-                broken.push(format!("NOT ({check})"));
-            }
-        }
-        let is_broken = format!(
-            "SELECT 1 FROM {table_sql} AS {ROW} WHERE {} AND ({})",
-            self.list.is_of(ROW),
-            broken.join(" OR ")
-        );
-        (!broken.is_empty()).then(|| {
-            format!("UPDATE {} SET {STATE} = {SURE} WHERE {BATCH} AND EXISTS ({is_broken})", self.list.sql())
-        })
-    }
-
-    /// Marks the rows whose value a client may have derived from the statement's own, unless a second run would change nothing.
-    /// That cannot be tried for a statement that `reads_own_writes`.
-    fn unrepeatable(&self, reads_own_writes: bool) -> String {
-        let (journal, assigned) = (&self.update.journal, self.update.assigned);
-        let is_changed = format!(
-            "{}.{STATE} <> {CARRIED_OVER} AND NOT ({})",
-            journal.row(),
-            journal.is_intact(ROW, 0..assigned)
-        );
-        let is_rewritten = journal.has(ROW, &is_changed);
-        if reads_own_writes {
-            let is_meant =
-                format!("SELECT 1 FROM {} AS {ROW} WHERE {} AND {is_rewritten}", self.table, self.list.is_of(ROW));
-            return format!(
-                "UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND EXISTS ({is_meant})",
-                self.list.sql()
-            );
-        }
-        let query = self.changed_again(UNREPEATABLE.into(), &is_rewritten);
-        self.list.only_keys().upsert(&query, &[(STATE.to_owned(), UNREPEATABLE.to_string())])
-    }
-
-    /// A query for the key and a `state` of each listed row that meets a condition on [`ROW`], and that a second run would change again.
-    fn changed_again(&self, state: u16, condition: &str) -> String {
-        let (row, rows) = (&self.change.target.row, self.rows_with(&self.list, Journal::new_value, condition));
-        let differs = self.differs(&Vec::from_iter(0..self.update.assigned), |at| format!("{row}.{}", new(at)));
-        self.found(&format!("DISTINCT {}, {state}", self.list.key_of(row)), &rows, &differs)
-    }
-
-    /// For a rollback: the statements that note a batch's late rows in the journal, and the table that they need. The new release may have
-    /// written values that are converted already, so the next attempt must ask about them.
-    fn carry_over(
-        &self,
-        is_stable: bool,
-        reads_own_writes: bool,
-        writers: Option<&WriterNotes>,
-    ) -> (Journal, Vec<String>) {
-        let Journal { engine, key, values, images, .. } = self.list.clone();
-        let list =
-            Journal::new(engine, &[&self.update.table, &self.upgrade.origin(), "rollback"], key, values, images);
-        let search = Search { list, ..self.clone() };
-        let may_be_new = |row: &str| all(writers.map(|writers| format!("NOT {}", writers.is_by_old_release(row))));
-        let Search { list, .. } = &search;
-        let query = match reads_own_writes {
-            true => format!("SELECT {}, {CARRIED_OVER} FROM {} WHERE {BATCH}", list.key_list(), list.sql()),
-            false => search.changed_again(CARRIED_OVER, &may_be_new(ROW)),
-        };
-        let statements = vec![
-            search.missed(is_stable),
-            self.update.journal.only_keys().upsert(&query, &[]),
-            list.delete(&all([])),
-        ];
-        (search.list, statements)
     }
 
     /// The statements that write the rows of a batch that are due, and take those off the list that are done.
