@@ -362,20 +362,22 @@ pub(super) fn locking(engine: Engine, keeps_key: bool) -> &'static str {
     }
 }
 
-/// Ends a subquery that the server must not merge into the query around it.
+/// Ends a subquery that a server must not merge into the query around it.
 pub(super) fn fence(engine: Engine) -> &'static str {
     match engine {
         Engine::Postgres => " OFFSET 0",
         Engine::Mariadb | Engine::Mysql => " LIMIT 18446744073709551615",
-        Engine::Sqlite => " LIMIT -1 OFFSET 0",
+        Engine::Sqlite => "",
     }
 }
 
 /// A query whose results compare like these columns of `table`. On SQLite, a `CASE` has no affinity and no collation, but a compound
-/// query takes them from its first part.
+/// query takes them from its first part, unless it is merged into the query around it.
 pub(super) fn typed_like(engine: Engine, table: &str, columns: &[String], query: String) -> String {
     match engine {
-        Engine::Sqlite => format!("SELECT {} FROM {table} WHERE 0 UNION ALL {query}", columns.join(", ")),
+        Engine::Sqlite => {
+            format!("SELECT {} FROM {table} WHERE 0 UNION ALL {query} LIMIT -1 OFFSET 0", columns.join(", "))
+        }
         Engine::Postgres | Engine::Mariadb | Engine::Mysql => query,
     }
 }

@@ -101,14 +101,32 @@ impl Update {
         self.table == earlier.table && self.assigned_fields().iter().any(is_shared)
     }
 
-    /// A condition that the journal's row is that of [`ROW`], which still has its new values.
+    /// A condition that the journal's row is that of [`ROW`], which still has its new values: one of them, or all those of a conversion.
     pub(super) fn has_written(&self) -> String {
-        format!("{} AND {}", self.journal.is_of(ROW), self.journal.is_intact(ROW, 0..self.assigned))
+        let is_whole = self.skips_noted || self.assigned == 1;
+        let has_values =
+            if is_whole { self.journal.is_intact(ROW, 0..self.assigned) } else { self.has_any_value() };
+        format!("{} AND {has_values}", self.journal.is_of(ROW))
+    }
+
+    /// An assigned column of a [`ROW`] that it [has written](Self::has_written), as it would be without the statement.
+    pub(super) fn rewound(&self, at: usize) -> String {
+        let (journal, field) = (&self.journal, &self.journal.values[at]);
+        let old = field.loaded(&journal.old(at));
+        match self.assigned {
+            1 => old,
+            _ => format!("CASE WHEN {} THEN {old} ELSE {} END", journal.is_intact(ROW, [at]), field.of_row(ROW)),
+        }
     }
 
     /// A condition that [`ROW`] has the new value of the journal's row in at least one assigned column.
     pub(super) fn has_any_value(&self) -> String {
         format!("({})", joined(0..self.assigned, " OR ", |at| self.journal.is_intact(ROW, [at])))
+    }
+
+    /// The same, but not in all of them.
+    pub(super) fn has_some_values(&self) -> String {
+        format!("{} AND NOT ({})", self.has_any_value(), self.journal.is_intact(ROW, 0..self.assigned))
     }
 
     /// A column of [`ROW`] as it was before the statement, after a `LEFT JOIN` of the journal on [`Self::has_written`].
@@ -117,7 +135,7 @@ impl Update {
         let Some(at) = self.assigned_fields().iter().position(|field| field.sql() == column_sql) else {
             return present;
         };
-        let (key, old) = (journal.key[0].of_row(&journal.row()), journal.values[at].loaded(&journal.old(at)));
+        let (key, old) = (journal.key[0].of_row(&journal.row()), self.rewound(at));
         format!("CASE WHEN {key} IS NOT NULL THEN {old} ELSE {present} END AS {column_sql}")
     }
 

@@ -5,7 +5,7 @@ CREATE TABLE folder (id int NOT NULL PRIMARY KEY, parent_id int, size int NOT NU
 INSERT INTO folder VALUES (1, NULL, 1), (2, 1, 20), (3, 2, 300), (4, 1, 40);
 -- file
 UPDATE folder SET size = sums.size
-FROM (SELECT own.id, own.size + up.size AS size FROM folder own JOIN folder up ON up.id = own.parent_id) AS sums
+FROM (SELECT own.id, own.size + up.size AS size FROM folder own JOIN folder up ON up.size > '0' AND up.id = own.parent_id) AS sums
 WHERE sums.id = folder.id;
 -- both releases
 INSERT INTO folder VALUES (5, 2, 5000);

@@ -33,8 +33,8 @@ pub(super) struct LaterWrites<'a> {
 }
 
 impl<'a> LaterWrites<'a> {
-    /// `None` if no journal tells. Unless the UPDATE `reads_other_columns` than it sets, a row with a later statement's values is not late.
-    pub(super) fn of(upgrade: &Upgrade<'a, '_>, update: &Update, reads_other_columns: bool) -> Option<Self> {
+    /// `None` if no journal tells. Unless the UPDATE `names_several_columns`, a row with a later statement's values is not late.
+    pub(super) fn of(upgrade: &Upgrade<'a, '_>, update: &Update, names_several_columns: bool) -> Option<Self> {
         let mut writes = Self::default();
         for (later, journaled) in upgrade.later() {
             let other = match &journaled.writer {
@@ -57,7 +57,7 @@ impl<'a> LaterWrites<'a> {
             writes.reliance.journaled.push(later.at);
 
             let is_overwriting = overwrites(&update) || writes.overwriting.iter().any(overwrites);
-            match other.filter(|_| reads_other_columns) {
+            match other.filter(|_| names_several_columns) {
                 Some(other) if journal.images == Images::Both => {
                     writes.rewound.push(other);
                     writes.overwriting.extend(is_overwriting.then_some(other));
@@ -71,6 +71,11 @@ impl<'a> LaterWrites<'a> {
             }
         }
         (writes.rewound.len() <= REWOUND_MAX).then_some(writes)
+    }
+
+    /// The rewound statements that convert several columns. Their rows are rewound whole or not at all.
+    pub(super) fn conversions(&self) -> impl Iterator<Item = &'a Update> {
+        self.rewound.iter().copied().filter(|other| other.skips_noted && other.assigned > 1)
     }
 
     /// The rows of a batch of `table`, as after `FROM`. One that still has a later statement's values has those from before it.
@@ -98,10 +103,13 @@ impl<'a> LaterWrites<'a> {
     pub(super) fn rewind(&self, list: &Journal, is_due: &str) -> Vec<String> {
         let of = |other: &&Update| {
             let Update { journal, table_sql, .. } = other;
-            let olds = || other.assigned_fields().iter().enumerate().map(|(at, field)| (field, journal.old(at)));
-            let sets = Vec::from_iter(olds().map(|(field, old)| (field.sql(), field.loaded(&old))));
+            let fields = || other.assigned_fields().iter().enumerate();
+            let sets = Vec::from_iter(fields().map(|(at, field)| (field.sql(), other.rewound(at))));
             let condition = format!("{} AND {}", other.has_written(), list.has(ROW, is_due));
-            let has_old = all(olds().map(|(field, old)| is_same(journal.engine, &field.of_row(ROW), &old)));
+            // The journal of a conversion keeps a row that a client has written.
+            let has_old = all(fields()
+                .filter(|_| other.skips_noted)
+                .map(|(at, field)| is_same(journal.engine, &field.of_row(ROW), &journal.old(at))));
             let is_rewound = format!(
                 "{} AND EXISTS (SELECT 1 FROM {table_sql} AS {ROW} WHERE {} AND {has_old})",
                 list.has(&journal.row(), is_due),

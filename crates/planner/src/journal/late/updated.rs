@@ -74,7 +74,7 @@ impl Updated {
                 > 1;
         let stable = update::stable(data, change);
 
-        let later = LaterWrites::of(upgrade, update, reads_other_columns)?;
+        let later = LaterWrites::of(upgrade, update, reads_other_columns || update.assigned > 1)?;
         let tallies = |text: &str| usage::call(&usage::code(data.engine, text), "count sum").is_some();
         let is_tally = (values.iter().any(|value| tallies(value))
             || (change.has_other_sources() && tallies(&data.statement.sql)))
@@ -126,6 +126,7 @@ impl Updated {
                 .flat_map(|witness| [witness.marking(&search.list), search.unrepeatable(reads_own_writes)]),
         );
         statements.extend((is_guarded && update.assigned > 1).then(|| search.partly_written()));
+        statements.extend(search.partly_rewound());
         let only_fills = witness.is_none()
             && change.assignments.iter().all(|one| data.is_new_column(&update.table, &one.column));
 
@@ -181,7 +182,7 @@ impl Search<'_, '_> {
     /// A query for the rows of a batch that meet conditions on [`ROW`].
     fn rows(&self, conditions: impl IntoIterator<Item = String>) -> String {
         // The server must not compute the statement's values for other rows, where that may fail.
-        let fence = if self.engine() == Engine::Sqlite { "" } else { fence(self.engine()) };
+        let fence = fence(self.engine());
         let columns = joined(&self.columns, ", ", |column| quote(self.engine(), &column.name));
         let conditions = all([BATCH.to_owned()].into_iter().chain(conditions));
         format!(
@@ -221,8 +222,7 @@ impl Search<'_, '_> {
             let Some(at) = fields.iter().position(|field| field.sql() == sql) else {
                 return format!("{ROW}.{sql}");
             };
-            let old = fields[at].loaded(&journal.old(at));
-            format!("CASE WHEN {} THEN {old} ELSE {ROW}.{sql} END AS {sql}", journal.is_intact(ROW, [at]))
+            format!("{} AS {sql}", self.update.rewound(at))
         };
         let query = format!(
             "SELECT {}{} FROM ({}) AS {ROW}, {} WHERE {} AND {}",

@@ -110,11 +110,22 @@ impl Search<'_, '_> {
         self.found(&format!("DISTINCT {}, {state}", self.list.key_of(row)), &rows, &differs)
     }
 
+    /// Marks the rows that still have a part of a later conversion's values. The search has taken those for a client's.
+    pub(super) fn partly_rewound(&self) -> impl Iterator<Item = String> {
+        self.later.conversions().map(|other| {
+            let is_partly = other.journal.has(ROW, &other.has_some_values());
+            let is_meant =
+                format!("SELECT 1 FROM {} AS {ROW} WHERE {} AND {is_partly}", self.table, self.list.is_of(ROW));
+            format!(
+                "UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND EXISTS ({is_meant})",
+                self.list.sql()
+            )
+        })
+    }
+
     /// Lists the rows of which a client has written some assigned columns, but not all, as ones that cannot be repeated.
     pub(super) fn partly_written(&self) -> String {
-        let Update { journal, assigned, .. } = self.update;
-        let is_partly =
-            format!("{} AND NOT ({})", self.update.has_any_value(), journal.is_intact(ROW, 0..*assigned));
+        let (journal, is_partly) = (&self.update.journal, self.update.has_some_values());
         let rows = self.rows([journal.has_in_batch(ROW, &is_partly)].into_iter().chain(self.may_be_late()));
         let query = format!(
             "SELECT {}, {UNREPEATABLE} FROM ({rows}) AS {ROW} WHERE {}",
