@@ -11,6 +11,7 @@ use super::writer::Writer;
 use super::{ReleaseView, Upgrade, redefined};
 use crate::Impossible;
 use crate::stage::Stage;
+use lockstep_core::Engine;
 use lockstep_core::comparison::{Difference, Effect};
 use lockstep_core::step::{Action, Step};
 use lockstep_database::Error;
@@ -56,7 +57,7 @@ pub(super) async fn compare(
         return Ok(Ok(Vec::new()));
     }
     let tables = record.new.iter().map(|recorded| &recorded.script).filter(|script| !script.writes.is_empty());
-    let trial = Trial { upgrade, route, record, tables: tables.collect() };
+    let trial = Trial { upgrade, route, record, tables: tables.collect(), has_late_numbers: false };
     let reason = match upgrade.numbers_rows() {
         true => "test rows would take the numbers that the migration assigns".to_owned(),
         false => match trial.run(stage, Traffic::Full).await? {
@@ -77,6 +78,8 @@ struct Trial<'a> {
     record: &'a Record,
     /// The new release's scripts for the tables that are compared.
     tables: Vec<&'a Script>,
+    /// True when late rows have added numbered rows to a new table. Which number a new column then holds depends on the order.
+    has_late_numbers: bool,
 }
 
 impl Trial<'_> {
@@ -119,7 +122,17 @@ impl Trial<'_> {
         let ([old, new], found) = (writer.committed, self.read(copy.connection()).await?);
         drop(copy);
         let after_last = |difference| Difference { after_step: Some(last.name.clone()), ..difference };
-        match self.against_twins(stage, &Writes { old, new }, &found).await? {
+        let release = self.upgrade.new_release();
+        let created = release.touched_tables().filter(|name| release.counterpart(name).is_none());
+        let mut columns =
+            created.filter_map(|name| release.schema().tables.get(name)).flat_map(|table| &table.columns);
+        let has_late_numbers = columns.any(|column| {
+            // SQLite numbers such a column if it is the key.
+            takes_numbers(release.engine(), column)
+                || (release.engine() == Engine::Sqlite && column.data_type.eq_ignore_ascii_case("integer"))
+        });
+        let trial = Trial { tables: self.tables.clone(), has_late_numbers, ..*self };
+        match trial.against_twins(stage, &Writes { old, new }, &found).await? {
             Ok(differences) => Ok(differences.into_iter().map(after_last).collect()),
             Err(reason) => untried(reason),
         }
@@ -234,7 +247,16 @@ impl Trial<'_> {
         let columns = &new.schema().tables[&script.relation].columns;
         // Rows get their numbers in another order.
         ignored.extend((0..columns.len()).filter(|at| takes_numbers(new.engine(), &columns[*at])));
-        let [before, expected, found] = rows.map(|rows| without_columns(rows, &ignored));
+        let is_new = |at: &usize| {
+            let mut old_columns = new.counterpart(&script.relation).into_iter().flat_map(|table| &table.columns);
+            old_columns.all(|old| old.name != columns[*at].name)
+        };
+        let may_refer = |at: &usize| {
+            self.has_late_numbers && is_new(at) && columns[*at].data_type.to_lowercase().contains("int")
+        };
+        let references = BTreeSet::from_iter((0..columns.len()).filter(may_refer));
+        let [before, expected, found] =
+            rows.map(|rows| without_numbers(without_columns(rows, &ignored), &references));
         let (missing, extra) = (subtract(&expected, &found), subtract(&found, &expected));
 
         // The new release has not touched the rows that the twin had all along.
@@ -248,11 +270,7 @@ impl Trial<'_> {
         }
 
         // A new column that is the same in all rows holds nothing that the old release wrote. Its later rows rightly get the final default.
-        let is_constant = |at: &usize| {
-            let mut old_columns = new.counterpart(&script.relation).into_iter().flat_map(|table| &table.columns);
-            old_columns.all(|old| old.name != columns[*at].name)
-                && before.iter().all(|row| row[*at] == before[0][*at])
-        };
+        let is_constant = |at: &usize| is_new(at) && before.iter().all(|row| row[*at] == before[0][*at]);
         let constant = BTreeSet::from_iter((0..columns.len()).filter(is_constant));
         let [missing_of_old, extra_of_old] =
             [missing_of_old, extra_of_old].map(|rows| without_columns(&rows, &constant));
@@ -280,6 +298,16 @@ impl Trial<'_> {
         let releases = [(new.other(), of_old), (new, [missing_of_new, extra_of_new])];
         releases.into_iter().filter_map(difference).collect()
     }
+}
+
+/// The rows, of whose values in these columns it only matters that they are not NULL.
+fn without_numbers(mut rows: Rows, columns: &BTreeSet<usize>) -> Rows {
+    for (at, value) in rows.iter_mut().flat_map(|row| row.iter_mut().enumerate()) {
+        if let Some(value) = value.as_mut().filter(|_| columns.contains(&at)) {
+            "a number".clone_into(value);
+        }
+    }
+    rows
 }
 
 /// True when the move ends the preparation.

@@ -165,16 +165,16 @@ impl Follower {
         // Without its journal, only a search of new columns finds no row that the statement has written.
         tables.guards_rollback |=
             self.needs_no_answer || !matches!(&self.way, Way::Updated(updated) if updated.only_fills);
-        let has_trigger = drafts.steps.iter().any(|one| one.step.is_scaffolding);
         if self.repetition().is_some_and(|repetition| repetition.is_complete) {
-            drafts.hazards.retain(|hazard| match hazard {
-                // The rows that a trigger fills are in no journal.
-                Hazard::UpdatesNotFollowed { .. } => has_trigger,
-                Hazard::OldRowsKeepDefault { .. }
-                | Hazard::BatchesMissWrites
-                | Hazard::InsertMissesWrites
-                | Hazard::UpdateMissesWrites => false,
-                _ => true,
+            drafts.hazards.retain(|hazard| {
+                !matches!(
+                    hazard,
+                    Hazard::UpdatesNotFollowed { .. }
+                        | Hazard::OldRowsKeepDefault { .. }
+                        | Hazard::BatchesMissWrites
+                        | Hazard::InsertMissesWrites
+                        | Hazard::UpdateMissesWrites
+                )
             });
         }
         drafts.notices.push(match self.way {

@@ -11,9 +11,11 @@ use super::super::update::{self, Update};
 use super::super::{Writer, volatile};
 use super::later_writes::{LaterWrites, Reliance};
 use super::{Repetition, UNKNOWN, Upgrade, Witness, WriterNotes, answers, earlier_rows};
+use crate::draft::Drafts;
 use crate::name::joined;
 use crate::rules::copied_rows::constant_default;
 use crate::rules::{placeholder, usage};
+use crate::wording::Hazard;
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 use lockstep_sql::kept::is_same;
@@ -48,6 +50,8 @@ struct Search<'a, 'b> {
     later: &'a LaterWrites<'a>,
     /// True when it counts or adds up other rows. The new release then builds on a value that lacks the old release's rows.
     is_tally: bool,
+    /// True when a trigger fills later rows from their sources. No journal has those values, and the sources may change afterwards.
+    has_fill_trigger: bool,
     /// True when a row of which a client has written only some assigned columns is judged with the others' old values.
     is_by_column: bool,
 }
@@ -108,6 +112,9 @@ impl Updated {
             columns,
             later: &later,
             is_tally,
+            has_fill_trigger: reads_other_columns
+                && stable.len() == update.assigned
+                && has_fill_trigger(upgrade, update),
             is_by_column,
         };
         let mut statements = vec![search.missed(stable.len() == update.assigned)];
@@ -149,6 +156,19 @@ impl Updated {
         let is_computed_once = upgrade.drafted[data.at].1.steps[0].impact.scans;
         Some(Self { repetition, only_fills, is_row_by_row: !is_computed_once, reliance: later.reliance, carrying })
     }
+}
+
+/// True when a trigger gives the statement's column its value where that is NULL, and does not follow later writes.
+fn has_fill_trigger(upgrade: &Upgrade<'_, '_>, update: &Update) -> bool {
+    let Drafts { steps, hazards, .. } = &upgrade.drafted[upgrade.data().at].1;
+    let is_own = steps.iter().any(|draft| draft.step.is_scaffolding)
+        && !hazards.iter().any(|hazard| matches!(hazard, Hazard::FollowsUpdate { .. }));
+    let is_assigned = |name: &str| upgrade.data().may_assign(&update.table, &lockstep_sql::unquoted(name));
+    let mut later = upgrade.drafted[upgrade.data().at..].iter();
+    is_own
+        || later.any(|(statement, drafts)| {
+            drafts.touches.contains(&update.table) && statement.backfill_where(is_assigned).is_some()
+        })
 }
 
 /// False when the statement cannot be read with a query in its table's place.
@@ -327,6 +347,10 @@ impl Search<'_, '_> {
             let own = journal.values.iter().position(|one| one.column.name == field.column.name)?;
             ways.push(journal.has_in_batch(ROW, &journal.is_intact(ROW, [own])));
         }
+        ways.extend(
+            self.has_fill_trigger
+                .then(|| format!("NOT {}", self.update.journal.has_in_batch(ROW, Filter::ALL_ROWS))),
+        );
         Some(format!("({})", ways.join(" OR ")))
     }
 
