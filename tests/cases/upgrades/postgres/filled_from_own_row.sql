@@ -1,5 +1,4 @@
 -- A new column is filled from its own row, and so are the old release's new rows. An update of the source, which both releases know, leaves it alone.
--- hazard: updates_not_followed
 CREATE TABLE vaults (id int PRIMARY KEY, env text NOT NULL);
 INSERT INTO vaults VALUES (1, 'live'), (2, 'test'), (3, 'test');
 -- file

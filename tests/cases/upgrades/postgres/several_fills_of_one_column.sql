@@ -1,5 +1,4 @@
 -- Several UPDATEs fill one new column, also for the rows that the old release inserts later.
--- hazard: updates_not_followed
 CREATE TABLE ticket (id int PRIMARY KEY, is_closed bool, owner text);
 INSERT INTO ticket VALUES (1, true, 'a'), (2, true, NULL), (3, false, NULL);
 -- file

@@ -1,5 +1,4 @@
 -- The trigger that repeats a fill does not see writes to the other table that the fill reads.
--- hazard: updates_not_followed
 -- hazard: writes_after_copy_lost
 CREATE TABLE team (id int PRIMARY KEY, tier text);
 CREATE TABLE person (id int PRIMARY KEY, team_id int);
