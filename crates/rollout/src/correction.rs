@@ -2,6 +2,7 @@
 
 use lockstep_core::change::{Status, StepRecord, StepStatus};
 use lockstep_core::in_flight::Stage;
+use lockstep_core::message::Remedy;
 use lockstep_core::objects::listed;
 use lockstep_presentation::sentence;
 use lockstep_proto::view;
@@ -30,6 +31,9 @@ pub(crate) fn next_move(found: &view::Change) -> String {
 
     match () {
         () if is_stuck => sentence!(AcceptToCorrect { upgrade }),
+        () if let Some(hold) = change.holds.keys().next().filter(|_| change.is_being_undone()) => {
+            sentence!(ResumeToCorrect { command: Remedy::Resume { change: upgrade, hold } })
+        }
         () if found.status == Status::Reverting => sentence!(AwaitRollback { upgrade }),
         () if is_running && (is_final || settled.is_empty()) => sentence!(CancelToCorrect { upgrade }),
         () if is_final => {

@@ -95,6 +95,7 @@ sentences! {
     AcceptToCorrect { upgrade }:
         "to correct a file, first fix what `cluster why` names, or give its step up: lockstep change accept {upgrade} --reason ...";
     AwaitRollback { upgrade }: "to correct a file, first let the rollback end: lockstep change wait {upgrade} --for ended";
+    ResumeToCorrect { command }: "to correct a file, first let the paused rollback go on: {command}";
     CancelToCorrect { upgrade }: "to correct a file, first: lockstep change cancel {upgrade} --reason ...";
     ForceToCorrect { upgrade }:
         "to correct a file, first revert the steps that have a revert: lockstep change rollback {upgrade} --force --reason ...";
