@@ -101,10 +101,7 @@ impl Delete {
         let root = &self.reached[0].journal;
         let may_return = format!("{STATE} = 0 AND {}", self.reached[0].has_parents);
         // A row that has the key may be another one, which must not get these children.
-        let mut writes = vec![
-            self.reached[0].insert(&may_return),
-            format!("UPDATE {} SET {STATE} = {RETURNED} WHERE {BATCH} AND {may_return}", root.sql()),
-        ];
+        let mut writes = vec![self.reached[0].insert(&may_return), root.mark(RETURNED, &may_return)];
         let (mut cleanup, mut is_done) = (Vec::new(), vec![format!("{STATE} = {RETURNED}")]);
         for child in &self.reached[1..] {
             let journal = &child.journal;

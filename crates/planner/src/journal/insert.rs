@@ -118,10 +118,7 @@ impl Insert {
         let may_go = all([journal.is_of(ROW), journal.is_intact(ROW, 0..journal.values.len())]
             .into_iter()
             .chain(references));
-        let mark = format!(
-            "UPDATE {} SET {STATE} = {GOING} WHERE {BATCH} AND EXISTS (SELECT 1 FROM {table_sql} AS {ROW} WHERE {may_go})",
-            journal.sql()
-        );
+        let mark = journal.mark(GOING, &format!("EXISTS (SELECT 1 FROM {table_sql} AS {ROW} WHERE {may_go})"));
         let delete = format!(
             "DELETE FROM {table_sql} WHERE {BATCH} AND {}",
             journal.has(table_sql, &format!("{STATE} = {GOING}"))

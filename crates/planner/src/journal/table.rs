@@ -312,6 +312,11 @@ impl Journal {
         format!("DELETE FROM {}", self.sql())
     }
 
+    /// Gives a state to the rows of a batch that meet a condition.
+    pub(super) fn mark(&self, state: u8, condition: &str) -> String {
+        format!("UPDATE {} SET {STATE} = {state} WHERE {BATCH} AND {condition}", self.sql())
+    }
+
     /// Deletes the rows of a batch that meet a condition.
     pub(super) fn delete(&self, condition: &str) -> String {
         format!("DELETE FROM {} WHERE {BATCH} AND {condition}", self.sql())

@@ -111,12 +111,17 @@ impl Update {
 
     /// An assigned column of a [`ROW`] that it [has written](Self::has_written), as it would be without the statement.
     pub(super) fn rewound(&self, at: usize) -> String {
-        let (journal, field) = (&self.journal, &self.journal.values[at]);
-        let old = field.loaded(&journal.old(at));
-        match self.assigned {
-            1 => old,
-            _ => format!("CASE WHEN {} THEN {old} ELSE {} END", journal.is_intact(ROW, [at]), field.of_row(ROW)),
-        }
+        if self.assigned == 1 { self.old_value(at) } else { self.old_value_if_intact(at) }
+    }
+
+    fn old_value(&self, at: usize) -> String {
+        self.journal.values[at].loaded(&self.journal.old(at))
+    }
+
+    /// The same, unless a later write has changed that column of [`ROW`].
+    fn old_value_if_intact(&self, at: usize) -> String {
+        let (is_intact, present) = (self.journal.is_intact(ROW, [at]), self.journal.values[at].of_row(ROW));
+        format!("CASE WHEN {is_intact} THEN {} ELSE {present} END", self.old_value(at))
     }
 
     /// A condition that [`ROW`] has the new value of the journal's row in at least one assigned column.
@@ -317,15 +322,8 @@ impl Update {
 
         let decisive = || existing().filter(|at| *at < self.assigned);
         let restored = |at: usize| {
-            let (field, old) = (&journal.values[at], journal.values[at].loaded(&journal.old(at)));
-            // A later write has moved such a column too, and keeps it.
-            let value = match at < self.assigned {
-                true => old,
-                false => {
-                    format!("CASE WHEN {} THEN {old} ELSE {} END", journal.is_intact(ROW, [at]), field.of_row(ROW))
-                }
-            };
-            (field.sql(), value)
+            let value = if at < self.assigned { self.old_value(at) } else { self.old_value_if_intact(at) };
+            (journal.values[at].sql(), value)
         };
         let sets = Vec::from_iter(existing().map(restored));
         let is_intact = format!("{} AND {}", journal.is_of(ROW), journal.is_intact(ROW, decisive()));

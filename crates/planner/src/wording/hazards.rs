@@ -157,7 +157,7 @@ messages! {
     NewKeyBlocksDeletes { name, table, parent }: "the running release does not know {name} of {table}: a DELETE from \
          {parent} fails for a row that this key references";
     NullUntilRefilled { column }: "rows that older releases insert have NULL in {column} until those releases have left; \
-         the UPDATE then runs again for rows with NULL, and misses rows that those releases updated";
+         the UPDATE then runs again for rows with NULL; without `late_rows_follow`, it misses rows that those releases updated";
     OldRowsKeepDefault { column }: "rows that older releases write after this UPDATE may not get its value in {column}";
     OnConflictFails { name }: "from this step on, an ON CONFLICT clause that relies on {name} fails";
     OtherRowsVisible: "under row-level security, clients may now see a different set of rows";

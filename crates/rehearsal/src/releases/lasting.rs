@@ -5,13 +5,12 @@
 
 use super::answer::{self, Answer, Rows, contrast, differing_columns, row_count, subtract, without_columns};
 use super::route::{Move, Route};
-use super::rows::takes_numbers;
+use super::rows::{row_number, takes_numbers};
 use super::twin::{Record, Script, run_files};
 use super::writer::Writer;
 use super::{ReleaseView, Upgrade, redefined};
 use crate::Impossible;
 use crate::stage::Stage;
-use lockstep_core::Engine;
 use lockstep_core::comparison::{Difference, Effect};
 use lockstep_core::step::{Action, Step};
 use lockstep_database::Error;
@@ -45,6 +44,15 @@ struct Twin {
     finished_at: Instant,
 }
 
+/// What a table holds in the twins and in the copy.
+struct Compared<'a> {
+    script: &'a Script,
+    /// Of the twin before and after the new release's writes, and of the copy.
+    rows: [&'a Rows; 3],
+    /// The columns on which the twins disagree.
+    unstable: BTreeSet<usize>,
+}
+
 /// The inner error says why nothing was compared.
 pub(super) async fn compare(
     stage: &Stage,
@@ -57,7 +65,7 @@ pub(super) async fn compare(
         return Ok(Ok(Vec::new()));
     }
     let tables = record.new.iter().map(|recorded| &recorded.script).filter(|script| !script.writes.is_empty());
-    let trial = Trial { upgrade, route, record, tables: tables.collect(), has_late_numbers: false };
+    let trial = Trial { upgrade, route, record, tables: tables.collect(), migrates_late_rows: false };
     let reason = match upgrade.numbers_rows() {
         true => "test rows would take the numbers that the migration assigns".to_owned(),
         false => match trial.run(stage, Traffic::Full).await? {
@@ -78,8 +86,7 @@ struct Trial<'a> {
     record: &'a Record,
     /// The new release's scripts for the tables that are compared.
     tables: Vec<&'a Script>,
-    /// True when late rows have added numbered rows to a new table. Which number a new column then holds depends on the order.
-    has_late_numbers: bool,
+    migrates_late_rows: bool,
 }
 
 impl Trial<'_> {
@@ -122,16 +129,7 @@ impl Trial<'_> {
         let ([old, new], found) = (writer.committed, self.read(copy.connection()).await?);
         drop(copy);
         let after_last = |difference| Difference { after_step: Some(last.name.clone()), ..difference };
-        let release = self.upgrade.new_release();
-        let created = release.touched_tables().filter(|name| release.counterpart(name).is_none());
-        let mut columns =
-            created.filter_map(|name| release.schema().tables.get(name)).flat_map(|table| &table.columns);
-        let has_late_numbers = columns.any(|column| {
-            // SQLite numbers such a column if it is the key.
-            takes_numbers(release.engine(), column)
-                || (release.engine() == Engine::Sqlite && column.data_type.eq_ignore_ascii_case("integer"))
-        });
-        let trial = Trial { tables: self.tables.clone(), has_late_numbers, ..*self };
+        let trial = Trial { tables: self.tables.clone(), migrates_late_rows: true, ..*self };
         match trial.against_twins(stage, &Writes { old, new }, &found).await? {
             Ok(differences) => Ok(differences.into_iter().map(after_last).collect()),
             Err(reason) => untried(reason),
@@ -231,18 +229,31 @@ impl Trial<'_> {
     }
 
     fn differences(&self, twins: &[Twin], found: &[Answer]) -> Vec<Difference> {
-        let of_table = |at: usize| {
+        let compared = |at: usize| {
             let (expected, unstable) = answer::agreed(twins.iter().map(|twin| &twin.in_the_end[at]))?;
             let (Answer::Rows(before), Answer::Rows(found)) = (&twins[0].after_files[at], &found[at]) else {
                 return None;
             };
-            Some(self.of_table(self.tables[at], [before, expected, found], unstable))
+            Some(Compared { script: self.tables[at], rows: [before, expected, found], unstable })
         };
-        (0..self.tables.len()).filter_map(of_table).flatten().collect()
+        let tables = Vec::from_iter((0..self.tables.len()).filter_map(compared));
+        let displaced = BTreeSet::from_iter(tables.iter().flat_map(|table| self.displaced_numbers(table)));
+        tables.into_iter().flat_map(|table| self.of_table(table, &displaced)).collect()
     }
 
-    /// `rows`: of the twin before and after the new release's writes, and of the copy.
-    fn of_table(&self, script: &Script, rows: [&Rows; 3], mut ignored: BTreeSet<usize>) -> Vec<Difference> {
+    /// The numbers that stand for other rows of a new table than in the twin, because late rows have got theirs last.
+    fn displaced_numbers(&self, Compared { script, rows, unstable }: &Compared<'_>) -> Vec<String> {
+        let new = self.upgrade.new_release();
+        let is_filled_late = self.migrates_late_rows && new.counterpart(&script.relation).is_none();
+        let number = row_number(new.engine(), &new.schema().tables[&script.relation]);
+        let Some(at) = number.filter(|_| is_filled_late) else { return Vec::new() };
+        let [_, expected, found] = rows.map(|rows| without_columns(rows, unstable));
+        let differing = subtract(&expected, &found).into_iter().chain(subtract(&found, &expected));
+        differing.filter_map(|mut row| row[at].take()).collect()
+    }
+
+    fn of_table(&self, table: Compared<'_>, displaced: &BTreeSet<String>) -> Vec<Difference> {
+        let Compared { script, rows, unstable: mut ignored } = table;
         let new = self.upgrade.new_release();
         let columns = &new.schema().tables[&script.relation].columns;
         // Rows get their numbers in another order.
@@ -251,12 +262,9 @@ impl Trial<'_> {
             let mut old_columns = new.counterpart(&script.relation).into_iter().flat_map(|table| &table.columns);
             old_columns.all(|old| old.name != columns[*at].name)
         };
-        let may_refer = |at: &usize| {
-            self.has_late_numbers && is_new(at) && columns[*at].data_type.to_lowercase().contains("int")
-        };
-        let references = BTreeSet::from_iter((0..columns.len()).filter(may_refer));
+        let added = BTreeSet::from_iter((0..columns.len()).filter(is_new));
         let [before, expected, found] =
-            rows.map(|rows| without_numbers(without_columns(rows, &ignored), &references));
+            rows.map(|rows| without_numbers(without_columns(rows, &ignored), &added, displaced));
         let (missing, extra) = (subtract(&expected, &found), subtract(&found, &expected));
 
         // The new release has not touched the rows that the twin had all along.
@@ -300,10 +308,10 @@ impl Trial<'_> {
     }
 }
 
-/// The rows, of whose values in these columns it only matters that they are not NULL.
-fn without_numbers(mut rows: Rows, columns: &BTreeSet<usize>) -> Rows {
+/// The rows, in whose `columns` each of the `numbers` is as good as another.
+fn without_numbers(mut rows: Rows, columns: &BTreeSet<usize>, numbers: &BTreeSet<String>) -> Rows {
     for (at, value) in rows.iter_mut().flat_map(|row| row.iter_mut().enumerate()) {
-        if let Some(value) = value.as_mut().filter(|_| columns.contains(&at)) {
+        if let Some(value) = value.as_mut().filter(|value| columns.contains(&at) && numbers.contains(*value)) {
             "a number".clone_into(value);
         }
     }

@@ -59,6 +59,16 @@ pub(super) fn takes_numbers(engine: Engine, column: &Column) -> bool {
         || column.default.as_ref().is_some_and(|default| words(engine, default).contains("nextval"))
 }
 
+/// The position of the column in which the server numbers the rows.
+pub(super) fn row_number(engine: Engine, table: &Table) -> Option<usize> {
+    let is_rowid = |column: &Column| {
+        engine == Engine::Sqlite
+            && column.data_type.eq_ignore_ascii_case("integer")
+            && constraints(table, ConstraintKind::PrimaryKey).any(|key| key.columns == [column.name.as_str()])
+    };
+    table.columns.iter().position(|column| takes_numbers(engine, column) || is_rowid(column))
+}
+
 pub(super) fn insert(release: ReleaseView<'_>, table: &str, values: &BTreeMap<String, String>) -> String {
     let engine = release.engine();
     let name = relation_sql(engine, table);

@@ -1,4 +1,4 @@
--- A new column is filled from its own row, and so are the old release's new rows. An update of the source, which both releases know, leaves it alone.
+-- A new column is filled from its own row, and so are the old release's new rows. A later update of the source leaves it alone until the finish.
 CREATE TABLE vaults (id int PRIMARY KEY, env text NOT NULL);
 INSERT INTO vaults VALUES (1, 'live'), (2, 'test'), (3, 'test');
 -- file

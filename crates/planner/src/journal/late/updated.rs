@@ -77,12 +77,13 @@ impl Updated {
             || data.tokens.iter().filter(|token| token.names(&lockstep_sql::unquoted(&change.target.row))).count()
                 > 1;
         let stable = update::stable(data, change);
+        let is_stable = stable.len() == update.assigned;
 
         let later = LaterWrites::of(upgrade, update, reads_other_columns || update.assigned > 1)?;
         let tallies = |text: &str| usage::call(&usage::code(data.engine, text), "count sum").is_some();
         let is_tally = (values.iter().any(|value| tallies(value))
             || (change.has_other_sources() && tallies(&data.statement.sql)))
-            && stable.len() == update.assigned
+            && is_stable
             && !update::builds_on_old_values(data.engine, change);
         let columns = Vec::from_iter(known.columns.iter().filter(|column| upgrade.stays(&update.table, column)));
         let reads_own_writes = earlier_rows::are_read(upgrade, update, change);
@@ -95,7 +96,7 @@ impl Updated {
         let finds_all = change.filter.condition == Filter::ALL_ROWS && !change.has_other_sources();
         // Its condition may be all that keeps it from a converted value, on which it would fail or go wrong.
         let is_guarded = builds_on_itself && !finds_all;
-        let is_by_column = can_compare && update.assigned > 1 && stable.len() == update.assigned && !is_guarded;
+        let is_by_column = can_compare && update.assigned > 1 && is_stable && !is_guarded;
         let search = Search {
             upgrade,
             update,
@@ -112,12 +113,10 @@ impl Updated {
             columns,
             later: &later,
             is_tally,
-            has_fill_trigger: reads_other_columns
-                && stable.len() == update.assigned
-                && has_fill_trigger(upgrade, update),
+            has_fill_trigger: reads_other_columns && is_stable && has_fill_trigger(upgrade, update),
             is_by_column,
         };
-        let mut statements = vec![search.missed(stable.len() == update.assigned)];
+        let mut statements = vec![search.missed(is_stable)];
         let reads_other_columns = reads_other_columns || reads_own_writes;
         if (reads_other_columns && can_compare) || is_by_column {
             statements.extend(search.outdated(&stable, finds_all));
@@ -137,13 +136,12 @@ impl Updated {
         let only_fills = witness.is_none()
             && change.assignments.iter().all(|one| data.is_new_column(&update.table, &one.column));
 
-        let is_complete =
-            !reads_other_columns || (can_compare && stable.len() == update.assigned && later.excluded.is_empty());
+        let is_complete = !reads_other_columns || (can_compare && is_stable && later.excluded.is_empty());
         // A client may have computed its value from the one that the other release left.
         let decisive = if witness.is_some() { &[] } else { &search.list.values[..] };
         let writers = WriterNotes::of(upgrade, &update.table, &search.list, decisive);
         let carrying = (update.skips_noted && upgrade.journaled[upgrade.position].restores())
-            .then(|| search.carry_over(stable.len() == update.assigned, reads_own_writes, writers.as_ref()));
+            .then(|| search.carry_over(is_stable, reads_own_writes, writers.as_ref()));
         let repetition = Repetition {
             writers,
             migrate: answers(&search.list).map(|[is_due, is_done]| search.migration(&is_due, &is_done)),

@@ -3,7 +3,7 @@
 //! A tenant that the new release has built has the statement's results, and an empty journal. A second run could convert or copy its
 //! rows twice.
 
-use super::super::table::{BATCH, Field, Images, Journal, STATE};
+use super::super::table::{Field, Images, Journal, STATE};
 use super::{UNKNOWN, UNREPEATABLE, Upgrade};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,10 +26,9 @@ impl Witness {
 
     /// Without the row, it marks those of a batch of `list` that the statement itself may have written.
     pub(super) fn marking(&self, list: &Journal) -> String {
-        format!(
-            "UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND {STATE} = {UNKNOWN} AND NOT EXISTS (SELECT 1 FROM {})",
-            list.sql(),
-            self.table.sql()
+        list.mark(
+            UNREPEATABLE,
+            &format!("{STATE} = {UNKNOWN} AND NOT EXISTS (SELECT 1 FROM {})", self.table.sql()),
         )
     }
 }

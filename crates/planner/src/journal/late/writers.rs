@@ -5,7 +5,7 @@
 
 use super::super::scripted;
 use super::super::statement::DataStatement;
-use super::super::table::{BATCH, Field, Journal, ROW, STATE, all};
+use super::super::table::{Field, Journal, ROW, STATE, all};
 use super::{SURE, UNKNOWN, Upgrade};
 use crate::draft::{Draft, Finish, Role, step};
 use crate::fold::postgres::name::Name;
@@ -155,11 +155,7 @@ impl WriterNotes {
         // No trigger notes a DELETE.
         let exists = format!("EXISTS (SELECT 1 FROM {table_sql} AS {ROW} WHERE {})", all(is_own));
         let statements = [
-            format!(
-                "UPDATE {} SET {STATE} = {SURE} WHERE {BATCH} AND {STATE} = {UNKNOWN} AND {}",
-                list.sql(),
-                is_by(OLD)
-            ),
+            list.mark(SURE, &format!("{STATE} = {UNKNOWN} AND {}", is_by(OLD))),
             list.delete(&format!("{STATE} <> {SURE} AND {} AND {exists}", is_by(NEW))),
             journal.delete("1 = 1"),
         ];

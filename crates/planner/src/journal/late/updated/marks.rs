@@ -26,14 +26,9 @@ impl Search<'_, '_> {
         let sources = self.columns.iter().filter(is_source);
         let has_sources =
             joined(sources, "", |column| format!(" AND {ROW}.{} IS NOT NULL", quote(self.engine(), &column.name)));
-        let mark = format!(
-            "UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND {} AND EXISTS (SELECT 1 FROM {} AS {ROW} WHERE {}{has_sources})",
-            list.sql(),
-            update.journal.has(&list.row(), &all((0..update.assigned).map(is_erased))),
-            self.table,
-            list.is_of(ROW)
-        );
-        (data.new_named() > 0).then_some(mark)
+        let is_lost = update.journal.has(&list.row(), &all((0..update.assigned).map(is_erased)));
+        let has_sources = format!("SELECT 1 FROM {} AS {ROW} WHERE {}{has_sources}", self.table, list.is_of(ROW));
+        (data.new_named() > 0).then(|| list.mark(UNREPEATABLE, &format!("{is_lost} AND EXISTS ({has_sources})")))
     }
 
     /// Marks the rows whose new columns had the statement's values, and have lost them. Either the new release has reset them, or the
@@ -48,8 +43,7 @@ impl Search<'_, '_> {
         let has_own =
             all((0..*assigned).map(|at| is_same(self.engine(), &self.list.old(at), &journal.new_value(at))));
         let is_reset = journal.has(&self.list.row(), &format!("NOT ({has_own})"));
-        let mark = format!("UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND {is_reset}", self.list.sql());
-        (self.list.values.iter().all(is_own) && !self.is_tally).then_some(mark)
+        (self.list.values.iter().all(is_own) && !self.is_tally).then(|| self.list.mark(UNREPEATABLE, &is_reset))
     }
 
     /// Marks the rows that break a rule of the new schema. The new release cannot mean that.
@@ -76,9 +70,7 @@ impl Search<'_, '_> {
             self.list.is_of(ROW),
             broken.join(" OR ")
         );
-        (!broken.is_empty()).then(|| {
-            format!("UPDATE {} SET {STATE} = {SURE} WHERE {BATCH} AND EXISTS ({is_broken})", self.list.sql())
-        })
+        (!broken.is_empty()).then(|| self.list.mark(SURE, &format!("EXISTS ({is_broken})")))
     }
 
     /// Marks the rows whose value a client may have derived from the statement's own, unless a second run would change nothing.
@@ -92,12 +84,7 @@ impl Search<'_, '_> {
         );
         let is_rewritten = journal.has(ROW, &is_changed);
         if reads_own_writes {
-            let is_meant =
-                format!("SELECT 1 FROM {} AS {ROW} WHERE {} AND {is_rewritten}", self.table, self.list.is_of(ROW));
-            return format!(
-                "UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND EXISTS ({is_meant})",
-                self.list.sql()
-            );
+            return self.unrepeatable_where(&is_rewritten);
         }
         let query = self.changed_again(UNREPEATABLE.into(), &is_rewritten);
         self.list.only_keys().upsert(&query, &[(STATE.to_owned(), UNREPEATABLE.to_string())])
@@ -112,15 +99,15 @@ impl Search<'_, '_> {
 
     /// Marks the rows that still have a part of a later conversion's values. The search has taken those for a client's.
     pub(super) fn partly_rewound(&self) -> impl Iterator<Item = String> {
-        self.later.conversions().map(|other| {
-            let is_partly = other.journal.has(ROW, &other.has_some_values());
-            let is_meant =
-                format!("SELECT 1 FROM {} AS {ROW} WHERE {} AND {is_partly}", self.table, self.list.is_of(ROW));
-            format!(
-                "UPDATE {} SET {STATE} = {UNREPEATABLE} WHERE {BATCH} AND EXISTS ({is_meant})",
-                self.list.sql()
-            )
-        })
+        self.later
+            .conversions()
+            .map(|other| self.unrepeatable_where(&other.journal.has(ROW, &other.has_some_values())))
+    }
+
+    /// Marks the listed rows that meet a condition on [`ROW`].
+    fn unrepeatable_where(&self, condition: &str) -> String {
+        let row = format!("SELECT 1 FROM {} AS {ROW} WHERE {} AND {condition}", self.table, self.list.is_of(ROW));
+        self.list.mark(UNREPEATABLE, &format!("EXISTS ({row})"))
     }
 
     /// Lists the rows of which a client has written some assigned columns, but not all, as ones that cannot be repeated.
