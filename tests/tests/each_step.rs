@@ -164,7 +164,7 @@ async fn harm_between_steps_is_found_on_postgres() {
         "ALTER TABLE firm RENAME TO biz; ALTER TABLE link RENAME firm_id TO biz_id;
         CREATE OR REPLACE FUNCTION f() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM FROM biz WHERE id = NEW.biz_id; RETURN NEW; END $$;",
     ];
-    is_not_unasked(ground, "function", firm, (Release::New, Effect::Fails, "\"firm\" does not exist"), None).await;
+    passes(ground, "function", firm).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -244,7 +244,7 @@ async fn known_harms_are_stopped_or_asked_on_mariadb_or_mysql() {
     let renamed =
         "ALTER TABLE c DROP FOREIGN KEY fk; ALTER TABLE c DROP INDEX fk; ALTER TABLE c RENAME COLUMN a TO b;
         ALTER TABLE c ADD CONSTRAINT fk2 FOREIGN KEY (b) REFERENCES p (id) ON DELETE CASCADE;";
-    is_not_unasked(ground, "renamed", [family, renamed], orphan, Some("key_gap")).await;
+    passes(ground, "renamed", [family, renamed]).await;
 
     let widened = "ALTER TABLE c DROP FOREIGN KEY fk; ALTER TABLE p MODIFY id bigint NOT NULL; ALTER TABLE c MODIFY a bigint;
         ALTER TABLE c ADD CONSTRAINT fk2 FOREIGN KEY (a) REFERENCES p (id) ON DELETE CASCADE;";
@@ -266,21 +266,38 @@ async fn known_harms_are_stopped_or_asked_on_mariadb_or_mysql() {
 async fn a_late_default_is_stopped_on_postgres() {
     let ground = &Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
     let before = "CREATE TABLE t (id int PRIMARY KEY, c int NOT NULL DEFAULT 1, d int);";
-    let widen = "ALTER TABLE t ALTER c TYPE bigint; ALTER TABLE t ALTER c SET DEFAULT 7;";
+    let widen = "ALTER TABLE t ALTER c TYPE bigint; ALTER TABLE t ALTER c SET DEFAULT 1 << 20;";
     is_not_unasked(ground, "other", [before, widen], (Release::New, Effect::Definition, "default of c"), None)
         .await;
-    let widen = "ALTER TABLE t ALTER d TYPE bigint, ALTER d SET DEFAULT 7;";
+    let widen = "ALTER TABLE t ALTER d TYPE bigint, ALTER d SET DEFAULT 3000000000;";
     is_not_unasked(ground, "first", [before, widen], (Release::New, Effect::Definition, "default of d"), None)
         .await;
-    passes(ground, "early", [before, "ALTER TABLE t ALTER c SET DEFAULT 7;"]).await;
+
+    // The old type holds these.
+    passes(ground, "next", [before, "ALTER TABLE t ALTER c TYPE bigint; ALTER TABLE t ALTER c SET DEFAULT 7;"])
+        .await;
+    passes(ground, "same", [before, "ALTER TABLE t ALTER d TYPE bigint, ALTER d SET DEFAULT 7;"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_late_default_or_length_is_stopped_on_mariadb_or_mysql() {
     let ground = &Ground::ready(Target { engine: chosen(), version: 0 }).await;
     let before = "CREATE TABLE t (id int PRIMARY KEY, c decimal(8,2) NOT NULL DEFAULT 1);";
-    let widen = [before, "ALTER TABLE t MODIFY c decimal(12,2) NOT NULL DEFAULT 7;"];
+    passes(ground, "fitting", [before, "ALTER TABLE t MODIFY c decimal(12,2) NOT NULL DEFAULT 7;"]).await;
+    let widen = [before, "ALTER TABLE t MODIFY c decimal(12,2) NOT NULL DEFAULT 7000000;"];
     is_not_unasked(ground, "other", widen, (Release::New, Effect::Definition, "default of c"), None).await;
+
+    // MySQL makes the columns longer under the key. MariaDB cannot, and the plan says so.
+    let in_place = [
+        "CREATE TABLE p (code varchar(2) PRIMARY KEY);
+        CREATE TABLE c (id int PRIMARY KEY, code varchar(2), CONSTRAINT fk FOREIGN KEY (code) REFERENCES p (code));",
+        "ALTER TABLE c DROP FOREIGN KEY fk; ALTER TABLE p MODIFY code varchar(8) NOT NULL; ALTER TABLE c MODIFY code varchar(8);
+        ALTER TABLE c ADD CONSTRAINT fk FOREIGN KEY (code) REFERENCES p (code);",
+    ];
+    let (plan, found) = rehearsed(ground, "in_place", in_place).await;
+    let is_key_absent = found.differences.iter().any(|one| one.effect == Effect::Accepts);
+    assert_eq!(is_key_absent, chosen() == Engine::Mariadb, "{found:#?}");
+    assert!(found.differences.iter().all(|one| plan.announces(one)), "{found:#?}");
 
     let longer = [
         "CREATE TABLE p (code varchar(40) PRIMARY KEY) CHARSET utf8mb4;

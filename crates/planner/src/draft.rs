@@ -255,8 +255,8 @@ pub(crate) struct Draft {
     pub(crate) ends_access: Option<EndedAccess>,
     /// Set when it gives a column its new type.
     pub(crate) swap: Option<Swap>,
-    /// The assignments by which its batches fill new columns, if they can share their pass with others. Each keeps a value that the
-    /// row already has.
+    /// The assignments by which its batches fill new columns, if they can share their pass with others. Each leaves a row that
+    /// is filled already as it is.
     pub(crate) first_values: Vec<String>,
     /// Set when it runs a data statement that gets a journal. It is never merged.
     pub(crate) journaled: Option<Arc<Journaled>>,
@@ -405,6 +405,8 @@ pub(crate) struct Drafts {
     pub(crate) makes_names: bool,
     /// Functions that may use a name that it takes away. If the file replaces one, that happens before the switch.
     pub(crate) outdates: Vec<String>,
+    /// The functions that it replaces only after older releases have left.
+    pub(crate) replaces_late: Vec<String>,
     /// The tables in which it changes whether a column has ON UPDATE. That decides what every later write there stores.
     pub(crate) changes_on_update: Vec<String>,
     /// As [`crate::plan::Explained::redefines`].
@@ -852,6 +854,7 @@ impl Drafts {
         self.frees.extend(more.frees);
         self.new_keys.extend(more.new_keys);
         self.outdates.extend(more.outdates);
+        self.replaces_late.extend(more.replaces_late);
         self.changes_on_update.extend(more.changes_on_update);
         self.redefines.extend(more.redefines);
         self.follow_ups.extend(more.follow_ups);

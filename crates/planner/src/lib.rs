@@ -16,6 +16,7 @@ mod journal;
 pub mod kept_data;
 mod lost_writes;
 pub mod name;
+mod net;
 mod plain_schema;
 pub mod plan;
 pub mod plan_file;

@@ -339,6 +339,8 @@ impl Catalog {
         for column in &table.columns {
             self.set_column_comment(to, &column.name, self.column_comment(from, &column.name).cloned());
         }
+        let added = Vec::from_iter(self.created_columns.iter().filter(|(table, _)| table == from).cloned());
+        self.created_columns.extend(added.into_iter().map(|(_, column)| (to.to_owned(), column)));
         self.schema.tables.insert(to.to_owned(), table);
         self.schema.tables.get_mut(to)
     }

@@ -7,6 +7,7 @@ use crate::fold::mysql::schema::has_index_for;
 use crate::footprint::{self, Created};
 use crate::name;
 use crate::rules::outline::{Outline, Rights};
+use crate::rules::usage;
 use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::footprint::{Claim, Footprint, Object};
@@ -46,6 +47,8 @@ pub(super) struct Access {
     pub(super) says_ignore: bool,
     /// True: it both deletes and writes rows, as REPLACE does.
     pub(super) replaces_rows: bool,
+    /// True: it reads columns without naming them, as `*` does.
+    pub(super) takes_all_columns: bool,
     /// A footprint does not follow rights.
     pub(super) rights: Rights,
 }
@@ -95,6 +98,9 @@ impl Access {
             replaces_rows: outlines.iter().any(|outline| {
                 outline.writes.len() > 1 && outline.writes.iter().any(|one| one.write == Write::Delete)
             }),
+            takes_all_columns: statements
+                .iter()
+                .any(|one| usage::reads_all_columns(&usage::code(engine, &one.sql))),
             rights: outlines.iter().map(|outline| outline.rights).max().unwrap_or_default(),
             ..Self::default()
         };

@@ -5,6 +5,7 @@ use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Effect, Role, add_missing,
 use crate::name::{has_word, is_helper};
 use lockstep_core::step::{Action, ClientRequirement, Phase, RowWrite, Step};
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 
 /// Settles what depends on a step's place among all others.
 pub(super) fn complete(steps: Vec<Draft>) -> Vec<Draft> {
@@ -34,18 +35,21 @@ pub(super) fn is_needed(draft: &Draft) -> bool {
 pub(super) struct Placed {
     pub(super) reached: Phase,
     pub(super) draft: Draft,
+    /// True when all earlier steps of its statement come in earlier phases.
+    opens_phase: bool,
 }
 
 pub(super) fn placed(steps: &[Draft]) -> impl Iterator<Item = Placed> {
     let (mut reached, mut furthest) = (Phase::Expand, Phase::Expand);
     steps.iter().cloned().map(move |draft| {
-        reached = draft.step.phase.max(match draft.begins {
+        let before = match draft.begins {
             None => reached,
             Some(Begins::Beside) => Phase::Expand,
             Some(Begins::After) => furthest,
-        });
+        };
+        reached = before.max(draft.step.phase);
         furthest = furthest.max(reached);
-        Placed { reached, draft }
+        Placed { reached, draft, opens_phase: reached > before }
     })
 }
 
@@ -67,6 +71,16 @@ pub(super) fn by_phase(mut segment: Vec<Placed>) -> impl Iterator<Item = Draft> 
     // The objects that the last step in `merged` drops.
     let mut dropped = Vec::new();
     for placed in segment {
+        // A fill joins an earlier pass through its table, also past the indexes that are built after that pass.
+        let is_its_pass =
+            |other: &&mut Placed| other.reached == placed.reached && fit_together(&other.draft, &placed.draft);
+        if placed.opens_phase
+            && !placed.draft.first_values.is_empty()
+            && let Some(pass) = merged.iter_mut().rfind(is_its_pass)
+        {
+            merge(&mut pass.draft, placed.draft);
+            continue;
+        }
         let (drops, needs_drops) = (dropped_name(&placed.draft), checks_for(&placed.draft, &dropped));
         match merged.last_mut().filter(|_| !needs_drops) {
             Some(before) if before.reached == placed.reached && fit_together(&before.draft, &placed.draft) => {
@@ -130,7 +144,10 @@ fn fit_together(before: &Draft, after: &Draft) -> bool {
         }
         // A fill that reads a new column never gets here: its own column is added after that column's fill.
         (Action::Backfill(first), Action::Backfill(second)) => {
-            first.table == second.table && !before.first_values.is_empty() && !after.first_values.is_empty()
+            (&first.table, &first.key, discriminant(&first.write))
+                == (&second.table, &second.key, discriminant(&second.write))
+                && !before.first_values.is_empty()
+                && !after.first_values.is_empty()
         }
         _ => false,
     };
@@ -186,7 +203,9 @@ pub(super) fn merge(before: &mut Draft, after: Draft) {
     }
     if let (Action::Backfill(batches), Action::Backfill(more)) = (&mut into.forward, &step.forward) {
         before.first_values.extend(first_values);
-        batches.write = RowWrite::Copy(before.first_values.join(", "));
+        if let RowWrite::Set(set) | RowWrite::Copy(set) = &mut batches.write {
+            *set = before.first_values.join(", ");
+        }
         let conditions = batches.only_where.take().zip(more.only_where.as_ref());
         batches.only_where = conditions.map(|(one, other)| format!("{one} OR {other}"));
     }
@@ -296,6 +315,15 @@ mod tests {
         assert_eq!(passes("ALTER TABLE t ADD b char(9) DEFAULT md5(random()::text)"), 2);
         assert_eq!(passes("ALTER TABLE u ADD b uuid DEFAULT gen_random_uuid()"), 2);
         assert_eq!(passes("-- lockstep: backfill b = a::text\nALTER TABLE t ADD b text DEFAULT ''"), 2);
+    }
+
+    #[test]
+    fn copies_of_columns_share_a_pass() {
+        let schema = "CREATE TABLE t (id int PRIMARY KEY, a int UNIQUE, b int NOT NULL, c int)";
+        let change =
+            "ALTER TABLE t ALTER a TYPE bigint; ALTER TABLE t ALTER b TYPE bigint; ALTER TABLE t RENAME c TO d";
+        let steps = postgres_steps(schema, change).unwrap();
+        assert_eq!(steps.iter().filter(|step| matches!(step.forward, Action::Backfill(_))).count(), 1);
     }
 
     #[test]

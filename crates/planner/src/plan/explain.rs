@@ -21,6 +21,8 @@ pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: 
     let lines = Vec::from_iter(drafted.iter().map(|(statement, _)| &statement.line));
 
     let mut parts: Vec<Option<Drafts>> = vec![None; written.len()];
+    // A statement that has absorbed another also has its `allow` directives.
+    let mut allowed = Vec::from_iter(written.iter().map(|statement| statement.allowed.clone()));
     for (at, (statement, mut drafts)) in drafted.into_iter().enumerate() {
         if drafts.makes_names && is_late(at) {
             drafts.warn(Hazard::AnnouncedTooEarly);
@@ -55,6 +57,7 @@ pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: 
             _ => true,
         });
         drafts.steps.clear();
+        add_missing(&mut allowed[statement.position], statement.allowed.clone());
         match &mut parts[statement.position] {
             Some(earlier) => earlier.append(drafts),
             none => *none = Some(drafts),
@@ -65,7 +68,11 @@ pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: 
     written
         .iter()
         .zip(parts)
-        .map(|(statement, drafts)| Explained::of(statement, drafts.unwrap_or_else(superseded)))
+        .zip(allowed)
+        .map(|((statement, drafts), allowed)| Explained {
+            allowed,
+            ..Explained::of(statement, drafts.unwrap_or_else(superseded))
+        })
         .collect()
 }
 

@@ -68,14 +68,6 @@ impl<'a> Operation<'a> {
         self.early.is_empty() && self.late.iter().all(removes)
     }
 
-    /// True when it changes nothing but the types of columns, and the new release works with the old types.
-    pub(super) fn only_widens(&self) -> bool {
-        !self.access.edits.is_empty()
-            && self.access.edits.iter().all(|edit| edit.kind == Edit::Redefined)
-            && self.drafts.changes_on_update.is_empty()
-            && self.is_usable_early()
-    }
-
     /// True when its late steps are late only by preference, as the drop of a plain index is.
     pub(super) fn can_be_early(&self) -> bool {
         !self.late.iter().any(|placed| waits_for_clients(&placed.draft))
@@ -175,6 +167,7 @@ impl<'a> Operation<'a> {
             return !self.shares_objects(earlier);
         }
         if self.only_adds_name_beside(earlier)
+            || self.only_shows_new_name_of(earlier)
             || self.only_refers_across_rebuild(earlier)
             || self.copies_other_table_than(earlier)
         {
@@ -265,13 +258,30 @@ impl<'a> Operation<'a> {
     /// True when it gives a table of MariaDB or MySQL a second name. That view finds the columns by name, as the new release does.
     fn only_adds_name_beside(&self, earlier: &Self) -> bool {
         let renames_table = |one: &Self| one.drafts.hazards.contains(&Hazard::NewNameIsView);
+        if renames_table(self) && renames_table(earlier) {
+            return !self.drafts.touches.iter().any(|name| earlier.drafts.touches.contains(name));
+        }
         renames_table(self)
             && self.early.len() == 1
-            && !renames_table(earlier)
             && earlier.is_usable_early()
             // The swap of a column waits for views that its plan does not know.
             && !earlier.access.edits.iter().any(|edit| edit.kind == Edit::Redefined)
             && !self.written().any(|own| earlier.replaces(own.owner()))
+    }
+
+    /// True when it creates a view of MariaDB or MySQL, and `earlier` is a rename. There, what has the new name keeps it.
+    fn only_shows_new_name_of(&self, earlier: &Self) -> bool {
+        let keeps_new_name =
+            |hazard: &Hazard| matches!(hazard, Hazard::NewNameIsView | Hazard::TwoFormsBreakInsert { .. });
+        let only_renames = earlier.access.edits.iter().all(|edit| edit.kind == Edit::Renamed)
+            && earlier.drafts.hazards.iter().any(keeps_new_name)
+            && !earlier.access.is_sqlite_rename
+            && earlier.is_usable_early();
+        let creates_view = |draft: &Draft| draft.made().is_some_and(|made| made.kind == "view");
+        only_renames
+            && self.drafts.steps.iter().all(creates_view)
+            && !self.access.claims().iter().any(|claim| claim.object.kind == "table" && claim.writes)
+            && !self.access.takes_all_columns
     }
 
     /// True when the new release needs none of its late steps.
@@ -349,17 +359,31 @@ impl<'a> Operation<'a> {
                     earlier.access.claims().iter().any(|claim| claim.object.owner() == table)
                         && !self.ignores_drops_of(earlier)
                 }
-                "data" => earlier.access.constrained.contains(&column) || earlier.written().any(acts_on_all),
+                "data" => {
+                    let may_break_key =
+                        earlier.access.constrained.contains(&column) && !self.ignores_key_drop_of(earlier);
+                    may_break_key || earlier.written().any(acts_on_all)
+                }
                 _ => false,
             }
         })
     }
 
+    /// No unique key rejects a DELETE.
+    fn ignores_key_drop_of(&self, earlier: &Self) -> bool {
+        self.access.only_deletes && self.ignores_drops_of(earlier)
+    }
+
     /// True when `earlier` only drops columns and indexes that cannot change which rows it inserts or deletes.
     fn ignores_drops_of(&self, earlier: &Self) -> bool {
         let is_harmless = |claim: &Claim| {
-            claim.removes
-                && (claim.object.kind == "column" || (claim.object.kind == "index" && self.access.only_deletes))
+            match claim.object.kind.as_str() {
+                "column" => claim.removes,
+                "index" => claim.removes && self.access.only_deletes,
+                // On PostgreSQL, an index shares its name with tables.
+                "name" => self.access.only_deletes,
+                _ => false,
+            }
         };
         // The guard of a copied column would take these rows for late writes.
         let is_guarded = |hazard: &Hazard| matches!(hazard, Hazard::WritesAfterCopyLost { .. });

@@ -1,7 +1,7 @@
 //! Looks for a plan in which the old and the new release can run side by side, and says why where there is none.
 //!
-//! Steps are ordered by their dependencies. Where a statement still has to wait for the old release, the statements are rewritten
-//! into others with the same effect, and planned again.
+//! The statements come [in order](crate::net), and their steps are ordered by their dependencies. They are planned again only if a
+//! DELETE cannot wait for the old release, or if a dropped object has to meet its replacement.
 
 use super::access::{ColumnEdit, Edit};
 use super::candidate::Candidate;
@@ -13,6 +13,7 @@ use super::{Gap, Target, arrange, compatible};
 use crate::catalog::Catalog;
 use crate::draft::{Draft, Drafted, Effect};
 use crate::journal;
+use crate::net;
 use crate::rules::rewrite;
 use crate::script::ScriptStatement;
 use crate::wording::{
@@ -34,11 +35,12 @@ pub(super) fn search(
         return attempt(target, written, written, catalog).map(|(candidate, _)| candidate);
     }
     let as_written = || close_gaps(target, written, written.to_vec(), catalog);
-    let rearranged = || close_gaps(target, written, rewrite::rearranged(target, written, catalog)?, catalog).ok();
-    let simplified = || {
-        let candidate = close_gaps(target, written, rewrite::simplified(target, written, catalog), catalog)?;
-        let other = if candidate.gaps.is_empty() { None } else { rearranged() };
-        Ok::<_, Refusals>(other.filter(|other| other.gaps.is_empty()).unwrap_or(candidate))
+    let in_order =
+        |statements: &[_]| close_gaps(target, written, net::statements(target, statements, catalog), catalog);
+    let rearranged = || in_order(&rewrite::rearranged(target, written, catalog)?).ok();
+    let simplified = || match in_order(written) {
+        Ok(candidate) if candidate.gaps.is_empty() => Ok(candidate),
+        first => rearranged().filter(|other| other.gaps.is_empty()).map_or(first, Ok),
     };
 
     // A file by itself is simplified only to close a gap or to avoid a refusal. An upgrade always is: its written statements may
@@ -88,7 +90,7 @@ fn attempt(
         return Err((statements[blocked].line.clone(), refusal).into());
     }
     let (mut steps, gaps) = (schedule.steps(), gaps(&graph.drafted, &schedule, [before, &graph.after]));
-    let rewritten = rewritten(target, statements, &schedule);
+    let rewritten = rewritten(statements, &schedule);
     journal::add(&mut steps, &mut graph.drafted);
     let first_job = start_of_jobs(&graph.drafted, &steps);
     let mut candidate = Candidate::new(target, written, graph, steps, before);
@@ -111,7 +113,7 @@ fn start_of_jobs(drafted: &Drafted<'_>, steps: &[Draft]) -> Option<usize> {
 }
 
 /// The statements with all rewrites that may close a gap, as far as these do not get in each other's way.
-fn rewritten(target: Target, statements: &[ScriptStatement], schedule: &Schedule<'_>) -> Vec<ScriptStatement> {
+fn rewritten(statements: &[ScriptStatement], schedule: &Schedule<'_>) -> Vec<ScriptStatement> {
     let needed_deletes = schedule.needed_deletes();
     if !needed_deletes.is_empty() {
         let mut rewritten = statements.to_vec();
@@ -127,7 +129,7 @@ fn rewritten(target: Target, statements: &[ScriptStatement], schedule: &Schedule
         }
         let rewrite = |last: usize| {
             let (statements, operations) = (&statements[blocker..=last], &schedule.operations[blocker..=last]);
-            Some((blocker..=last, unblocked(target, statements, operations)?))
+            Some((blocker..=last, with_exchange(statements, operations)?))
         };
         rewrites.extend(rewrite(needed).or_else(|| rewrite(blocked)));
     }
@@ -139,30 +141,21 @@ fn rewritten(target: Target, statements: &[ScriptStatement], schedule: &Schedule
     rewritten
 }
 
-/// Statements with the same effect, in which the last of these need not wait for the first.
-fn unblocked(
-    target: Target,
-    statements: &[ScriptStatement],
-    operations: &[Operation<'_>],
-) -> Option<Vec<ScriptStatement>> {
+/// The statements, if the first drops an object that the last creates again: next to each other, the two become one exchange.
+fn with_exchange(statements: &[ScriptStatement], operations: &[Operation<'_>]) -> Option<Vec<ScriptStatement>> {
     let [first, between @ .., last] = operations else { return None };
     let passes = |moved: &Operation<'_>| !between.iter().any(|other| moved.meets(other));
 
-    // Next to each other, the drop of an object and its creation become one exchange.
     let dropped = first.drafts.steps.iter().find_map(|draft| match &draft.effect {
         Some(Effect::Drops(object)) if draft.index.is_none() => Some(object),
         _ => None,
     });
     let is_exchange = dropped.is_some() && last.drafts.steps.iter().any(|draft| draft.made() == dropped);
-    let needs_no_room =
-        first.only_widens() && rewrite::can_precede_widening(target.engine, &statements[0], statements.last()?);
     let mut moved = statements.to_vec();
     match is_exchange && !between.is_empty() {
         true if passes(first) => moved[..=between.len()].rotate_left(1),
         true if passes(last) => moved[1..].rotate_right(1),
-        _ if needs_no_room && passes(last) => moved.rotate_right(1),
-        _ if needs_no_room && passes(first) => moved.rotate_left(1),
-        _ => return rewrite::unblocked(target.engine, statements, passes(last)),
+        _ => return None,
     }
     Some(moved)
 }

@@ -132,7 +132,7 @@ impl<'a> Schedule<'a> {
             // Steps that skip the retention go before those that wait for it, where their order does not matter.
             let (mut late, mut first_timed) = (Vec::<Placed>::new(), None);
             let mut timed: Vec<&Operation<'_>> = Vec::new();
-            for at in members {
+            for at in self.in_late_order(members) {
                 let own = &self.operations[at].late;
                 let postponed = own.iter().rev().take_while(|placed| placed.draft.step.is_housekeeping).count();
                 let (now, last) =
@@ -162,6 +162,24 @@ impl<'a> Schedule<'a> {
         }
         steps.extend(arrange::by_phase(housekeeping));
         arrange::complete(steps)
+    }
+
+    /// An old name goes only after the functions that use it have been replaced.
+    fn in_late_order(&self, mut members: Vec<usize>) -> Vec<usize> {
+        for position in (0..members.len()).rev() {
+            let own = self.operations[members[position]].drafts;
+            let later = members[position + 1..].iter().map(|at| &self.operations[*at]);
+            let is_of_other_table = |one: &&Operation<'_>| one.late.is_empty() || !arrange::meet(own, one.drafts);
+            let replaces =
+                |one: &Operation<'_>| one.drafts.replaces_late.iter().any(|name| own.outdates.contains(name));
+            if !own.outdates.is_empty()
+                && let Some(passed) =
+                    Vec::from_iter(later.take_while(is_of_other_table)).into_iter().rposition(replaces)
+            {
+                members[position..=position + passed + 1].rotate_left(1);
+            }
+        }
+        members
     }
 
     /// By phase, except that an operation begins only when the early steps that it depends on have run.

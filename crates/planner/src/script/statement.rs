@@ -41,6 +41,8 @@ pub struct ScriptStatement {
     pub(crate) cascades: bool,
     /// True: it is an UPDATE that the planner has written for a conversion, so the application's triggers must not fire.
     pub(crate) only_converts: bool,
+    /// True: it is a CREATE VIEW of SQLite that only gives a view of the same upgrade its last text.
+    pub(crate) restates_view: bool,
     /// Set once its names are [resolved](crate::tenant_schemas).
     pub(crate) part: Option<Part>,
 }
@@ -89,6 +91,7 @@ impl ScriptStatement {
             deletes_late: false,
             cascades: false,
             only_converts: false,
+            restates_view: false,
             part: None,
         };
         statement.surplus_conversion().map_or(Ok(statement), |problem| Err(error(problem)))

@@ -1,4 +1,4 @@
--- A copied column gets another name before its drop, which still waits.
+-- The files give a copied column another name before its drop, which still waits.
 CREATE TABLE prefs (id int PRIMARY KEY, chat text);
 INSERT INTO prefs VALUES (1, 'a');
 -- file
@@ -10,4 +10,4 @@ ALTER TABLE prefs DROP COLUMN old_chat;
 -- both releases
 UPDATE prefs SET chat = 'late';
 -- waits for
-UPDATE prefs SET old_chat = 'a';
+UPDATE prefs SET chat = 'a';

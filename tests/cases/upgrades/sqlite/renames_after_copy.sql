@@ -1,4 +1,4 @@
--- The drop of a copied column waits for a later write, also behind two renames.
+-- The drop of a copied column waits for a later write, also if the files rename it first.
 CREATE TABLE notes (id integer PRIMARY KEY, body text, tag text);
 INSERT INTO notes VALUES (1, 'a', 'x');
 -- file
@@ -10,6 +10,6 @@ ALTER TABLE notes DROP COLUMN label;
 -- both releases
 UPDATE notes SET tag = 'y';
 -- waits for
-UPDATE notes SET label = 'x';
+UPDATE notes SET tag = 'x';
 -- nowhere
 SELECT found FROM (SELECT group_concat(text) AS found FROM (SELECT * FROM notes ORDER BY 1)) WHERE found IS NOT 'a';

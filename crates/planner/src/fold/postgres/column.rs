@@ -70,7 +70,7 @@ fn rename_in_schema(catalog: &mut Catalog, table: &Name, from: &str, to: &str) {
     }
 }
 
-fn rename_in_table(table: &mut Table, from: &str, to: &str) {
+pub(crate) fn rename_in_table(table: &mut Table, from: &str, to: &str) {
     let replace = |text: &mut String| *text = references::with_column(text, from, to);
     for column in &mut table.columns {
         column.generated.iter_mut().for_each(replace);

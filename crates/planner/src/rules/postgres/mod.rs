@@ -1,7 +1,7 @@
 //! PostgreSQL 13 to 18.
 
 mod body;
-mod column;
+pub(crate) mod column;
 mod computed_update;
 mod constraint;
 mod dependents;
@@ -40,7 +40,7 @@ use crate::draft::add_missing;
 use crate::fold::postgres as fold;
 use crate::fold::postgres::name::Name;
 use crate::plan::Target;
-use crate::rules::postgres::column::{alter_type, identity};
+use crate::rules::postgres::column::{alter_type, identity, rename_column};
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::index::{alter_index, partition_index};
 use crate::rules::postgres::object::{
@@ -78,6 +78,12 @@ pub(crate) fn table_key(written: &str) -> Option<String> {
 
 fn plan_next(rule: &mut RuleContext<'_>, rest: &[ScriptStatement]) -> (usize, Planned) {
     let rule = &mut RuleContext { statement: &rest[0], later: &rest[1..], catalog: rule.catalog, ..*rule };
+    // If one of them is refused, each is planned by itself, so that the refusal names its line.
+    if let Some((count, renames)) = rename_column::together(rest, rule.catalog)
+        && let Ok(drafts) = plan_one(rule, &renames)
+    {
+        return (count, Ok(drafts));
+    }
     identity::from_serial(rule, rest).unwrap_or_else(|| match alter_type::merged(rest) {
         Some((count, statement)) => (count, plan_one(rule, &statement)),
         None => (1, plan_one(rule, &rest[0])),

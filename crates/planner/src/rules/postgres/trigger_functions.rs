@@ -2,7 +2,7 @@
 //!
 //! For a drop, the function is replaced first. For a rename, it is replaced in the transaction that exchanges the two names.
 
-use crate::draft::{Drafts, Role, statements_of};
+use crate::draft::{Draft, Drafts, Role, statements_of};
 use crate::fold::postgres::syntax::lex;
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::swap;
@@ -41,6 +41,9 @@ pub(super) fn plan(
     trial.catalog.exchanges_triggers = false;
 
     if let Some(column) = renamed {
+        altering
+            .replaces_late
+            .extend(replacing.steps.iter().filter_map(Draft::made).map(|made| made.name.clone()));
         let replace = swap::fused(String::new(), Phase::Contract, &std::mem::take(&mut replacing.steps))?;
         let exchange = altering.steps.iter_mut().find(|draft| draft.role == Some(Role::Hiding))?;
         exchange.extend(statements_of(&replace.step.forward), statements_of(replace.step.revert.as_ref()?));

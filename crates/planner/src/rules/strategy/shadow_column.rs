@@ -7,7 +7,7 @@ use crate::draft::{Draft, switch};
 use crate::rules::dialect::Dialect;
 use crate::rules::rule::TableInfo;
 use crate::rules::strategy::guard;
-use lockstep_core::step::{Action, Assertion, Phase};
+use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};
 
 /// The steps that build a column beside another one, by their roles.
 pub(crate) struct ShadowColumn {
@@ -35,10 +35,30 @@ pub(crate) struct Retirement {
 
 impl ShadowColumn {
     /// Builds the column, compares it with the other one, and sends clients to `what`.
-    pub(crate) fn introduce(mut self, compare: Draft, what: &str) -> Vec<Draft> {
-        guard::protect_revert(&mut self.add, self.revert_guard);
-        let built = [self.add, self.fill].into_iter().chain(self.not_null).chain(self.attach);
-        built.chain([compare]).chain(switches(what)).collect()
+    pub(crate) fn introduce(self, compare: Draft, what: &str) -> Vec<Draft> {
+        Self::introduce_all(vec![self], compare, what)
+    }
+
+    /// The same for several columns of one table.
+    pub(crate) fn introduce_all(columns: Vec<Self>, compare: Draft, what: &str) -> Vec<Draft> {
+        let (mut steps, mut fills, mut attach) = (Vec::new(), Vec::new(), Vec::new());
+        for mut column in columns {
+            guard::protect_revert(&mut column.add, column.revert_guard);
+            steps.push(column.add);
+            fills.push(column.fill);
+            attach.extend(column.not_null.into_iter().chain(column.attach));
+        }
+        steps.into_iter().chain(fills).chain(attach).chain([compare]).chain(switches(what)).collect()
+    }
+
+    /// Says that its fill may write any row again, because no client can give the column another value. Such fills share one pass.
+    pub(crate) fn sharing_its_pass(mut self) -> Self {
+        if let Action::Backfill(Backfill { write: RowWrite::Set(set) | RowWrite::Copy(set), .. }) =
+            &self.fill.step.forward
+        {
+            self.fill.first_values = vec![set.clone()];
+        }
+        self
     }
 
     /// The mirror image.
@@ -60,7 +80,18 @@ impl Retirement {
 
     /// In the usual order, followed by `last`.
     pub(crate) fn steps(self, last: impl IntoIterator<Item = Draft>) -> impl Iterator<Item = Draft> {
-        self.detach.into_iter().chain(self.release).chain([self.drop]).chain(last)
+        Self::steps_of_all(vec![self]).chain(last)
+    }
+
+    /// The mirror image of [`ShadowColumn::introduce_all`].
+    pub(crate) fn steps_of_all(columns: Vec<Self>) -> impl Iterator<Item = Draft> {
+        let (mut detach, mut release, mut drops) = (Vec::new(), Vec::new(), Vec::new());
+        for column in columns.into_iter().rev() {
+            detach.extend(column.detach);
+            release.extend(column.release);
+            drops.push(column.drop);
+        }
+        detach.into_iter().chain(release).chain(drops)
     }
 }
 

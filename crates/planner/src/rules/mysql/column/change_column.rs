@@ -2,14 +2,15 @@
 //! what it would copy while writes wait goes another way.
 
 use crate::catalog::column::Attributes;
+use crate::draft::{one_by_one, statements_of};
 use crate::fold::mysql::column::{change_column, set_default, set_visibility};
 use crate::fold::mysql::schema;
 use crate::rules::mysql::column::redefinition::Redefinition;
-use crate::rules::mysql::column::{self, change_type, charset_of, conversion, fill, rename_column, types};
+use crate::rules::mysql::column::{self, change_type, charset_of, conversion, fill, rename_column, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE};
 use crate::rules::mysql::table::charset;
-use crate::rules::mysql::{index, revert_clause};
+use crate::rules::mysql::{constraint, index, revert_clause};
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::backfill;
 use crate::wording::{Hazard, Refused, hazard, refusal};
@@ -171,6 +172,15 @@ fn modified(change: &Redefinition<'_>, algorithm: Algorithm) -> Planned {
         _ => format!("modify column {shown}"),
     };
     let mut step = rule.altering(found, name, phase, clauses, [algorithm, back]).why(why);
+    // MySQL makes a column of a foreign key longer, but shorter only without checks. Its values stay, so no key can break.
+    let is_of_foreign_key = rule.is_mysql()
+        && (schema::foreign_keys_on(&found.table, &there.name).next().is_some()
+            || shadow::pointing_at(rule, found, &there.name).is_some());
+    if let Some([revert]) =
+        step.step.revert.as_ref().map(statements_of).filter(|_| narrower.is_some() && is_of_foreign_key)
+    {
+        step.step.revert = Some(one_by_one(constraint::without_checks(rule.target.engine, revert.clone())));
+    }
     step.step.can_follow_release = !conversion::is_needed(there, made);
     if let Some(hazard) = stays_wider(change) {
         return Ok(on(found, vec![step.staying()]).with_hazard(hazard).of_columns(&[&there.name]));

@@ -118,7 +118,7 @@ fn swapped(change: &Redefinition<'_>) -> Planned {
     let compare = shadow_column::compare(shown, are_equal(change, &quote(&coming))).goes_through(found.rows);
     let (hold, free) =
         has_placeholder.then(|| (hold_name(change, &go), hold_name(change, &come).reversed())).unzip();
-    let mut built = come.build(rule, found)?;
+    let mut built = come.build(rule, found)?.sharing_its_pass();
     built.add.require([all_known]);
     second_key::await_decision(&mut built, &keys, shown);
     let mut steps = built.introduce(compare, &format!("{shown} as {}", new.data_type));

@@ -69,10 +69,12 @@ impl<'a> Redefinition<'a> {
     /// True when a rollback can leave a wider type. Another MODIFY of the column, or its revert, would restate the old one.
     pub(crate) fn may_stay(&self) -> bool {
         let Self { rule, found, there, new, .. } = self;
-        let only_indexes = |clause: &Clause| matches!(clause, Clause::AddKey(_) | Clause::DropIndex { .. });
+        let only_keys = |clause: &Clause| {
+            matches!(clause, Clause::AddKey(_) | Clause::DropIndex { .. } | Clause::AddForeignKey(_))
+        };
         let alters_again = |later: &ScriptStatement| match later.mysql() {
             Some(mysql::Statement::AlterTable(alter)) if alter.name == found.name => {
-                has_word(&later.sql, &there.name) && !alter.clauses.iter().all(only_indexes)
+                has_word(&later.sql, &there.name) && !alter.clauses.iter().all(only_keys)
             }
             _ => false,
         };

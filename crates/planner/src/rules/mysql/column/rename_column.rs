@@ -2,9 +2,10 @@
 
 use crate::catalog::column::Attributes;
 use crate::catalog::table::Options;
-use crate::draft::{Draft, Drafts, Finish, Role, assertion, one_by_one};
+use crate::draft::{Draft, Drafts, Finish, Role, add_missing, assertion, one_by_one};
 use crate::fold::mysql::column::{change_column, in_catalog, rename_column};
 use crate::fold::mysql::schema;
+use crate::name::joined;
 use crate::rules::mysql::column::misfits::Seal;
 use crate::rules::mysql::column::redefinition::Redefinition;
 use crate::rules::mysql::column::shadow::{self, Keys, Shadow};
@@ -13,15 +14,19 @@ use crate::rules::mysql::dialect::{Mysql, RuleContext, TableInfo, bare};
 use crate::rules::mysql::lock::{Algorithm, COPY};
 use crate::rules::mysql::sync;
 use crate::rules::rule::{Planned, on};
-use crate::rules::strategy::shadow_column::Retirement;
+use crate::rules::strategy::shadow_column::{Retirement, ShadowColumn};
 use crate::rules::strategy::{guard, removal, shadow_column};
+use crate::script::ScriptStatement;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Assertion, Phase};
+use lockstep_sql::mysql::Statement;
+use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::column::{NewColumn, Position};
 use lockstep_sql::mysql::key::ForeignKey;
-use lockstep_sql::mysql::text::{self, mentions, quote, same};
+use lockstep_sql::mysql::table::AlterTable;
+use lockstep_sql::mysql::text::{self, includes, mentions, quote, same};
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to: &str) -> Planned {
     let there = found.column(from)?;
@@ -32,11 +37,119 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to
         return Ok(on(found, vec![step.why("Column names are case-insensitive, so no client notices.")]));
     }
     found.refuse_taken(to)?;
-    let mut new =
-        NewColumn { name: to.to_owned(), ..column::with_comment(rule.catalog, found, as_written(there)) };
+    beside(rule, found, there, &under_name(rule, found, there, to), [quote(&there.name), quote(to)])
+}
+
+fn under_name(rule: &RuleContext<'_>, found: &TableInfo, column: &Column, name: &str) -> NewColumn {
+    let new = column::with_comment(rule.catalog, found, as_written(column));
     // The column's own check names it.
-    new.check = new.check.map(|check| text::with_column(&check, from, &quote(to)));
-    beside(rule, found, there, &new, [quote(&there.name), quote(to)])
+    let check = new.check.as_ref().map(|check| text::with_column(check, &column.name, &quote(name)));
+    NewColumn { name: name.to_owned(), check, ..new }
+}
+
+/// The steps of this rename and of the following ones on its table, and how many they are. `None`, with the catalog unchanged, unless
+/// several would each get an exact copy of their column.
+pub(crate) fn together(rule: &mut RuleContext<'_>) -> Option<(usize, Drafts)> {
+    let rename_of = |statement: &ScriptStatement| match statement.mysql()? {
+        Statement::AlterTable(AlterTable { name, clauses, .. })
+            if let [Clause::RenameColumn { from, to }] = &clauses[..]
+                && statement.directives.is_empty()
+                && statement.allowed == rule.statement.allowed =>
+        {
+            Some((name.clone(), [from.clone(), to.clone()]))
+        }
+        _ => None,
+    };
+    let (table, _) = rename_of(rule.statement)?;
+    rule.later.first().and_then(rename_of).filter(|(next, _)| *next == table)?;
+
+    let found = rule.found(&table).ok()?;
+    let (mut after, mut renames) = (rule.catalog.clone(), Vec::<[String; 2]>::new());
+    for statement in [rule.statement].into_iter().chain(rule.later) {
+        let Some((_, names)) = rename_of(statement).filter(|(other, _)| *other == table) else { break };
+        let mut next = after.clone();
+        let alone = RuleContext { catalog: &mut next, ..*rule }.plan_another(statement);
+        let is_copied =
+            |drafts: Drafts| drafts.steps.iter().all(|draft| draft.finish == Some(Finish::OldColumnName));
+        if names.iter().any(|name| includes(renames.as_flattened(), name)) || !alone.is_ok_and(is_copied) {
+            break;
+        }
+        renames.push(names);
+        after = next;
+    }
+
+    let new = |[from, to]: &[String; 2]| {
+        let old = found.column(from).ok()?;
+        Some((
+            old,
+            NewColumn { position: Some(Position::After(old.name.clone())), ..under_name(rule, &found, old, to) },
+        ))
+    };
+    let columns: Vec<_> = renames.iter().map(new).collect::<Option<_>>().filter(|all: &Vec<_>| all.len() > 1)?;
+    let pairs = Vec::from_iter(columns.iter().map(|(old, new)| {
+        Both::of(Redefinition::of(rule, &found, old, new), [quote(&old.name), quote(&new.name)])
+    }));
+    let drafts = plan_all(&pairs, keys_of_all(&pairs)?).ok()?;
+    *rule.catalog = after;
+    Some((renames.len(), drafts))
+}
+
+/// The keys of each old column. One on several of them belongs to the first. `None` if a column needs such a key from the start.
+fn keys_of_all(pairs: &[Both<'_>]) -> Option<Vec<Keys>> {
+    let all: Vec<Keys> = pairs.iter().map(|pair| pair.old_keys().ok()).collect::<Option<_>>()?;
+    let mut own_keys = Vec::new();
+    for (at, keys) in all.iter().enumerate() {
+        let own = all[..at].iter().fold(keys.clone(), Keys::without);
+        let alone = all[at + 1..].iter().fold(own.clone(), Keys::without);
+        let (urgent, _) = keys.clone().by_urgency();
+        own_keys.push((urgent.is_empty() || alone == *keys).then_some(own)?);
+    }
+    Some(own_keys)
+}
+
+/// The steps for columns of one table, with the keys that each carries over. They share one backfill and one comparison.
+fn plan_all(pairs: &[Both<'_>], old_keys: Vec<Keys>) -> Planned {
+    let Redefinition { rule, found, .. } = pairs[0].change;
+    let (mut added, mut hidden, mut retired, mut named) = (Vec::new(), Vec::new(), Vec::new(), Keys::default());
+    let mut hazards = Vec::new();
+    for (pair, keys) in pairs.iter().zip(old_keys) {
+        let new_keys =
+            pairs.iter().fold(keys.clone(), |keys, one| keys.with_column(&one.going.name, &one.coming.name));
+        added.push(pair.add_new(&new_keys)?);
+        let (hide, retirement) = pair.retirement(keys)?;
+        hidden.extend(hide);
+        retired.push(retirement);
+        add_missing(
+            &mut hazards,
+            pair.hazards().into_iter().chain(second_key::deadlocks(&new_keys, &pair.change.shown)),
+        );
+        named.extend(new_keys);
+    }
+
+    let what = joined(pairs, ", ", |pair| found.display_name(&pair.coming.name));
+    let names = joined(pairs, ", and in ", |pair| format!("{} and {}", pair.coming.name, pair.going.name));
+    let differs = joined(pairs, " OR ", |pair| format!("NOT ({} <=> {})", quote(&pair.coming.name), pair.using));
+    let are_equal = found.no_row(format!("every row has the same value in {names}"), differs);
+    let compare = shadow_column::compare(&what, are_equal).goes_through(found.rows);
+    let mut steps = ShadowColumn::introduce_all(added, compare, &what);
+    steps.extend(pairs.iter().filter_map(Both::settled));
+
+    // Unless the old columns are hidden, applications notice their drop.
+    let are_hidden = hidden.len() == pairs.len();
+    steps.extend(hidden);
+    let last = Retirement::steps_of_all(retired).chain(named.named(rule, found));
+    steps.extend(last.map(|draft| if are_hidden { draft.housekeeping() } else { draft }));
+    for draft in steps.iter_mut().filter(|draft| draft.step.needs_approval && draft.step.phase == Phase::Contract)
+    {
+        draft.require(pairs.iter().filter_map(Both::seal).map(|seal| seal.check));
+    }
+    if pairs.iter().all(Both::is_only_renamed) {
+        steps.iter_mut().for_each(|draft| draft.finish = Some(Finish::OldColumnName));
+    }
+
+    let old_names = joined(pairs, ", ", |pair| pair.change.shown.clone());
+    let columns = Vec::from_iter(pairs.iter().flat_map(|pair| [&*pair.going.name, &pair.coming.name]));
+    Ok(removal::of_name(found, old_names, steps).with_hazards(hazards).of_columns(&columns))
 }
 
 /// A directive says what the new form is called, and how values go to and fro.
@@ -85,8 +198,11 @@ pub(crate) fn beside(
     how: [String; 2],
 ) -> Planned {
     let position = new.position.clone().or_else(|| Some(Position::After(there.name.clone())));
-    let drafts =
-        Both::of(Redefinition::of(rule, found, there, &NewColumn { position, ..new.clone() }), how).plan()?;
+    let placed = NewColumn { position, ..new.clone() };
+    let pair = Both::of(Redefinition::of(rule, found, there, &placed), how);
+    pair.refuse()?;
+    let keys = pair.old_keys()?;
+    let drafts = plan_all(&[pair], vec![keys])?;
     let engine = rule.target.engine;
     rule.catalog.set_column_comment(&found.name, &new.name, new.comment.clone());
     change_column(rule.table_mut(found), engine, &there.name, &NewColumn { position: None, ..new.clone() });
@@ -137,51 +253,42 @@ impl<'a> Both<'a> {
         Self { change, coming, going, using, back, is_copy }
     }
 
-    fn plan(&self) -> Planned {
-        let Redefinition { rule, found, there, new, ref shown, .. } = self.change;
-        self.refuse()?;
-        let (keys, triggers) = (Keys::of(found, &there.name, &new.name)?, self.triggers());
-        let shadow = |new: &NewColumn, using, keys, moving| Shadow {
-            shown: found.display_name(&new.name),
-            new: new.clone(),
-            using,
-            // Not those without a value only: before the triggers are there, a client gives the column its default.
-            only_where: match self.is_copy {
-                true => format!("NOT {}", equal(&quote(&new.name), using, &new.data_type)),
-                false => format!("NOT ({} <=> {using})", quote(&new.name)),
-            },
-            triggers: &triggers,
-            keys,
-            moving,
+    fn old_keys(&self) -> Result<Keys, Refused> {
+        Keys::of(self.change.found, &self.going.name, &self.going.name)
+    }
+
+    /// One of the two as the copy of the other, which `using` reads.
+    fn shadow<'s>(
+        &self,
+        column: &NewColumn,
+        using: &'s str,
+        triggers: &'s sync::Triggers,
+        keys: Keys,
+    ) -> Shadow<'s> {
+        // Not those without a value only: before the triggers are there, a client gives the column its default.
+        let only_where = match self.is_copy {
+            true => format!("NOT {}", equal(&quote(&column.name), using, &column.data_type)),
+            false => format!("NOT ({} <=> {using})", quote(&column.name)),
         };
-        let mut built = shadow(&self.coming, &self.using, keys.twins(found), None).build(rule, found)?;
+        let shown = self.change.found.display_name(&column.name);
+        Shadow { shown, new: column.clone(), using, only_where, triggers, keys, moving: None }
+    }
+
+    /// The steps that build the new column, with twins of these keys.
+    fn add_new(&self, keys: &Keys) -> Result<ShadowColumn, Refused> {
+        let Redefinition { rule, found, there, ref shown, .. } = self.change;
+        let triggers = self.triggers();
+        let mut built = self.shadow(&self.coming, &self.using, &triggers, keys.twins(found)).build(rule, found)?;
         built.add.require(self.same_default()?.into_iter().chain(self.fixed_offset()));
         built.add.require([shadow::all_known(&self.change, &there.name)]);
-        second_key::await_decision(&mut built, &keys, shown);
-        let shown_new = found.display_name(&new.name);
-        let name = format!("every row has the same value in {} and {}", new.name, there.name);
-        let are_equal = found.no_row(name, format!("NOT ({} <=> {})", quote(&new.name), self.using));
-        let compare = shadow_column::compare(&shown_new, are_equal).goes_through(found.rows);
-        let mut steps = built.introduce(compare, &shown_new);
-        steps.extend(self.settled());
-        let moving = new.on_update.is_some().then_some(new.name.as_str());
-        let go = shadow(&self.going, &self.back, Keys::of(found, &there.name, &there.name)?, moving);
-        let seal = self
-            .is_converted()
-            .then(|| Seal::new(&self.with_both(), [there, &self.change.made], [&self.using, &self.back]));
-        steps.extend(self.retirement(go, seal.as_ref(), keys.named(rule, found))?);
-        for draft in
-            steps.iter_mut().filter(|draft| draft.step.needs_approval && draft.step.phase == Phase::Contract)
-        {
-            draft.require(seal.as_ref().map(|seal| seal.check.clone()));
-        }
-        if self.is_only_renamed() {
-            steps.iter_mut().for_each(|draft| draft.finish = Some(Finish::OldColumnName));
-        }
-        Ok(removal::of_name(found, shown, steps)
-            .with_hazards(self.hazards())
-            .with_hazards(second_key::deadlocks(&keys, shown))
-            .of_columns(&[&there.name, &new.name]))
+        second_key::await_decision(&mut built, keys, shown);
+        Ok(if self.is_only_renamed() { built.sharing_its_pass() } else { built })
+    }
+
+    /// Set when a directive converts the values.
+    fn seal(&self) -> Option<Seal> {
+        let columns = [self.change.there, &self.change.made];
+        self.is_converted().then(|| Seal::new(&self.with_both(), columns, [&self.using, &self.back]))
     }
 
     /// True when a statement gets the same values under the new name before and after the finish.
@@ -234,13 +341,12 @@ impl<'a> Both<'a> {
     }
 
     /// Makes the old column invisible, and drops it later. It keeps its name: its triggers could not follow a rename in the same moment.
-    fn retirement(
-        &self,
-        mut go: Shadow<'_>,
-        seal: Option<&Seal>,
-        last: Option<Draft>,
-    ) -> Result<Vec<Draft>, Refused> {
-        let Redefinition { rule, found, there, shown, .. } = &self.change;
+    fn retirement(&self, keys: Keys) -> Result<(Option<Draft>, Retirement), Refused> {
+        let Redefinition { rule, found, there, new, shown, .. } = &self.change;
+        let (triggers, seal) = (self.triggers(), self.seal());
+        let seal = seal.as_ref();
+        let moving = new.on_update.is_some().then_some(new.name.as_str());
+        let mut go = Shadow { moving, ..self.shadow(&self.going, &self.back, &triggers, keys) };
         if go.new.invisible || !rule.can_hide_columns() {
             let mut retired = self.retired(go, seal)?;
             if let Some(seal) = seal {
@@ -248,7 +354,7 @@ impl<'a> Both<'a> {
             }
             let why = "The column cannot be hidden first: a rollback must backfill it from the new column.";
             retired.drop = retired.drop.why(why);
-            return Ok(retired.steps(last).collect());
+            return Ok((None, retired));
         }
         go.new.invisible = true;
         let [hide, show] =
@@ -260,8 +366,7 @@ impl<'a> Both<'a> {
             seal.apply(&mut hide);
         }
         let retired = self.retired(go, seal)?;
-        let retired = if self.is_copy { retired.of_hidden_copy() } else { retired };
-        Ok(std::iter::once(hide).chain(retired.steps(last).map(Draft::housekeeping)).collect())
+        Ok((Some(hide), if self.is_copy { retired.of_hidden_copy() } else { retired }))
     }
 
     /// The steps that drop the old column. Clients can still write it, so it goes before its triggers.

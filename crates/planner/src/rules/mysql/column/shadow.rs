@@ -77,7 +77,7 @@ impl Shadow<'_> {
 }
 
 /// Keys that are carried over to another column or table.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, PartialEq)]
 pub(crate) struct Keys {
     pub(crate) indexes: Vec<Key>,
     pub(crate) foreign: Vec<ForeignKey>,
@@ -99,6 +99,28 @@ impl Keys {
         }
         let foreign = schema::foreign_keys_on(&found.table, column).map(|key| key.with_column(column, other));
         Ok(Self { indexes, foreign: foreign.collect() })
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.indexes.is_empty() && self.foreign.is_empty()
+    }
+
+    pub(crate) fn extend(&mut self, more: Self) {
+        self.indexes.extend(more.indexes);
+        self.foreign.extend(more.foreign);
+    }
+
+    /// Without those that `others` has too.
+    pub(crate) fn without(mut self, others: &Self) -> Self {
+        self.indexes.retain(|key| !others.indexes.iter().any(|other| other.name == key.name));
+        self.foreign.retain(|key| !others.foreign.iter().any(|other| other.name == key.name));
+        self
+    }
+
+    /// The same keys on the column `to` in the place of `from`.
+    pub(crate) fn with_column(self, from: &str, to: &str) -> Self {
+        let indexes = self.indexes.into_iter().map(|key| key.with_column(from, to)).collect();
+        Self { indexes, foreign: self.foreign.into_iter().map(|key| key.with_column(from, to)).collect() }
     }
 
     /// Those that the column needs before its first value, and those that follow the backfill. Triggers do not see what a foreign

@@ -1,11 +1,12 @@
 //! A MODIFY waits for the old release if it takes something away or copies the column. The new release needs the rest of it at once:
 //! NULL, a default, more room or a label. So the column first gets a definition that serves both releases.
 
-use super::alteration;
+use super::{Present, alteration};
 use crate::catalog::Catalog;
 use crate::fold::mysql::column::in_catalog;
 use crate::fold::mysql::schema;
 use crate::name::has_word;
+use crate::plan::Target;
 use crate::rules::mysql::column::change_column::is_widening;
 use crate::rules::mysql::column::{as_written, charset_of, types};
 use crate::rules::outline::Outline;
@@ -20,17 +21,21 @@ use lockstep_sql::mysql::text::{content, quote, same};
 
 /// The statements, with the interim definitions before each such one.
 pub(super) fn loosened_first(
-    engine: Engine,
+    target: Target,
     mut statements: Vec<ScriptStatement>,
     catalog: &Catalog,
 ) -> Vec<ScriptStatement> {
-    let mut at = 0;
+    let (engine, mut now, mut at) = (target.engine, Present::of(target, catalog), 0);
     while at < statements.len() {
         if let Some(next) = allows_null_next(engine, &statements[at..]) {
             let optional = statements.remove(at + next);
             statements[at] = statements[at].with_sql(engine, &optional.sql);
         }
-        let first = loosening(engine, &statements[..=at], catalog).unwrap_or_default();
+        if let Some(both) = with_next_default(engine, &statements[at..], &now) {
+            statements.splice(at..at + 2, [both]);
+        }
+        let first = loosening(engine, &statements[at], &now).unwrap_or_default();
+        now.follow(&statements[at]);
         let next = at + first.len() + 1;
         statements.splice(at..at, first);
         at = next;
@@ -45,16 +50,30 @@ fn allows_null_next(engine: Engine, statements: &[ScriptStatement]) -> Option<us
     (modified(&statements[next])? == (table, &NewColumn { not_null: false, ..new.clone() })).then_some(next)
 }
 
-/// The statements that come before the last one.
-fn loosening(engine: Engine, statements: &[ScriptStatement], catalog: &Catalog) -> Option<Vec<ScriptStatement>> {
-    let (last, earlier) = statements.split_last().filter(|(last, _)| last.directives.is_empty())?;
-    let (name, clauses) = alteration(last)?;
-    let table = catalog.schema.tables.get(name)?;
+/// One MODIFY for the first two statements, if they give a column another type and then a default.
+fn with_next_default(
+    engine: Engine,
+    statements: &[ScriptStatement],
+    now: &Present<'_>,
+) -> Option<ScriptStatement> {
+    let [first, next, ..] = statements else { return None };
+    let (table, new) = modified(first)?;
+    let (other, [Clause::Default { column, value: Some(value) }]) = alteration(next)? else { return None };
+    let old = schema::column(now.table(table)?, &new.name)?;
+    let is_retyped = in_catalog(new, engine, None).data_type != old.data_type;
+    let both = NewColumn { default: Some(value.clone()), ..new.clone() };
+    (is_retyped && other == table && same(column, &new.name) && next.directives.is_empty())
+        .then(|| first.with_sql(engine, &format!("ALTER TABLE {} {}", quote(table), both.moving())))
+}
+
+/// The statements that come before this one.
+fn loosening(engine: Engine, statement: &ScriptStatement, now: &Present<'_>) -> Option<Vec<ScriptStatement>> {
+    let (name, clauses) = alteration(statement).filter(|_| statement.directives.is_empty())?;
+    let table = now.table(name)?;
     let of_clause = |clause: &Clause| {
         let Clause::Change { from, new, .. } = clause else { return None };
-        let is_known = *from == new.name && !earlier.iter().any(|one| may_redefine(engine, one, name, from));
-        let column = between(engine, table, new).filter(|_| is_known)?;
-        Some(last.with_sql(engine, &format!("ALTER TABLE {} {}", quote(name), column.modifying())))
+        let column = between(engine, table, new).filter(|_| *from == new.name)?;
+        Some(statement.with_sql(engine, &format!("ALTER TABLE {} {}", quote(name), column.modifying())))
     };
     Some(clauses.iter().filter_map(of_clause).collect())
 }
@@ -110,6 +129,15 @@ fn in_type(data_type: &str, default: &str) -> Option<String> {
             let is_short = size.parse().is_ok_and(|room: usize| content(default).len() <= room);
             default.starts_with('\'') && default.is_ascii() && is_short
         }
+        "decimal" => {
+            let (digits, scale) = size.split_once(',')?;
+            let (digits, scale): (usize, usize) = (digits.parse().ok()?, scale.parse().ok()?);
+            let number = default.trim_matches('\'');
+            let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+            [whole, fraction].concat().bytes().all(|byte| byte.is_ascii_digit())
+                && whole.trim_start_matches('0').len() + scale <= digits
+                && fraction.trim_end_matches('0').len() <= scale
+        }
         // Every integer type holds these.
         _ => types::is_integer(name) && matches!(default.trim_matches('\'').parse::<i8>(), Ok(0..)),
     };
@@ -122,7 +150,7 @@ fn modified(statement: &ScriptStatement) -> Option<(&String, &NewColumn)> {
     (*from == new.name && *new == new.without_keys() && statement.directives.is_empty()).then_some((table, new))
 }
 
-pub(super) fn may_redefine(engine: Engine, statement: &ScriptStatement, table: &str, column: &str) -> bool {
+fn may_redefine(engine: Engine, statement: &ScriptStatement, table: &str, column: &str) -> bool {
     let is_of_other_column = |clause: &Clause| match clause {
         Clause::AddColumn { new, .. } => !same(&new.name, column),
         Clause::Change { from: other, .. } | Clause::Default { column: other, .. } => !same(other, column),

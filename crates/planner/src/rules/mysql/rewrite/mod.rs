@@ -1,40 +1,44 @@
 //! Statements with the same effect as those that were written. The rehearsal compares the two.
 
-mod column_rename;
+mod clauses;
 mod fills;
 mod foreign_keys;
 mod implicit_index;
 mod interim;
 mod primary_key;
 mod reused_key_name;
-mod table_rename;
-mod widening;
-
-pub(crate) use table_rename::table_renamed_last;
-pub(crate) use widening::can_precede_widening;
 
 use crate::catalog::Catalog;
+use crate::fold;
+use crate::plan::Target;
 use crate::rules::rewrite::replaced_key::brought_together;
-use crate::script::ScriptStatement;
-use lockstep_core::Engine;
+use crate::script::{Directive, ScriptStatement};
+use lockstep_core::schema::Table;
 use lockstep_sql::mysql;
 use lockstep_sql::mysql::clause::Clause;
+use std::borrow::Cow;
 
-/// See [`crate::rules::rewrite::simplified`].
-pub(crate) fn simplified(
-    engine: Engine,
-    statements: &[ScriptStatement],
-    catalog: &Catalog,
-) -> Vec<ScriptStatement> {
+/// See [`crate::rules::rewrite::apart`].
+pub(crate) fn apart(target: Target, statements: &[ScriptStatement], catalog: &Catalog) -> Vec<ScriptStatement> {
+    let engine = target.engine;
     let statements = foreign_keys::dropped_before_tables(engine, statements, catalog);
     let statements = primary_key::replaced_at_once(engine, statements);
     let statements = reused_key_name::freed(engine, statements, catalog);
-    let statements = column_rename::spelled_out(engine, statements, catalog);
-    let statements = column_rename::after_foreign_keys(engine, statements, catalog);
-    let statements = fills::as_backfills(engine, &statements);
+    let statements = clauses::renames_spelled_out(target, clauses::split(engine, statements), catalog);
+    fills::as_backfills(engine, &statements)
+}
+
+/// See [`crate::rules::rewrite::simplified`].
+pub(crate) fn simplified(
+    target: Target,
+    statements: Vec<ScriptStatement>,
+    catalog: &Catalog,
+) -> Vec<ScriptStatement> {
+    let engine = target.engine;
+    let statements = foreign_keys::indexes_dropped_last(engine, statements, catalog);
     let statements =
         brought_together(statements, |statements| foreign_keys::replaced(engine, statements, catalog));
-    let statements = interim::loosened_first(engine, statements, catalog);
+    let statements = interim::loosened_first(target, statements, catalog);
     implicit_index::kept(engine, statements, catalog)
 }
 
@@ -43,5 +47,29 @@ fn alteration(statement: &ScriptStatement) -> Option<(&String, &[Clause])> {
     match statement.mysql()? {
         mysql::Statement::AlterTable(alter) => Some((&alter.name, &alter.clauses)),
         _ => None,
+    }
+}
+
+/// The tables after the statements so far.
+struct Present<'a> {
+    target: Target,
+    /// `None` after a statement whose effect is not known.
+    catalog: Option<Cow<'a, Catalog>>,
+}
+
+impl<'a> Present<'a> {
+    fn of(target: Target, catalog: &'a Catalog) -> Self {
+        Self { target, catalog: Some(Cow::Borrowed(catalog)) }
+    }
+
+    fn follow(&mut self, statement: &ScriptStatement) {
+        let is_opaque = statement.says(&Directive::Opaque) && statement.job().is_none();
+        self.catalog
+            .take_if(|catalog| is_opaque || fold::apply(self.target, statement, catalog.to_mut()).is_err());
+    }
+
+    /// A table in use.
+    fn table(&self, name: &str) -> Option<&Table> {
+        self.catalog.as_ref().filter(|catalog| !catalog.is_created_here(name))?.schema.tables.get(name)
     }
 }

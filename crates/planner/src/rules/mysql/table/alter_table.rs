@@ -234,7 +234,7 @@ fn at_once(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Clause]) ->
 }
 
 /// The order in which nothing is missing when its turn comes. What is dropped for good comes last, when nothing depends on it.
-fn pass(clause: &Clause, all: &[Clause]) -> u8 {
+pub(crate) fn pass(clause: &Clause, all: &[Clause]) -> u8 {
     let converts = || all.iter().any(|other| matches!(other, Clause::Convert(_)));
     match clause {
         Clause::DropColumn { name, .. } if adds(all, name) => 0,

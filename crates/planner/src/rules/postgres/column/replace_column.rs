@@ -184,7 +184,7 @@ fn swapped(rule: &mut RuleContext<'_>, found: &TableInfo, change: Replacement<'_
 
     let new_form = format!("the new column for {shown}");
     let come = Shadow { original: name, there, new: &new, using: &ways.using, trigger: &first, carried: &carried };
-    let mut built = shadow::build(rule, found, &new_form, come)?;
+    let mut built = shadow::build(rule, found, &new_form, come)?.sharing_its_pass();
     let own_indexes = OwnIndexes { rule, found, column: name };
     built.attach.splice(0..0, own_indexes.build(Columns { indexed: name, other: coming }, &new_form));
     let merging =

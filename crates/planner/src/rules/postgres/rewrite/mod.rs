@@ -7,8 +7,8 @@ mod net_effect;
 mod new_types;
 mod passing_code;
 mod paused_trigger;
-mod renames;
 mod replaced_key;
+mod reused_key_name;
 mod temporary;
 
 use self::foreign_keys::{cascaded_key_drops, key_drops, key_drops_of_column};
@@ -16,38 +16,34 @@ use crate::catalog::Catalog;
 use crate::fold::postgres::alter_table::Pass;
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::syntax::{self, lex};
-use crate::rules::postgres::column::alter_type;
+use crate::rules::postgres::column::{alter_type, altered};
 use crate::rules::postgres::table::alter_table;
 use crate::rules::rewrite::replaced_key::brought_together;
 use crate::script::{Directive, ScriptStatement};
-use lockstep_sql::postgres::{self as sql, AlterTable, ConstraintRule, ObjectKind, TableAction};
+use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, ObjectKind, TableAction};
 use lockstep_sql::token::Reader;
 
-/// See [`crate::rules::rewrite::simplified`].
-pub(crate) fn simplified(statements: &[ScriptStatement], catalog: &Catalog) -> Vec<ScriptStatement> {
-    let mut simplified = Vec::new();
+/// See [`crate::rules::rewrite::apart`].
+pub(crate) fn apart(statements: &[ScriptStatement], catalog: &Catalog) -> Vec<ScriptStatement> {
+    let mut parts = Vec::new();
     for statement in statements {
-        simplified.extend(cascaded_key_drops(statement, statements, catalog));
-        simplified.extend(key_drops(statement, statements, catalog));
+        parts.extend(cascaded_key_drops(statement, statements, catalog));
+        parts.extend(key_drops(statement, statements, catalog));
         for part in split(statement).unwrap_or_else(|| vec![statement.clone()]) {
-            simplified.extend(key_drops_of_column(&part, statements, catalog).into_iter().flatten());
-            simplified.push(part);
+            parts.extend(key_drops_of_column(&part, statements, catalog).into_iter().flatten());
+            parts.push(part);
         }
     }
-    let left = net_effect::of(enums::simplified(&temporary::dropped_early(simplified), catalog), catalog);
+    reused_key_name::freed(enums::simplified(&temporary::dropped_early(parts), catalog), catalog)
+}
+
+/// See [`crate::rules::rewrite::simplified`].
+pub(crate) fn simplified(statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
+    let left = net_effect::of(statements, catalog);
     let left = foreign_keys::kept_until_drop(passing_code::left_out(left, catalog), catalog);
     let left = paused_trigger::disabled(left, catalog);
     let left = brought_together(left, |statements| replaced_key::find(statements, catalog));
     fills::merged(new_types::merged(left, catalog), catalog)
-}
-
-/// See [`crate::rules::rewrite::unblocked`].
-pub(crate) fn unblocked(statements: &[ScriptStatement], passes_others: bool) -> Option<Vec<ScriptStatement>> {
-    with_name_freed(statements)
-        .or_else(|| renames::table_first(statements))
-        .or_else(|| renames::column_first(statements))
-        .or_else(|| renames::before_column_rename(statements).filter(|_| passes_others))
-        .or_else(|| renames::column_last(statements))
 }
 
 /// Another text in the place of a statement.
@@ -79,10 +75,16 @@ fn dropped_index(statement: &ScriptStatement) -> Option<(Name, bool)> {
     is_plain.then(|| (Name::of(&index.name), drop.if_exists))
 }
 
-/// As [`by_action`], unless a default belongs together with another action.
+/// As [`by_action`], unless a default belongs together with another action. The rules rejoin a type and the default after it.
 fn split(statement: &ScriptStatement) -> Option<Vec<ScriptStatement>> {
     let actions = &alter_table(statement)?.actions;
-    by_action(statement).filter(|_| !actions.iter().any(|action| alter_type::takes_along(action, actions)))
+    let is_type_then_default = matches!(
+        Vec::from_iter(actions.iter().map(altered))[..],
+        [Some((column, ColumnChange::SetType { .. })), Some((other, ColumnChange::SetDefault(_)))] if column == other
+    );
+    let can_be_apart = (is_type_then_default && statement.directives.is_empty())
+        || !actions.iter().any(|action| alter_type::takes_along(action, actions));
+    by_action(statement).filter(|_| can_be_apart)
 }
 
 /// A statement for each action, in the order in which the server takes them.
@@ -104,34 +106,4 @@ fn by_action(statement: &ScriptStatement) -> Option<Vec<ScriptStatement>> {
         replaced(statement, &format!("ALTER TABLE {if_exists}{only}{} {}", alter.table, text.text()))
     };
     parts.into_iter().map(|(_, text)| part(text)).collect()
-}
-
-/// When the last statement takes the name of an index or a key that the first one drops: the old one is renamed, and stays in force.
-fn with_name_freed(statements: &[ScriptStatement]) -> Option<Vec<ScriptStatement>> {
-    let [first, rest @ ..] = statements else { return None };
-    let taken = match rest.last()?.parsed()? {
-        sql::Statement::CreateIndex(create) => create.name.as_ref()?,
-        sql::Statement::AlterTable(AlterTable { actions, .. }) => match &actions[..] {
-            [TableAction::AddConstraint(sql::Constraint { name, rule: ConstraintRule::Key(key), .. })]
-                if !key.is_primary =>
-            {
-                name.as_ref()?
-            }
-            _ => return None,
-        },
-        _ => return None,
-    };
-
-    let texts = if let Some((index, _)) = dropped_index(first).filter(|(index, _)| index.name == *taken) {
-        let aside = index.beside(&index.own("old", ""));
-        [index.rename_index(&aside.name), format!("DROP INDEX {}", aside.sql())]
-    } else {
-        let (table, TableAction::DropConstraint { name, cascade: false, .. }) = single_action(first)? else {
-            return None;
-        };
-        let aside = (name == taken).then(|| table.own("old", name))?;
-        [table.rename_constraint(name, &aside), table.drop_constraint(&aside)]
-    };
-    let freed: Option<Vec<ScriptStatement>> = texts.iter().map(|text| replaced(first, text)).collect();
-    Some([&freed?, rest].concat())
 }

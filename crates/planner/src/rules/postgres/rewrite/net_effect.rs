@@ -4,7 +4,6 @@ use super::{alter_table, dropped_index, replaced, single_action};
 use crate::catalog::Catalog;
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::syntax::lex;
-use crate::fold::postgres::types;
 use crate::script::{Directive, ScriptStatement};
 use lockstep_sql::postgres::{self as sql, ColumnChange, ConstraintRule, ObjectKind, TableAction};
 use lockstep_sql::token::{Reader, verbatim};
@@ -24,7 +23,6 @@ enum Passing<'a> {
 pub(super) fn of(mut statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
     let mut is_kept = vec![true; statements.len()];
     for at in 0..statements.len() {
-        passing_column(&statements[at..]).into_iter().flatten().for_each(|offset| is_kept[at + offset] = false);
         if let Some((optional, offset)) = optional_at_once(&statements[at..]) {
             (statements[at], is_kept[at + offset]) = (optional, false);
         }
@@ -61,33 +59,6 @@ fn is_always_written(catalog: &Catalog, table: &Name, column: &str) -> bool {
 fn is_update_without_defaults(statement: &ScriptStatement) -> bool {
     matches!(statement.parsed(), Some(sql::Statement::Update(_)))
         && !lex(&statement.sql).iter().any(|token| token.is_word("default"))
-}
-
-/// When the first statement adds a column that a later file drops: the positions of these two, and of those that alter the column.
-/// `None` if any other statement may use it.
-fn passing_column(statements: &[ScriptStatement]) -> Option<Vec<usize>> {
-    let (table, TableAction::AddColumn { column, if_not_exists: false, .. }) = single_action(&statements[0])?
-    else {
-        return None;
-    };
-    // Later statements may name its keys and its sequence.
-    let is_numbered = column.identity.is_some() || column.data_type.as_ref().is_some_and(types::is_serial);
-    if is_numbered || !column.constraints.is_empty() {
-        return None;
-    }
-    let mut positions = vec![0];
-    for (at, later) in statements.iter().enumerate().skip(1) {
-        match single_action(later).filter(|(other, _)| *other == table).map(|(_, action)| action) {
-            Some(TableAction::AlterColumn { column: name, .. }) if *name == column.name => positions.push(at),
-            Some(TableAction::DropColumn { column: name, .. }) if *name == column.name => {
-                positions.push(at);
-                return (later.line.file != statements[0].line.file).then_some(positions);
-            }
-            _ if !is_plain_definition(later) || may_use_column(later, &table, &column.name) => return None,
-            _ => {}
-        }
-    }
-    None
 }
 
 /// When the first statement adds a NOT NULL column with a default, and a later one allows NULL: the first without NOT NULL, and the position

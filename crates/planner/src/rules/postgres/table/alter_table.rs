@@ -5,6 +5,7 @@ use crate::catalog::postgres::is_temporal_key;
 use crate::fold::postgres as fold;
 use crate::fold::postgres::alter_table::Pass;
 use crate::fold::postgres::name::Name;
+use crate::rules::postgres::column::rename_column::Rename;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
 use crate::rules::postgres::constraint::{add_constraint, alter_constraint, drop_constraint};
 use crate::rules::postgres::dialect::{RuleContext, TableInfo};
@@ -29,6 +30,15 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterTable) -> Planned {
         return unknown_columns::alter(rule, &found, &alter.actions);
     }
 
+    // Only `rename_column::together` gives a statement several renames.
+    if let renames @ [_, _, ..] = &Vec::from_iter(alter.actions.iter().filter_map(Rename::of))[..] {
+        let found = rule.found(found.name)?;
+        for action in &alter.actions {
+            refuse_beforehand(rule, alter, &found, action)?;
+        }
+        return rename_column::plan(rule, &found, renames);
+    }
+
     let mut actions: Vec<_> = alter.actions.iter().collect();
     actions.retain(|action| !alter_type::takes_along(action, &alter.actions));
     actions.sort_by_key(|action| Pass::of(action, &alter.actions));
@@ -51,11 +61,20 @@ fn plan_action(rule: &mut RuleContext<'_>, alter: &AlterTable, name: &Name, acti
         return rule.on_unknown(name, |rule, found| dispatch(rule, alter, found, action));
     }
     let found = rule.found(name.clone())?;
-    if alter.is_only {
-        only::refuse(rule, &found, action)?;
-    }
-    refuse_temporal_key(&found, action)?;
+    refuse_beforehand(rule, alter, &found, action)?;
     kept::key(rule, &found, action).map_or_else(|| dispatch(rule, alter, &found, action), Ok)
+}
+
+fn refuse_beforehand(
+    rule: &RuleContext<'_>,
+    alter: &AlterTable,
+    found: &TableInfo,
+    action: &TableAction,
+) -> Result<(), Refused> {
+    if alter.is_only {
+        only::refuse(rule, found, action)?;
+    }
+    refuse_temporal_key(found, action)
 }
 
 /// True when it can be planned for a table of which nothing is known, which is taken to be large and in use.
@@ -97,7 +116,7 @@ fn dispatch(rule: &mut RuleContext<'_>, alter: &AlterTable, found: &TableInfo, a
         TableAction::DropColumn { column, if_exists, cascade } => {
             drop_column::plan(rule, found, column, *if_exists, *cascade)
         }
-        TableAction::RenameColumn { from, to } => rename_column::plan(rule, found, from, to),
+        TableAction::RenameColumn { from, to } => rename_column::plan(rule, found, &[Rename { from, to }]),
 
         TableAction::AddConstraint(constraint) => add_constraint::plan(rule, found, constraint),
         TableAction::AlterConstraint { name, deferral, is_enforced } => {

@@ -96,9 +96,8 @@ fn check(catalog: &Catalog, found: &TableInfo, column: &Column) -> Result<(), Re
     if let Some(trigger) = found.table.triggers.keys().next() {
         return Err(refusal!(RenameWithTrigger { trigger, table: found }));
     }
-    let is_affected = |kind: &str, view: &str| {
-        kind == "view" && !catalog.object(kind, view).is_some_and(|sql| keeps_its_columns(sql, &column.name))
-    };
+    let is_affected =
+        |kind: &str, name: &str| kind == "view" && !is_unaffected_view(catalog, kind, name, &column.name);
     if let Some(view) = user_of(catalog, &[&found.name, &column.name], is_affected) {
         return Err(refusal!(RenameShownByView { view, name }));
     }
@@ -111,6 +110,11 @@ fn check(catalog: &Catalog, found: &TableInfo, column: &Column) -> Result<(), Re
         return Err(refusal!(RenameUniqueWithDefault { name }));
     }
     Ok(())
+}
+
+/// True for a view that stays the same for clients when the column is renamed.
+pub(crate) fn is_unaffected_view(catalog: &Catalog, kind: &str, name: &str, column: &str) -> bool {
+    kind == "view" && catalog.object(kind, name).is_some_and(|sql| keeps_its_columns(sql, column))
 }
 
 /// True for a view of one table whose own columns do not get their names from this column.

@@ -15,12 +15,28 @@ use lockstep_sql::sqlite::text::definition_of;
 pub(crate) fn create_view(rule: &mut RuleContext<'_>, view: &CreateView) -> Planned {
     let CreateView { object, sql } = view;
     let (name, touches) = (&object.name, touched(rule.catalog, sql));
+    if rule.statement.restates_view {
+        return Ok(on_all(touches, Vec::from_iter(restate_view(rule, view))).touching([name]));
+    }
     if let Some(notice) = fold::create_view(rule.catalog, view)? {
         return Ok(nothing_at_all(notice));
     }
     let create = step(format!("create view {name}"), Phase::Expand, sql.clone(), object.drop_sql());
     let create = create.makes("view", name, None).why("A view holds no rows, and no client uses it yet.");
     Ok(on_all(touches, vec![create]).touching([name]))
+}
+
+/// The step that gives a view another text with the same meaning. Its triggers go with it, and are created again.
+fn restate_view(rule: &mut RuleContext<'_>, CreateView { object, sql }: &CreateView) -> Option<Draft> {
+    let (name, interim) = view(rule.catalog, &object.name).filter(|(_, interim)| *interim != sql)?;
+    let triggers = fold::triggers_of_view(rule.catalog, name);
+    let triggers = Vec::from_iter(triggers.map(|(trigger, text)| definition_of(trigger, text)));
+    let [forward, revert] =
+        [sql, interim].map(|text| [vec![object.drop_sql(), definition_of(name, text)], triggers.clone()].concat());
+    let restate = step(format!("give view {name} its last text"), Phase::Contract, forward, revert)
+        .why("The view was created on the old names. Its columns and rows stay the same.");
+    rule.catalog.put_object("view", &object.name, sql.clone());
+    Some(restate.in_contract().restored_at_once())
 }
 
 /// `DROP VIEW [IF EXISTS] name`.

@@ -3,8 +3,9 @@
 use super::rebuilding;
 use crate::catalog::Catalog;
 use crate::fold::sqlite::lookup::{column_of, find_index as find, keys_to, named};
-use crate::name::quote;
-use crate::rules::rewrite::new_columns::is_blind;
+use crate::name::{has_word, quote};
+use crate::rules::outline::Outline;
+use crate::rules::rewrite::edit::Edit;
 use crate::rules::sqlite::table::copy::plain_values;
 use crate::rules::sqlite::table::interim;
 use crate::script::ScriptStatement;
@@ -13,6 +14,7 @@ use lockstep_sql::sqlite;
 use lockstep_sql::sqlite::object::{Object, ObjectKind};
 use lockstep_sql::sqlite::table::{CreateTable, TableBody};
 use lockstep_sql::sqlite::text::uses;
+use lockstep_sql::token::{Reader, tokens};
 
 /// The statements without such drops.
 pub(super) fn of(mut statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
@@ -42,8 +44,7 @@ fn unused_creation(statements: &[ScriptStatement], catalog: &Catalog) -> Option<
     let sqlite::Statement::CreateIndex(index) = earlier[at].sqlite()? else { return None };
     named(&catalog.schema.tables, &index.table)?;
     let may_exist = find(catalog, name).is_some() || earlier[..at].iter().any(|one| uses(&one.sql, name));
-    let is_unseen =
-        statements[at..].iter().all(|one| is_blind(Engine::Sqlite, one, &index.table, earlier, catalog));
+    let is_unseen = statements[at..].iter().all(|one| is_blind(one, &index.table, earlier, catalog));
     (index.object.name == *name && !(index.object.is_conditional && may_exist) && is_unseen).then_some(at)
 }
 
@@ -75,4 +76,26 @@ fn emptied_and_rebuilt(
     values.retain(|value| column_of(old, &value.column).is_some());
     let delete = drop.with_sql(Engine::Sqlite, &format!("DELETE FROM {}", quote(name)));
     Some([vec![delete], rebuilding(create, name, &new.table, Some(&new.text), &values)?].concat())
+}
+
+/// True for a statement that sees only those columns and indexes of the table that it names. `all` may create views and triggers.
+fn is_blind(statement: &ScriptStatement, table: &str, all: &[ScriptStatement], catalog: &Catalog) -> bool {
+    let begins = |one: &ScriptStatement, phrases: &[&str]| {
+        Reader::new(&tokens(Engine::Sqlite, &one.sql)).one_of(phrases).is_some()
+    };
+    let is_plain =
+        |one: &ScriptStatement| Edit::of(one).is_some() || begins(one, &["create index", "create unique index"]);
+    let is_reached_by_code = || {
+        let triggers = catalog.schema.tables.values().map(|table| &table.triggers);
+        let mut code = catalog.schema.objects.values().chain(triggers).flat_map(|objects| objects.values());
+        let creates_code =
+            |one: &&ScriptStatement| begins(one, &["create"]) && !begins(one, &["create table"]) && !is_plain(one);
+        code.any(|text| has_word(text, table))
+            || all.iter().filter(creates_code).any(|one| has_word(&one.sql, table))
+    };
+    let runs_code = !Outline::of(Engine::Sqlite, statement).writes.is_empty()
+        || has_word(&statement.sql, "select")
+        || begins(statement, &["call"]);
+    let may_see_table = has_word(&statement.sql, table) || (runs_code && is_reached_by_code());
+    statement.directives.is_empty() && (is_plain(statement) || !may_see_table)
 }

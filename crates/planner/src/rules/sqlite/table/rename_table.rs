@@ -9,6 +9,7 @@ use crate::fold::sqlite::rename::{self, rename_in_table};
 use crate::name::{own, quote};
 use crate::rules::rewrite::edit::{ColumnEdit, Edit};
 use crate::rules::rule::{Planned, on};
+use crate::rules::sqlite::column::rename_column::is_unaffected_view;
 use crate::rules::sqlite::dialect::{RuleContext, TableInfo};
 use crate::rules::sqlite::full_text;
 use crate::rules::sqlite::table::copy::{
@@ -35,7 +36,10 @@ fn following_renames(rule: &RuleContext<'_>, found: &TableInfo, name: &str) -> V
     let mut taken = found.batch_key().unwrap_or_default();
     let rename = |edit: Edit<'_>| {
         let ColumnEdit::Rename { from, to } = edit.change else { return None };
-        let is_used = user_of(rule.catalog, &[&found.name, from], |_, _| true).is_some()
+        let is_used = user_of(rule.catalog, &[&found.name, from], |kind, name| {
+            !is_unaffected_view(rule.catalog, kind, name, from)
+        })
+        .is_some()
             || keys_to(rule.catalog, &found.name).any(|(.., key)| includes(&key.columns, from));
         let is_free = !includes(&taken, from) && !includes(&taken, to) && found.column(to).is_err();
         taken.extend([from, to].map(str::to_owned));

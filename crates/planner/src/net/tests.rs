@@ -1,0 +1,185 @@
+use super::in_order;
+use crate::catalog::Catalog;
+use crate::fold;
+use crate::name::bare;
+use crate::plan::{Target, read};
+use crate::script::ScriptStatement;
+use lockstep_core::Engine;
+use lockstep_core::schema::Table;
+use lockstep_sql::token::{Token, tokens};
+use proptest::prelude::*;
+
+const POSTGRES: Target = Target { engine: Engine::Postgres, version: 15 };
+const MARIADB: Target = Target { engine: Engine::Mariadb, version: 1011 };
+const SQLITE: Target = Target { engine: Engine::Sqlite, version: 3 };
+
+const SCHEMA: &str = "
+    CREATE TABLE t (id int PRIMARY KEY, a int DEFAULT 1, b int DEFAULT 2, c int DEFAULT 3);
+    CREATE TABLE p (id int PRIMARY KEY, a int DEFAULT 4, d int DEFAULT 5)";
+
+fn catalog(target: Target) -> Catalog {
+    let mut catalog = Catalog::of(Default::default(), Default::default());
+    crate::replay(target, "schema.sql", SCHEMA, &mut catalog).unwrap();
+    catalog
+}
+
+fn parsed(target: Target, sql: &str) -> Vec<ScriptStatement> {
+    read(target, "change.sql", sql).unwrap().statements
+}
+
+/// `expected` has no quotes and no `ALTER TABLE`.
+#[track_caller]
+fn check(target: Target, written: &str, expected: &str) {
+    let ordered = in_order(target, parsed(target, written), &catalog(target));
+    let texts =
+        Vec::from_iter(ordered.iter().map(|one| one.sql.replace(['"', '`'], "").replace("ALTER TABLE ", "")));
+    assert_eq!(texts.join("; "), expected);
+}
+
+#[test]
+fn additions_come_first_under_the_old_names() {
+    let written = "ALTER TABLE t RENAME COLUMN a TO x; ALTER TABLE t RENAME TO u; CREATE INDEX i ON u (x, b)";
+    check(POSTGRES, written, "CREATE INDEX i ON t (a, b); t RENAME TO u; u RENAME COLUMN a TO x");
+    check(SQLITE, written, "CREATE INDEX i ON t (a, b); t RENAME TO u; u RENAME COLUMN a TO x");
+    check(MARIADB, written, "CREATE INDEX i ON t (a, b); t RENAME COLUMN a TO x; t RENAME TO u");
+}
+
+#[test]
+fn a_wider_type_comes_last_unless_a_statement_needs_the_room() {
+    let after_widening = |later: &str, expected: &str| {
+        check(POSTGRES, &format!("ALTER TABLE t ALTER a TYPE bigint; {later}"), expected);
+    };
+    after_widening("ALTER TABLE t RENAME a TO x", "t RENAME a TO x; t ALTER x TYPE bigint");
+    after_widening("ALTER TABLE t ALTER a SET DEFAULT 7", "t ALTER a SET DEFAULT 7; t ALTER a TYPE bigint");
+    after_widening(
+        "ALTER TABLE t ALTER a SET DEFAULT 3000000000",
+        "t ALTER a TYPE bigint; t ALTER a SET DEFAULT 3000000000",
+    );
+    after_widening("UPDATE t SET a = 3000000000", "t ALTER a TYPE bigint; UPDATE t SET a = 3000000000");
+    let product = "UPDATE p SET d = (SELECT max(t.a * t.a) FROM t)";
+    after_widening(product, &format!("t ALTER a TYPE bigint; {product}"));
+}
+
+#[test]
+fn a_statement_that_may_need_a_name_stays_behind_its_rename() {
+    for later in [
+        "CREATE INDEX ON t (x)",
+        "ALTER TABLE t ADD a int",
+        "UPDATE p SET d = (SELECT max(x) FROM t)",
+        "UPDATE t SET b = 1 FROM p WHERE x = a",
+        "INSERT INTO p SELECT * FROM t",
+        "UPDATE t SET b = length(row_to_json(t)::text)",
+        "COMMENT ON COLUMN t.x IS 'y'",
+        "CREATE VIEW v AS SELECT x::text FROM t",
+    ] {
+        let written = format!("ALTER TABLE t RENAME a TO x; {later}; CREATE INDEX i ON t (x)");
+        check(POSTGRES, &written, &written.replace("ALTER TABLE ", ""));
+    }
+}
+
+#[test]
+fn a_removal_stays_before_what_may_need_it_gone() {
+    for later in ["DROP SEQUENCE s", "DROP TABLE p", "INSERT INTO p (id) VALUES (1)"] {
+        let written = format!("ALTER TABLE t RENAME a TO x; ALTER TABLE t DROP b; {later}");
+        check(POSTGRES, &written, &written.replace("ALTER TABLE ", ""));
+    }
+}
+
+#[test]
+fn a_view_keeps_the_names_of_its_columns() {
+    let written = "ALTER TABLE t RENAME a TO x; CREATE VIEW v AS SELECT t.x, x + 1 AS y FROM t WHERE x > 0";
+    check(POSTGRES, written, "CREATE VIEW v AS SELECT t.a AS x, a + 1 AS y FROM t WHERE a > 0; t RENAME a TO x");
+}
+
+#[test]
+fn operations_on_one_column_are_reduced() {
+    check(POSTGRES, "ALTER TABLE t RENAME a TO x; ALTER TABLE t RENAME x TO y", "t RENAME a TO y");
+    check(POSTGRES, "ALTER TABLE t RENAME a TO x; ALTER TABLE t RENAME x TO a", "");
+    check(POSTGRES, "ALTER TABLE t RENAME a TO x; ALTER TABLE t DROP x", "t DROP a");
+    check(MARIADB, "ALTER TABLE t ADD x int; ALTER TABLE t DROP x", "");
+    check(
+        SQLITE,
+        "ALTER TABLE t ADD x int; UPDATE t SET x = a; ALTER TABLE t RENAME x TO y",
+        "t ADD y int; UPDATE t SET y = a",
+    );
+}
+
+#[test]
+fn a_name_may_mean_another_column_after_an_opaque_statement() {
+    let written = "UPDATE t SET a = 1;\n-- lockstep: opaque\n-- lockstep: irreversible\nALTER TABLE t DROP a;
+        ALTER TABLE t ADD a int; ALTER TABLE t RENAME a TO x";
+    check(POSTGRES, written, "UPDATE t SET a = 1; t DROP a; t ADD x int");
+}
+
+/// The defaults of the columns that these tokens name. Each column has a default of its own, which tells it from its namesakes.
+fn meaning(table: &Table, tokens: &[Token]) -> Vec<String> {
+    let column = |token: &Token| table.columns.iter().find(|column| token.names(&column.name));
+    tokens.iter().filter_map(column).filter_map(|column| column.default.clone()).collect()
+}
+
+/// The columns that each UPDATE uses, then the columns and indexes of each table. `None` if a statement fails.
+fn effect(target: Target, statements: &[ScriptStatement]) -> Option<Vec<String>> {
+    let (mut catalog, mut effect) = (catalog(target), Vec::new());
+    for statement in statements {
+        fold::apply(target, statement, &mut catalog).ok()?;
+        let tokens = tokens(target.engine, &statement.sql);
+        let table = |name: &Token| {
+            catalog.schema.tables.iter().find(|(key, _)| name.names(bare(key))).map(|(_, table)| table)
+        };
+        match &tokens[..] {
+            [verb, name, rest @ ..] if verb.is_word("update") => {
+                effect.push(Some(meaning(table(name)?, rest)).filter(|columns| columns.len() == 2)?.join(" = "));
+            }
+            // The fold takes an index on a missing column.
+            [_, kind, _, _, name, rest @ ..] if kind.is_word("index") => {
+                _ = meaning(table(name)?, rest).first()?
+            }
+            _ => {}
+        }
+    }
+    for (name, table) in &catalog.schema.tables {
+        effect.extend(table.columns.iter().map(|column| format!("{name}.{} {:?}", column.name, column.default)));
+        for (index, known) in &table.indexes {
+            effect.push(format!("{name} {index} {:?}", meaning(table, &tokens(target.engine, &known.definition))));
+        }
+    }
+    Some(effect)
+}
+
+fn statement() -> impl Strategy<Value = String> {
+    let table = || prop::sample::select(&["t", "p", "u"][..]);
+    let column = || prop::sample::select(&["a", "b", "c", "d"][..]);
+    (0..8, table(), table(), column(), column(), 10..10_000).prop_map(|(kind, table, to, one, other, number)| {
+        match kind {
+            0 | 1 => format!("ALTER TABLE {table} RENAME COLUMN {one} TO {other}"),
+            2 => format!("ALTER TABLE {table} RENAME TO {to}"),
+            3 => format!("ALTER TABLE {table} ADD COLUMN {one} int DEFAULT {number}"),
+            4 => format!("ALTER TABLE {table} DROP COLUMN {one}"),
+            5 => format!("CREATE INDEX i{number} ON {table} ({one})"),
+            6 => format!("CREATE TABLE {table} (id int PRIMARY KEY, {one} int DEFAULT {number})"),
+            _ => format!("UPDATE {table} SET {one} = {other}"),
+        }
+    })
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(150))]
+
+    /// There are few names, so they are often used again.
+    #[test]
+    fn the_order_keeps_the_effect(
+        target in prop::sample::select(&[POSTGRES, MARIADB, SQLITE][..]),
+        candidates in prop::collection::vec(statement(), 25),
+    ) {
+        let mut written = Vec::new();
+        for candidate in candidates {
+            written.extend(parsed(target, &candidate));
+            if effect(target, &written).is_none() {
+                written.pop();
+            }
+        }
+        let ordered = in_order(target, written.clone(), &catalog(target));
+        let texts = |statements: &[ScriptStatement]| Vec::from_iter(statements.iter().map(|one| one.sql.clone()));
+        prop_assert_eq!(effect(target, &ordered), effect(target, &written), "{:#?} became {:#?}", texts(&written), texts(&ordered));
+    }
+}

@@ -1,0 +1,20 @@
+-- Each key is dropped with its index, and the server would make an index for the new key. A key is in force after every step.
+-- no hazard: absent_meanwhile
+CREATE TABLE team (id int PRIMARY KEY);
+CREATE TABLE person (id int PRIMARY KEY, team_id int, CONSTRAINT of_team FOREIGN KEY (team_id) REFERENCES team (id));
+CREATE TABLE room (id int PRIMARY KEY, team_id int, CONSTRAINT room_team FOREIGN KEY (team_id) REFERENCES team (id) ON DELETE CASCADE);
+INSERT INTO team VALUES (1), (2);
+INSERT INTO person VALUES (1, 1), (2, 2);
+INSERT INTO room VALUES (1, 1), (2, 2);
+-- file
+ALTER TABLE person DROP FOREIGN KEY of_team;
+DROP INDEX of_team ON person;
+ALTER TABLE person ADD CONSTRAINT of_team FOREIGN KEY (team_id) REFERENCES team (id) ON DELETE CASCADE;
+ALTER TABLE room DROP FOREIGN KEY room_team;
+DROP INDEX room_team ON room;
+ALTER TABLE room RENAME COLUMN team_id TO club_id;
+ALTER TABLE room ADD CONSTRAINT room_club FOREIGN KEY (club_id) REFERENCES team (id) ON DELETE CASCADE;
+-- both releases
+DELETE FROM team WHERE id = 1;
+-- nowhere
+SELECT id FROM person WHERE team_id <> 2 UNION SELECT id FROM room WHERE club_id <> 2;
