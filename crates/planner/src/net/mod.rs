@@ -8,6 +8,7 @@
 
 mod clause;
 mod conflict;
+mod derived_name;
 mod identity;
 mod mention;
 mod operation;

@@ -1,6 +1,7 @@
 //! A statement in terms of identities: what it changes, and what it uses.
 
 use super::clause::{self, Action, Binds, Clause, Form};
+use super::derived_name;
 use super::identity::{Id, Identities};
 use super::mention::{Mentions, Resolver};
 use crate::catalog::Catalog;
@@ -49,15 +50,23 @@ impl Operation {
     /// One for each statement, and the catalog after them.
     pub(super) fn all(
         target: Target,
-        statements: Vec<ScriptStatement>,
+        mut statements: Vec<ScriptStatement>,
         before: &Catalog,
     ) -> (Vec<Self>, Identities, Catalog) {
         let (mut catalog, mut identities) = (before.clone(), Identities::new(target.engine));
         let mut operations = Vec::with_capacity(statements.len());
         for at in 0..statements.len() {
-            let form = clause::read(target.engine, &statements[at..], &catalog);
-            let clauses = if let Form::Definition(clauses) = &form { &clauses[..] } else { &[] };
+            let mut form = clause::read(target.engine, &statements[at..], &catalog);
             let mut operation = Self::of(target.engine, &statements[at], &form, &catalog, &mut identities);
+            if let [clause] = form.clauses()
+                && operation.binds_renamed_column(&identities)
+                && let Some(named) = derived_name::spelled_out(target, &statements[at], &clause.table, &catalog)
+            {
+                statements[at] = named;
+                form = clause::read(target.engine, &statements[at..], &catalog);
+                operation = Self::of(target.engine, &statements[at], &form, &catalog, &mut identities);
+            }
+            let clauses = form.clauses();
 
             let keys = key_names(&catalog, clauses);
             // The rules will refuse it, in its place.
@@ -86,7 +95,7 @@ impl Operation {
     ) -> Self {
         let tokens = tokens(engine, &statement.sql);
         let resolver = Resolver::new(engine, catalog, &tokens);
-        let clauses = if let Form::Definition(clauses) = form { &clauses[..] } else { &[] };
+        let clauses = form.clauses();
         let changes = Vec::from_iter(clauses.iter().map(|clause| Change::of(clause, catalog, identities)));
         let (mut kind, mut mentions) = match form {
             Form::Definition(clauses) if let Some(first) = clauses.first() => {
@@ -113,6 +122,12 @@ impl Operation {
         let binds = clauses.iter().map(|clause| clause.binds).max().unwrap_or_default();
         let (freed, taken) = Default::default();
         Self { statement: statement.clone(), tokens, kind, changes, mentions, binds, written, freed, taken }
+    }
+
+    /// True when it needs the name of a column that an earlier operation has renamed.
+    fn binds_renamed_column(&self, identities: &Identities) -> bool {
+        let mut mentioned = self.mentions.certain.iter().map(|mention| &identities[mention.id]);
+        self.binds > Binds::Nothing && mentioned.any(|one| one.table.is_some() && one.names.len() > 1)
     }
 
     /// Notes the names that it frees and takes, and moves the identities on.

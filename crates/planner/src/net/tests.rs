@@ -63,7 +63,7 @@ fn a_wider_type_comes_last_unless_a_statement_needs_the_room() {
 #[test]
 fn a_statement_that_may_need_a_name_stays_behind_its_rename() {
     for later in [
-        "CREATE INDEX ON t (x)",
+        "ALTER TABLE t ADD y int CHECK (y > x)",
         "ALTER TABLE t ADD a int",
         "UPDATE p SET d = (SELECT max(x) FROM t)",
         "UPDATE t SET b = 1 FROM p WHERE x = a",
@@ -75,6 +75,22 @@ fn a_statement_that_may_need_a_name_stays_behind_its_rename() {
         let written = format!("ALTER TABLE t RENAME a TO x; {later}; CREATE INDEX i ON t (x)");
         check(POSTGRES, &written, &written.replace("ALTER TABLE ", ""));
     }
+}
+
+#[test]
+fn an_unnamed_key_gets_the_name_that_the_new_column_name_gives() {
+    let rename = "ALTER TABLE t RENAME COLUMN a TO x";
+    check(
+        POSTGRES,
+        &format!("{rename}; CREATE INDEX ON t (x)"),
+        "CREATE INDEX t_x_idx ON t (a); t RENAME COLUMN a TO x",
+    );
+    check(
+        POSTGRES,
+        &format!("{rename}; ALTER TABLE t ADD UNIQUE (x)"),
+        "t ADD CONSTRAINT t_x_key UNIQUE (a); t RENAME COLUMN a TO x",
+    );
+    check(MARIADB, &format!("{rename}; ALTER TABLE t ADD INDEX (x)"), "t ADD KEY x (a); t RENAME COLUMN a TO x");
 }
 
 #[test]

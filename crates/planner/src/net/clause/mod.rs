@@ -75,6 +75,13 @@ pub(super) enum Binds {
     All,
 }
 
+impl Form {
+    /// None unless it is a definition.
+    pub(super) fn clauses(&self) -> &[Clause] {
+        if let Self::Definition(clauses) = self { clauses } else { &[] }
+    }
+}
+
 impl Action {
     fn add_index(is_unique: bool) -> Self {
         if is_unique { Self::AddKey } else { Self::AddIndex }
