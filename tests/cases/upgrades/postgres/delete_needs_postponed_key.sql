@@ -6,5 +6,6 @@ CREATE TABLE visit (id int PRIMARY KEY, who int);
 INSERT INTO visit VALUES (1, 1), (2, 2);
 -- file
 ALTER TABLE visit RENAME COLUMN who TO person_id;
+COMMENT ON COLUMN visit.person_id IS 'The rename cannot pass this.';
 ALTER TABLE visit ADD FOREIGN KEY (person_id) REFERENCES person ON DELETE CASCADE;
 DELETE FROM person WHERE id = 1;

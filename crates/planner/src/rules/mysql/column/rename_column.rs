@@ -51,7 +51,7 @@ fn under_name(rule: &RuleContext<'_>, found: &TableInfo, column: &Column, name: 
 /// several would each get an exact copy of their column.
 pub(crate) fn together(rule: &mut RuleContext<'_>) -> Option<(usize, Drafts)> {
     let rename_of = |statement: &ScriptStatement| match statement.mysql()? {
-        Statement::AlterTable(AlterTable { name, clauses, .. })
+        Statement::AlterTable(AlterTable { name, clauses, ignores_errors: false, .. })
             if let [Clause::RenameColumn { from, to }] = &clauses[..]
                 && statement.directives.is_empty()
                 && statement.allowed == rule.statement.allowed =>
