@@ -266,7 +266,7 @@ async fn known_harms_are_stopped_or_asked_on_mariadb_or_mysql() {
 async fn a_late_default_is_stopped_on_postgres() {
     let ground = &Ground::ready(Target { engine: Engine::Postgres, version: 15 }).await;
     let before = "CREATE TABLE t (id int PRIMARY KEY, c int NOT NULL DEFAULT 1, d int);";
-    let widen = "ALTER TABLE t ALTER c TYPE bigint; ALTER TABLE t ALTER c SET DEFAULT 1 << 20;";
+    let widen = "ALTER TABLE t ALTER c TYPE bigint; ALTER TABLE t ALTER c SET DEFAULT 1000000;";
     is_not_unasked(ground, "other", [before, widen], (Release::New, Effect::Definition, "default of c"), None)
         .await;
     let widen = "ALTER TABLE t ALTER d TYPE bigint, ALTER d SET DEFAULT 3000000000;";

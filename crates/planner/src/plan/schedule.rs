@@ -169,7 +169,12 @@ impl<'a> Schedule<'a> {
         for position in (0..members.len()).rev() {
             let own = self.operations[members[position]].drafts;
             let later = members[position + 1..].iter().map(|at| &self.operations[*at]);
-            let is_of_other_table = |one: &&Operation<'_>| one.late.is_empty() || !arrange::meet(own, one.drafts);
+            let is_of_other_table = |one: &&Operation<'_>| {
+                !one.late
+                    .iter()
+                    .flat_map(|placed| &placed.draft.step.targets)
+                    .any(|table| own.touches.contains(table))
+            };
             let replaces =
                 |one: &Operation<'_>| one.drafts.replaces_late.iter().any(|name| own.outdates.contains(name));
             if !own.outdates.is_empty()
