@@ -121,6 +121,8 @@ async fn a_name_is_split(engine: Engine, file: &str) {
     // The old column is kept for the retention time, and so is its value.
     shop.sql(&["eu"], &new_request.replace('#', "5")).await;
     assert_eq!(texts(&shop, "eu", names).await, expected);
+    // That query names the old column, which holds the change back on a server that counts statements.
+    shop.run("connection override upgrade-0001_chore --statements --reason test", 0, "");
     shop.run(&format!("{FINISH} --now --reason test"), 0, "hide ");
     shop.sql(&["eu"], &new_request.replace('#', "6")).await;
 }
