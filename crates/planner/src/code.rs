@@ -137,8 +137,8 @@ pub(crate) fn substituted(
 mod tests {
     use super::Code;
     use crate::catalog::Catalog;
-    use crate::plan::Target;
     use crate::source::{self, File, SourceChange};
+    use crate::target::Target;
     use lockstep_core::Engine;
     use lockstep_core::footprint::Object;
     use lockstep_core::rehearsal::Recording;

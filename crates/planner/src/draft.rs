@@ -2,7 +2,6 @@
 
 use crate::journal::Journaled;
 use crate::name;
-use crate::plan::Redefinition;
 use crate::rules::cascade::Cascade;
 use crate::script::ScriptStatement;
 use crate::wording::Hazard;
@@ -366,6 +365,20 @@ pub(crate) enum Effect {
     Makes(Object),
     /// It decides who may use the object or table of this name, which the same change created.
     Protects(String),
+}
+
+/// A definition that an upgrade changes while both releases use it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Redefinition {
+    /// A column or trigger.
+    Part {
+        /// The table's name before and after the upgrade.
+        tables: [String; 2],
+        /// The name of the column or trigger.
+        name: String,
+    },
+    /// A view or routine.
+    Code(String),
 }
 
 /// A unique or foreign key that rejects no row with NULL in all its columns.

@@ -25,6 +25,7 @@ mod rollback_risk;
 mod rules;
 pub mod script;
 pub mod source;
+mod target;
 mod tenant_schemas;
 mod wording;
 

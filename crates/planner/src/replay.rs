@@ -95,8 +95,8 @@ pub(crate) fn apply(
 mod tests {
     use super::{replay, replay_all};
     use crate::catalog::Catalog;
-    use crate::plan::Target;
     use crate::source::File;
+    use crate::target::Target;
     use lockstep_core::Engine;
 
     /// What a dump says of one small database.

@@ -1,7 +1,7 @@
 use super::{Role, examine};
 use crate::catalog::Catalog;
-use crate::plan::Target;
 use crate::source::{self, File};
+use crate::target::Target;
 use lockstep_core::Engine;
 
 const OLD: &str = "CREATE TABLE t (id int PRIMARY KEY, a int, b int); CREATE INDEX by_b ON t (b);";

@@ -211,7 +211,7 @@ fn attached(kind: ObjectKind, key: &str) -> Option<ObjectRef> {
 #[cfg(test)]
 mod tests {
     use crate::catalog::Catalog;
-    use crate::plan::Target;
+    use crate::target::Target;
     use crate::{plan, replay};
     use lockstep_core::Engine;
     use lockstep_core::facts::{Dependent, Facts, ObjectKind, ObjectRef};

@@ -7,6 +7,7 @@
 //! unless the server has reported the same as [`Facts`].
 
 pub(crate) mod column;
+pub(crate) mod default;
 pub(crate) mod dependencies;
 pub(crate) mod derive;
 mod domain;

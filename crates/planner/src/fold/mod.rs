@@ -8,8 +8,8 @@ pub(crate) mod postgres;
 pub(crate) mod sqlite;
 
 use crate::catalog::Catalog;
-use crate::plan::Target;
 use crate::script::ScriptStatement;
+use crate::target::Target;
 use crate::wording::Refused;
 use lockstep_core::Engine;
 

@@ -2,8 +2,8 @@
 
 use crate::catalog::Catalog;
 use crate::fold;
-use crate::plan::Target;
 use crate::script::ScriptStatement;
+use crate::target::Target;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::postgres::{Constraint, TableAction};
 use lockstep_sql::token::{Reader, tokens};

@@ -20,9 +20,9 @@ mod stage;
 mod tests;
 
 use crate::catalog::Catalog;
-use crate::plan::Target;
 use crate::rules::rewrite;
 use crate::script::ScriptStatement;
+use crate::target::Target;
 use lockstep_sql::is_mysql;
 use operation::Operation;
 

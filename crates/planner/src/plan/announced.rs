@@ -3,6 +3,7 @@
 use super::{Explained, Plan};
 use crate::bookkeeping;
 use crate::draft::EVERYTHING;
+use crate::draft::Redefinition;
 use crate::script::{Directive, Moment};
 use crate::wording::{Hazard, Notice};
 use lockstep_core::comparison::{Difference, Effect, Release};
@@ -15,20 +16,6 @@ enum Reach {
     Own,
     /// On any object: through foreign keys, triggers or code.
     Anywhere,
-}
-
-/// A definition that an upgrade changes while both releases use it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Redefinition {
-    /// A column or trigger.
-    Part {
-        /// The table's name before and after the upgrade.
-        tables: [String; 2],
-        /// The name of the column or trigger.
-        name: String,
-    },
-    /// A view or routine.
-    Code(String),
 }
 
 impl Redefinition {

@@ -1,7 +1,7 @@
 //! Hazards that depend on what the UPDATEs of a change mean for the old release.
 
-use super::shared_columns::normalized;
 use crate::catalog::Catalog;
+use crate::catalog::default::normalized;
 use crate::draft::{Drafted, Drafts, Finish};
 use crate::name::joined;
 use crate::rules::outline::Outline;

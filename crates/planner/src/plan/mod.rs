@@ -35,10 +35,11 @@ mod shared_code;
 mod shared_columns;
 mod subscribers;
 
-pub use announced::Redefinition;
+pub use crate::draft::Redefinition;
+pub use crate::target::Target;
+pub use crate::wording::Finding;
 pub(crate) use arrange::{settle_housekeeping, settle_names};
 pub(crate) use data_hazards::only_sets_defaults;
-pub(crate) use shared_columns::normalized;
 pub use subscribers::SubscriberSql;
 
 use crate::bookkeeping;
@@ -61,15 +62,6 @@ use lockstep_core::usage::HazardKind;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::sync::Arc;
-
-/// What a plan is made for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Target {
-    pub engine: Engine,
-    /// Its version, the lowest of all nodes: the major one, for MariaDB and MySQL a hundred times that and the minor one (1011 for
-    /// 10.11). Rules that need a newer one are not used.
-    pub version: u32,
-}
 
 /// A change, planned and explained.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -344,15 +336,6 @@ pub struct Refusal {
     pub remedy: String,
     /// Set when an object is not as the statement needs it, and nothing else is wrong.
     pub finding: Option<Finding>,
-}
-
-/// An object that stands in a statement's way; its name as the catalog has it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Finding {
-    /// The statement would make what already exists.
-    Exists(String),
-    /// The statement needs what does not exist.
-    Missing(String),
 }
 
 /// Plans a file. `name` becomes the name of the change. The catalog is moved on to what it will be after the change.

@@ -1,8 +1,8 @@
 //! A view or routine has one definition at a time: when an upgrade replaces it, the old release gets the new one.
 
 use super::Redefinition;
-use super::shared_columns::normalized;
 use crate::catalog::Catalog;
+use crate::catalog::default::normalized;
 use crate::draft::{Drafted, Object};
 use crate::script::Directive;
 use crate::wording::hazard;

@@ -3,9 +3,9 @@
 use crate::catalog::{Catalog, Known};
 use crate::draft::{Draft, Drafts, EVERYTHING, IndexWork, Revert, Role, Sql, assertion};
 use crate::name::has_word;
-use crate::plan::Target;
 use crate::rules::dialect::Dialect;
 use crate::script::ScriptStatement;
+use crate::target::Target;
 use crate::wording::{Notice, Refused, refusal};
 use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Action, Assertion, Backfill, Phase, RowWrite};

@@ -74,6 +74,7 @@ macro_rules! notice {
 pub use hazards::Hazard;
 pub use kinds::{Condition, Onset, Summary};
 pub use notices::Notice;
+pub use refusals::Finding;
 pub(crate) use {
     gaps::{DROP_KEY_EARLY, GapCause, ONE_PRIMARY_KEY, REPEAT_FILL, one_label, split_after},
     hazard, message, notice, refusal,

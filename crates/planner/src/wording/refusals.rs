@@ -1,7 +1,5 @@
 //! Why a statement is refused, and what to do instead.
 
-use crate::plan::Finding;
-
 const GIVE_REVERT: &str = "specify its revert with `-- lockstep: revert STATEMENT` above it, or accept that it has \
      none with `-- lockstep: irreversible`";
 const IN_A_WINDOW: &str = "in a maintenance window, with `-- lockstep: opaque` and `-- lockstep: revert ...`";
@@ -9,6 +7,15 @@ const AS_OPAQUE: &str = "with `-- lockstep: opaque` and `-- lockstep: revert ...
 const CORRECT_NAME: &str = "correct the name, or plan against a database whose schema is up to date";
 const DROP_KEY_FIRST: &str = "drop the foreign key first, and add it again afterwards";
 const RECREATE: &str = "drop it first, and create it again afterwards";
+
+/// An object that stands in a statement's way; its name as the catalog has it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Finding {
+    /// The statement would make what already exists.
+    Exists(String),
+    /// The statement needs what does not exist.
+    Missing(String),
+}
 
 impl Refused {
     /// The object in the statement's way, when nothing else is wrong.

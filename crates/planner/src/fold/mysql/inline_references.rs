@@ -1,6 +1,6 @@
 //! `REFERENCES` in the definition of a column. MySQL ignores it up to 8.4, and creates the foreign key from 9.0 on.
 
-use crate::plan::Target;
+use crate::target::Target;
 use lockstep_core::Engine;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::table::{CreateTable, TableBody};

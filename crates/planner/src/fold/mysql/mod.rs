@@ -18,8 +18,8 @@ pub(crate) mod types;
 
 use crate::catalog::Catalog;
 use crate::name::is_listed;
-use crate::plan::Target;
 use crate::script::{Directive, Kind, ScriptStatement};
+use crate::target::Target;
 use crate::wording::Refused;
 use lockstep_sql::mysql::object::ObjectKind;
 use lockstep_sql::mysql::{Statement, UnsupportedStatement, text};

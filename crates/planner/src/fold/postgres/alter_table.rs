@@ -5,8 +5,8 @@ use crate::catalog::table::Options;
 use crate::fold::postgres::lookup::{Reach, column_of, constraint_of, display_name, find, table_of_index};
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::{alter_column, column, constraint, drop, new_column, not_null, table, trigger};
-use crate::plan::Target;
 use crate::script::ScriptStatement;
+use crate::target::Target;
 use crate::wording::{Refused, refusal};
 use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, TableAction};
 

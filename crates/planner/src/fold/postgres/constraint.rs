@@ -7,7 +7,7 @@ use crate::fold::postgres::lookup::{Reach, column_of, constraint_of, edit_tables
 use crate::fold::postgres::name::{Name, has_own_index};
 use crate::fold::postgres::new_constraint::{self, NewConstraint, key_keywords, list};
 use crate::fold::postgres::{foreign_key, inheritance, not_null, partitioned};
-use crate::plan::Target;
+use crate::target::Target;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use lockstep_sql::postgres::{self as sql, ConstraintRule, Deferral};

@@ -6,7 +6,7 @@ use crate::fold::postgres::lookup::find;
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::{constraint, inheritance, new_column, new_constraint, not_null, types};
 use crate::name::joined;
-use crate::plan::Target;
+use crate::target::Target;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Column, Table};
 use lockstep_sql::postgres::{self as sql, ConstraintRule, CreateTable, CreateTableAs, Persistence};

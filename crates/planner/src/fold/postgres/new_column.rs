@@ -5,7 +5,7 @@ use crate::catalog::column::{Generation, set_collation, set_identity};
 use crate::catalog::postgres::Sequence;
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::{not_null, types};
-use crate::plan::Target;
+use crate::target::Target;
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::refusal;
 use lockstep_core::schema::Column;

@@ -4,7 +4,7 @@ use crate::catalog::Catalog;
 use crate::fold::postgres::alter_column;
 use crate::fold::postgres::lookup::{Reach, primary_key};
 use crate::fold::postgres::name::Name;
-use crate::plan::Target;
+use crate::target::Target;
 use lockstep_core::schema::Column;
 
 /// The first release that has them.

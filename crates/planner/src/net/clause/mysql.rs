@@ -2,11 +2,11 @@
 
 use super::{Action, Binds, Clause, Form};
 use crate::catalog::Catalog;
+use crate::catalog::default::normalized;
 use crate::catalog::table::Options;
 use crate::fold::mysql::column::in_catalog;
 use crate::fold::mysql::schema;
 use crate::name::has_word;
-use crate::plan::normalized;
 use crate::rules::mysql::column::change_column::is_widening;
 use crate::rules::mysql::column::{charset_of, shadow, types};
 use crate::rules::precision;

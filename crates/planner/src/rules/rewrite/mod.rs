@@ -6,9 +6,9 @@ pub(crate) mod table_name;
 mod truncate;
 
 use crate::catalog::Catalog;
-use crate::plan::Target;
 use crate::rules::{mysql, postgres, sqlite};
 use crate::script::{Directive, ScriptStatement};
+use crate::target::Target;
 use lockstep_core::Engine;
 
 /// One action a statement, as far as [their order](crate::net) matters.

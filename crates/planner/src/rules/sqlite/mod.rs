@@ -24,7 +24,6 @@ pub(crate) use table::rebuild_script::new_table;
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
 use crate::fold::sqlite::{not_understood, unsupported};
-use crate::plan::Target;
 use crate::rules::rule::Planned;
 use crate::rules::sqlite::column::{add_column, drop_column, rename_column};
 use crate::rules::sqlite::dialect::RuleContext;
@@ -32,6 +31,7 @@ use crate::rules::sqlite::table::{create_table, drop_table, rebuild_script, rena
 use crate::rules::sqlite::touched::touched;
 use crate::rules::strategy::opaque;
 use crate::script::{Directive, ScriptStatement};
+use crate::target::Target;
 use lockstep_sql::sqlite::Statement;
 use lockstep_sql::sqlite::object::ObjectKind;
 use lockstep_sql::sqlite::table::{AlterTable, Alteration};

@@ -1,10 +1,10 @@
 //! A column before and after a clause: what the rules that change one work with.
 
+use crate::catalog::default::normalized;
 use crate::catalog::table::Options;
 use crate::fold::mysql::column::in_catalog;
 use crate::fold::mysql::schema;
 use crate::name::has_word;
-use crate::plan::normalized;
 use crate::rules::mysql::column::{self, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::script::ScriptStatement;

@@ -10,9 +10,9 @@ mod reused_key_name;
 
 use crate::catalog::Catalog;
 use crate::fold;
-use crate::plan::Target;
 use crate::rules::rewrite::replaced_key::brought_together;
 use crate::script::{Directive, ScriptStatement};
+use crate::target::Target;
 use lockstep_core::schema::Table;
 use lockstep_sql::mysql;
 use lockstep_sql::mysql::clause::Clause;
