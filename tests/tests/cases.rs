@@ -96,4 +96,19 @@ mod upgrades {
     async fn random_on_mariadb_or_mysql() {
         random::run_all(Target { engine: chosen(), version: 0 }, 0..12).await;
     }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn ordinary_on_postgres() {
+        random::run_ordinary(Target { engine: Engine::Postgres, version: 15 }, 0..20).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn ordinary_on_sqlite() {
+        random::run_ordinary(Target { engine: Engine::Sqlite, version: 3 }, 0..40).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn ordinary_on_mariadb_or_mysql() {
+        random::run_ordinary(Target { engine: chosen(), version: 0 }, 0..12).await;
+    }
 }

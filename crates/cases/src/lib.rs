@@ -3,6 +3,7 @@
 //! Deliberately absent: databases. `lockstep-tests` runs the cases, and writes a [snapshot] once its plan has run.
 
 mod case;
+pub mod ordinary;
 mod planning;
 mod print;
 pub mod rule_book;

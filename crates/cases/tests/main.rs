@@ -1,4 +1,5 @@
 //! The cases, checked against their snapshots. No server is needed.
 
 mod fold;
+mod ordinary;
 mod plans;

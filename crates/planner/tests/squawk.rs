@@ -99,7 +99,11 @@ const ALLOWED: [(&str, &str, &[&str]); 52] = [
         "only a failed rollback leaves the index, and the swap of keys locks the table anyway",
         &["exchange_apart", "replace_primary_key"],
     ),
-    ("ban-drop-constraint", MORE, &["alter_constraint_not_enforced", "drop_constraint", "foreign_key_gap"]),
+    (
+        "ban-drop-constraint",
+        MORE,
+        &["alter_constraint_not_enforced", "drop_constraint", "foreign_key_gets_other_action"],
+    ),
     ("ban-drop-constraint", EXCHANGED, &["exchange"]),
     (
         "ban-drop-view",

@@ -3,12 +3,12 @@
 use super::{Probes, Upgrade, forward, meeting_point, outline};
 use crate::golden::{Ground, Stand, run_script};
 use crate::suite::{all_hold, run_at_once};
-use anyhow::{Context as _, Result};
-use lockstep_cases::{Case, Kind};
+use anyhow::{Context as _, Result, ensure};
+use lockstep_cases::{Case, Kind, ordinary};
 use lockstep_core::{Engine, Schema};
 use lockstep_planner::{Plan, Target};
 use rand::rngs::StdRng;
-use rand::seq::IndexedRandom as _;
+use rand::seq::{IndexedRandom as _, SliceRandom as _};
 use rand::{RngExt as _, SeedableRng as _};
 use std::ops::Range;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -134,17 +134,41 @@ async fn run(ground: &Ground, seed: u64) -> Result<bool> {
         Err(_) if breaks_view => return Ok(false),
         plan => plan.with_context(|| format!("LOCKSTEP_SEED={seed}\n{}", upgrade.files.concat()))?,
     };
-    let story = || format!("LOCKSTEP_SEED={seed}\n{}{}", upgrade.files.concat(), outline(&plan));
-    if plan.gaps.is_empty() {
-        upgrade.rehearse(ground, &stand, &plan).await.with_context(story)?;
-    }
-    upgrade.check(stand, &twin, &plan).await.with_context(story)?;
-    if plan.gaps.is_empty() {
-        with_writes_between_steps(upgrade.stand(ground, "written").await?, &twin, &plan)
-            .await
-            .with_context(story)?;
-    }
+    check(ground, &upgrade, [stand, twin], &plan).await.with_context(|| story(seed, &upgrade, &plan))?;
     Ok(plan.gaps.is_empty())
+}
+
+/// Runs the plan on a database that has not run the files, beside one that has.
+async fn check(ground: &Ground, upgrade: &Upgrade, [stand, twin]: [Stand; 2], plan: &Plan) -> Result<()> {
+    if plan.gaps.is_empty() {
+        upgrade.rehearse(ground, &stand, plan).await?;
+        with_writes_between_steps(upgrade.stand(ground, "written").await?, &twin, plan).await?;
+    }
+    upgrade.check(stand, &twin, plan).await
+}
+
+fn story(seed: u64, upgrade: &Upgrade, plan: &Plan) -> String {
+    format!("LOCKSTEP_SEED={seed}\n{}{}", upgrade.files.concat(), outline(plan))
+}
+
+/// Runs four [ordinary] operations for each seed. Both releases must be able to run.
+///
+/// # Panics
+///
+/// When one does not hold.
+pub async fn run_ordinary(target: Target, seeds: Range<u64>) {
+    let ground = Ground::ready(target).await;
+    let run = async |ground: &Ground, seed: u64| {
+        let mut operations = ordinary::operations(target.engine);
+        operations.shuffle(&mut StdRng::seed_from_u64(seed));
+        let upgrade = Upgrade(ordinary::upgrade(&format!("ordinary_{seed}"), &operations[..4]));
+        let (stand, twin) = (upgrade.stand(ground, "planned").await?, upgrade.twin(ground).await?);
+        let plan =
+            upgrade.plan(&upgrade.reading(ground, &stand).await?).with_context(|| upgrade.files.concat())?;
+        ensure!(plan.gaps.is_empty(), "{}{:?}", story(seed, &upgrade, &plan), plan.gaps);
+        check(ground, &upgrade, [stand, twin], &plan).await.with_context(|| story(seed, &upgrade, &plan))
+    };
+    all_hold(run_at_once(chosen(seeds), async |seed| ground.tidily(async |ground| run(ground, seed).await).await));
 }
 
 /// Runs an upgrade for each seed. `LOCKSTEP_SEED` is the first seed instead, and `LOCKSTEP_SEEDS` their number.

@@ -82,8 +82,6 @@ pub struct Catalog {
     formless: BTreeSet<String>,
     /// Keys that this change has dropped and that stay until their replacement is ready, with their tables.
     pub(crate) outgoing_keys: BTreeSet<(String, String)>,
-    /// Foreign keys and indexes that this change has dropped and that stay because it creates them again, with their tables.
-    pub(crate) kept: BTreeSet<(String, String)>,
     /// Columns and partitions that this change has dropped, and what is on them, with their tables: they stay until its last steps.
     pub(crate) outgoing: BTreeSet<(String, String)>,
     /// The DROP statements of this change whose objects it has not created again, and whose owners are noted.

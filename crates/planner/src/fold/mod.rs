@@ -8,7 +8,7 @@ pub(crate) mod postgres;
 pub(crate) mod sqlite;
 
 use crate::catalog::Catalog;
-use crate::script::ScriptStatement;
+use crate::script::{Directive, ScriptStatement};
 use crate::target::Target;
 use crate::wording::Refused;
 use lockstep_core::Engine;
@@ -21,4 +21,15 @@ pub(crate) fn apply(target: Target, statement: &ScriptStatement, catalog: &mut C
         Engine::Mariadb | Engine::Mysql => mysql::apply(target, statement, catalog),
         Engine::Sqlite => sqlite::statement(catalog, statement).map(drop),
     }
+}
+
+/// The same, as if the statement had no `as` directive: each column keeps the name that the plain SQL gives it.
+pub(crate) fn apply_without_conversions(
+    target: Target,
+    statement: &ScriptStatement,
+    catalog: &mut Catalog,
+) -> Result<(), Refused> {
+    let mut plain = statement.clone();
+    plain.directives.retain(|directive| !matches!(directive, Directive::As { .. }));
+    apply(target, &plain, catalog)
 }

@@ -1,8 +1,9 @@
 //! The edges between operations: each [kind](Stage) that can move says which others it must not pass.
 
+use super::change::Change;
 use super::clause::{Action, Binds};
 use super::identity::{Id, Identities};
-use super::operation::{Change, Kind, Operation};
+use super::operation::{Kind, Operation};
 use super::stage::Stage;
 use lockstep_core::Engine;
 use lockstep_sql::is_mysql;
@@ -36,7 +37,7 @@ impl Movable<'_> {
             false => self.shares_table(other) && names.any(is_freed),
         };
         takes_freed_name
-            || self.operation.changes.iter().any(|Change { subject, action }| match action {
+            || self.operation.changes.iter().any(|Change { subject, action, .. }| match action {
                 Action::Rename(_) => self.rename_conflicts_with(*subject, other),
                 Action::Widen => self.widening_conflicts_with(*subject, other),
                 Action::DropUniqueKey(columns) => self.key_drop_conflicts_with(*subject, columns, other),
@@ -113,11 +114,15 @@ impl Movable<'_> {
             Action::AddIndex | Action::AddKey => true,
             _ => false,
         };
+        let may_write_it = match &other.updated {
+            Some(assigned) => assigned.contains(&column),
+            None => other.written.contains(&table),
+        };
         let computes = || other.tokens.iter().any(|token| ["+", "-", "*"].iter().any(|one| token.is_symbol(one)));
         other.mentions.has(column)
             && match other.kind {
                 Kind::Definition => !other.changes.iter().all(needs_no_room),
-                Kind::Rows => other.written.contains(&table) || computes(),
+                Kind::Rows => may_write_it || computes(),
                 Kind::View | Kind::Code | Kind::Opaque => true,
             }
     }
@@ -146,7 +151,7 @@ impl Movable<'_> {
             _ => true,
         };
         (self.shares_table(other) && other.changes.iter().any(depends_on_key))
-            || (self.may_see_removal(other) && !other.is_delete())
+            || (self.may_see_removal(other) && !other.is_delete)
     }
 
     /// True when `other` may work only after the removal: it writes rows, takes a name that is freed, or removes something itself.
@@ -158,10 +163,16 @@ impl Movable<'_> {
             Kind::Definition => {
                 (derives_name && self.shares_table(other)) || !other.changes.iter().all(needs_nothing_gone)
             }
+            // Without keys and triggers, an UPDATE does not depend on the columns that it does not name.
+            Kind::Rows if other.is_plain_update() && self.only_drops_column() => false,
             Kind::Rows => other.written.iter().any(|table| !self.identities[*table].is_new),
             Kind::View => false,
             Kind::Code | Kind::Opaque => true,
         }
+    }
+
+    fn only_drops_column(self) -> bool {
+        self.operation.dropped_column(self.identities).is_some() && self.operation.dropped_keys.is_empty()
     }
 
     fn check_conflicts_with(self, other: &Operation) -> bool {
@@ -198,7 +209,7 @@ impl Movable<'_> {
             view.may_use(change.subject, self.identities)
                 && matches!(change.action, Create | Drop | Rename(_) | Widen | Enlarge | Redefine | Other)
         };
-        let may_name_view = view.view_name().is_none_or(|name| other.mentions.words.contains(&name));
+        let may_name_view = view.object.as_ref().is_none_or(|own| other.mentions.words.contains(&own.name));
         may_name_view || other.changes.iter().any(is_used) || matches!(other.kind, Kind::Code | Kind::View)
     }
 }

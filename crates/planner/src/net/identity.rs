@@ -1,6 +1,8 @@
 //! What a table or column is, whatever its name is at the moment.
 
+use crate::catalog::Catalog;
 use lockstep_core::Engine;
+use lockstep_core::schema::Column;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Index, IndexMut};
 
@@ -19,6 +21,12 @@ pub(super) struct Identity {
     pub(super) names: BTreeSet<String>,
     /// True when the upgrade creates it, or its table.
     pub(super) is_new: bool,
+}
+
+impl Identity {
+    pub(super) fn has_name(&self, name: &str) -> bool {
+        self.names.contains(&name.to_lowercase())
+    }
 }
 
 /// The tables and columns that the statements so far have named.
@@ -46,6 +54,21 @@ impl Identities {
     /// The identity itself, or the table of a column.
     pub(super) fn table_of(&self, id: Id) -> Id {
         self[id].table.unwrap_or(id)
+    }
+
+    /// The columns of these tables that have been named.
+    pub(super) fn columns_of<'a>(&'a self, tables: &'a BTreeSet<Id>) -> impl Iterator<Item = Id> + 'a {
+        let of_table = |table: &Id| {
+            let table = Some(*table);
+            self.named.range((table, String::new())..).take_while(move |((own, _), _)| *own == table)
+        };
+        tables.iter().flat_map(of_table).map(|(_, id)| *id)
+    }
+
+    /// What the catalog has under the present name of a column.
+    pub(super) fn definition<'a>(&self, column: Id, catalog: &'a Catalog) -> Option<&'a Column> {
+        let table = catalog.schema.tables.get(&self[self[column].table?].key)?;
+        table.columns.iter().find(|known| crate::name::is_same(self.engine, &known.name, &self[column].key))
     }
 
     /// `to` is the key of a table, or the name of a column.

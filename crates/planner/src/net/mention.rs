@@ -5,6 +5,7 @@
 
 use super::identity::{Id, Identities};
 use crate::catalog::Catalog;
+use crate::catalog::column::Attributes;
 use crate::fold::postgres::name::Name;
 use crate::fold::sqlite::lookup::named;
 use crate::name::bare;
@@ -16,6 +17,7 @@ use lockstep_sql::postgres::DEFAULT_SCHEMA;
 use lockstep_sql::token::{Reader, Token, is_syntax, opened};
 use lockstep_sql::{Kind, is_mysql};
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 /// The keywords that a column can follow.
 const BEFORE_COLUMN: &str = "add after alter and between by case change column distinct drop else exists having is like modify \
@@ -28,14 +30,15 @@ const RESERVED: &str = "case check column constraint current_date current_time c
 /// A token that means a table or a column.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Mention {
-    pub(super) token: usize,
+    /// `None` in a statement that is no longer spelled again.
+    pub(super) token: Option<usize>,
     pub(super) id: Id,
     /// True when a column of a view gets its name from this token.
     pub(super) names_output: bool,
 }
 
 /// What a statement uses.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Mentions {
     pub(super) certain: Vec<Mention>,
     /// Its other names, also those in strings, in lower case.
@@ -55,6 +58,12 @@ pub(super) struct Mentions {
 impl Mentions {
     pub(super) fn has(&self, id: Id) -> bool {
         self.certain.iter().any(|mention| mention.id == id)
+    }
+
+    /// The same for another text, which keeps its spelling.
+    pub(super) fn without_tokens(&self) -> Self {
+        let certain = self.certain.iter().map(|mention| Mention { token: None, ..*mention }).collect();
+        Self { certain, ..self.clone() }
     }
 
     /// Of a text in which nothing is certain.
@@ -107,7 +116,10 @@ impl<'a> Resolver<'a> {
             }
         };
         let mut mentions = self.mentions(identities, column_at);
-        let referenced = mentions.certain.iter().filter(|one| self.listed_for(one.token, "references").is_some());
+        let referenced = mentions
+            .certain
+            .iter()
+            .filter(|one| one.token.and_then(|at| self.listed_for(at, "references")).is_some());
         mentions.referenced = referenced.map(|one| one.id).collect();
         mentions.tables.insert(subject_id);
         mentions.scope.insert(subject_id);
@@ -145,7 +157,8 @@ impl<'a> Resolver<'a> {
         let mut mentions = self.mentions(identities, column_at);
         for mention in &mut mentions.certain {
             let is_column = identities[mention.id].table.is_some();
-            mention.names_output = is_view && is_column && self.output_item(mention.token).is_some();
+            mention.names_output =
+                is_view && is_column && mention.token.and_then(|at| self.output_item(at)).is_some();
         }
         let named = sources.iter().filter_map(|at| self.table_at(*at)).chain(unplaced.iter().copied());
         mentions.tables.extend(named.map(|source| identities.table(source.key)));
@@ -156,6 +169,34 @@ impl<'a> Resolver<'a> {
             || self.tables.keys().any(|at| self.is_used_as_row(*at))
             || count("natural") > 0;
         mentions
+    }
+
+    /// For a view: each `*` or `table.*` of its select list, with that table. `None` unless all are certain.
+    pub(super) fn stars(mut self) -> Option<Vec<(Range<usize>, &'a Table)>> {
+        let positions = || 0..self.tokens.len();
+        let sources =
+            Vec::from_iter(positions().filter(|at| self.follows(*at, "from join") && self.ends_name(*at)));
+        let stars = Vec::from_iter(
+            (1..self.tokens.len()).filter(|at| usage::reads_all_columns(&self.tokens[at - 1..=*at])),
+        );
+        let selects = self.tokens.iter().filter(|token| is_keyword(token, "select with")).count();
+        self.note_tables(sources.iter().copied());
+
+        let mut from = Reader::new(self.tokens);
+        from.skip_past("from");
+        let has_one_source =
+            sources.len() == 1 && from.take_until(&["where", "group by", "order by"]).items().len() == 1;
+        let of_star = |at: usize| {
+            let first = self.qualifier(at).unwrap_or(at);
+            let source = match self.qualifier(at) {
+                Some(qualifier) => self.meaning(qualifier)?,
+                None => *self.tables.values().next().filter(|_| has_one_source)?,
+            };
+            let is_item = self.output_item(at)?.len() == at + 1 - first;
+            let has_hidden = source.table.columns.iter().any(|column| Attributes::of(column).invisible);
+            (selects == 1 && is_item && !has_hidden).then_some((first..at + 1, source.table))
+        };
+        stars.into_iter().map(of_star).collect()
     }
 
     /// For any other statement.
@@ -182,7 +223,7 @@ impl<'a> Resolver<'a> {
                 None => token.is_name().then(|| column_at(at, identities)).flatten(),
             };
             match id {
-                Some(id) => mentions.certain.push(Mention { token: at, id, names_output: false }),
+                Some(id) => mentions.certain.push(Mention { token: Some(at), id, names_output: false }),
                 None if self.is_key_name(at) => _ = mentions.keys.insert(token.value.to_lowercase()),
                 None if token.kind == Kind::Text => mentions.add_words(self.engine, &token.text),
                 None => mentions.words.extend(token.name().map(|name| name.to_lowercase())),

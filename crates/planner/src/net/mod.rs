@@ -6,40 +6,60 @@
 //!
 //! Deliberately absent: any other reordering. Additions and data statements keep their written order.
 
+mod change;
 mod clause;
 mod conflict;
 mod derived_name;
 mod identity;
+mod key;
 mod mention;
+mod object;
 mod operation;
 mod order;
 mod reduce;
 mod spelling;
 mod stage;
+mod star;
 #[cfg(test)]
 mod tests;
 
 use crate::catalog::Catalog;
+use crate::fold;
 use crate::rules::rewrite;
 use crate::script::ScriptStatement;
 use crate::target::Target;
-use lockstep_sql::is_mysql;
 use operation::Operation;
 
 /// Statements with the same effect as the written ones.
 pub(crate) fn statements(target: Target, written: &[ScriptStatement], catalog: &Catalog) -> Vec<ScriptStatement> {
-    let ordered = in_order(target, rewrite::apart(target, written, catalog), catalog);
-    let simplified = rewrite::simplified(target, ordered, catalog);
-    // A MODIFY has now been split into what the new release needs and what can wait.
-    if is_mysql(target.engine) { in_order(target, simplified, catalog) } else { simplified }
+    let net = reduced(target, rewrite::apart(target, written, catalog), catalog);
+    let ordered = in_order(target, rewrite::by_moment(target, net, catalog), catalog);
+    rewrite::simplified(target, ordered, catalog)
+}
+
+/// The net effect on the attributes of columns, on keys and on other objects. Every rename keeps its place.
+fn reduced(target: Target, statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
+    if !statements.iter().any(|statement| clause::may_move(target.engine, statement)) {
+        return statements;
+    }
+    let (mut operations, identities, after) =
+        Operation::all(target, statements, catalog, fold::apply_without_conversions);
+    if let Some(without_copies) = reduce::copies::reduce(target.engine, &operations) {
+        return reduced(target, without_copies, catalog);
+    }
+    reduce::objects::reduce(&mut operations, &identities);
+    reduce::attributes::reduce(target.engine, &mut operations, &identities, &after);
+    reduce::keys::reduce(target.engine, &mut operations, &identities);
+    spelling::statements(target.engine, operations, &identities, None)
 }
 
 fn in_order(target: Target, statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
     if !statements.iter().any(|statement| clause::may_move(target.engine, statement)) {
         return statements;
     }
-    let (mut operations, mut identities, after) = Operation::all(target, statements, catalog);
-    reduce::to_net_effect(&mut operations, &mut identities);
-    let ordered = order::sorted(target.engine, operations, &identities);
-    spelling::statements(target.engine, ordered, &identities, &after)
+    let (mut operations, mut identities, after) = Operation::all(target, statements, catalog, fold::apply);
+    reduce::names::reduce(&mut operations, &mut identities);
+    let mut ordered = order::sorted(target.engine, operations, &identities, &after);
+    order::mark_early_types(&mut ordered, &identities);
+    spelling::statements(target.engine, ordered, &identities, Some(&after))
 }

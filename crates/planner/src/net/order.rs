@@ -7,7 +7,10 @@ use super::conflict::Movable;
 use super::identity::{Id, Identities};
 use super::operation::{Kind, Operation};
 use super::stage::Stage;
+use crate::catalog::Catalog;
+use crate::rules::outline::KeyOutline;
 use lockstep_core::Engine;
+use std::collections::BTreeSet;
 
 /// An operation with a stage, and where it may go.
 struct Placed<'a> {
@@ -22,7 +25,13 @@ struct Placed<'a> {
     slot: usize,
 }
 
-pub(super) fn sorted(engine: Engine, operations: Vec<Operation>, identities: &Identities) -> Vec<Operation> {
+/// `after` is the catalog after the operations.
+pub(super) fn sorted(
+    engine: Engine,
+    operations: Vec<Operation>,
+    identities: &Identities,
+    after: &Catalog,
+) -> Vec<Operation> {
     let stages = Stage::of_all(engine, &operations, identities);
     let fixed = Vec::from_iter(operations.iter().enumerate().filter(|(at, _)| stages[*at].is_none()));
     let movable = |at: usize| Some(Movable { engine, identities, operation: &operations[at], stage: stages[at]? });
@@ -31,13 +40,21 @@ pub(super) fn sorted(engine: Engine, operations: Vec<Operation>, identities: &Id
     let predecessors = Vec::from_iter((0..placed.len()).map(|own| predecessors(&placed, own)));
     gather(&mut placed, &predecessors);
 
+    let widened_tables = parents_first(engine, &placed, identities, after);
+
     let mut order = Vec::with_capacity(operations.len());
     let mut waiting = Vec::from_iter(0..placed.len());
     waiting.sort_by_cached_key(|own| {
-        // The renames of one table stay together, and share their steps.
         let own = &placed[*own];
+        // The renames of one table stay together, and share their steps. On SQLite, that includes the table's own.
         let first_of_table = placed.iter().position(|other| own.table().is_some() && other.table() == own.table());
-        (own.slot, own.table().is_none(), first_of_table, own.rank())
+        let stage = if engine == Engine::Sqlite { u8::from(own.table().is_none()) } else { own.rank() };
+        // Columns that share their steps keep the order of their table.
+        let shares_steps = matches!(own.movable.stage, Stage::ColumnRename | Stage::Widening);
+        let column =
+            own.movable.operation.changes.first().and_then(|change| change.position).filter(|_| shares_steps);
+        let turn = widened_tables.iter().position(|table| own.widened_table() == Some(*table));
+        (own.slot, stage, first_of_table, own.rank(), turn, column)
     });
     let mut is_done = vec![false; placed.len()];
     let mut waiting = waiting.into_iter().peekable();
@@ -49,6 +66,22 @@ pub(super) fn sorted(engine: Engine, operations: Vec<Operation>, identities: &Id
     }
     let mut operations = Vec::from_iter(operations.into_iter().map(Some));
     order.into_iter().filter_map(|at| operations[at].take()).collect()
+}
+
+/// Marks each type change that still precedes a write or a view of its column. It cannot wait for the finish.
+pub(super) fn mark_early_types(operations: &mut [Operation], identities: &Identities) {
+    for at in 0..operations.len() {
+        let (earlier, later) = operations.split_at_mut(at + 1);
+        let needs = |other: &Operation, column: Id| {
+            let is_early = other.kind == Kind::View || (!other.written.is_empty() && !other.is_delete);
+            is_early
+                && other.mentions.tables.contains(&identities.table_of(column))
+                && other.may_use(column, identities)
+        };
+        let mut retyped = earlier[at].changes.iter().filter(|change| change.has_other_type());
+        earlier[at].statement.widens_early =
+            retyped.any(|change| later.iter().any(|other| needs(other, change.subject)));
+    }
 }
 
 impl<'a> Placed<'a> {
@@ -80,11 +113,50 @@ impl<'a> Placed<'a> {
         operation.rename().map(|(id, _)| identities.table_of(id))
     }
 
+    fn widened_table(&self) -> Option<Id> {
+        let Movable { operation, identities, stage, .. } = self.movable;
+        operation
+            .changes
+            .first()
+            .filter(|_| stage == Stage::Widening)
+            .map(|change| identities.table_of(change.subject))
+    }
+
     /// True when it should come no later than `other`.
     fn should_precede(&self, other: &Self) -> bool {
         let is_lower = self.rank() < other.rank() || (self.rank() == other.rank() && self.table().is_some());
-        is_lower && self.movable.shares_table(other.movable.operation)
+        // Foreign keys tie a renamed table to others.
+        let renames_table = self.movable.engine != Engine::Sqlite
+            && self.rank() != other.rank()
+            && [self, other].iter().any(|one| one.movable.stage == Stage::TableRename);
+        is_lower && (renames_table || self.movable.shares_table(other.movable.operation))
     }
+}
+
+/// The tables with widened columns, each after those that it refers to. A child's new column can then point at its parent's.
+fn parents_first(engine: Engine, placed: &[Placed<'_>], identities: &Identities, after: &Catalog) -> Vec<Id> {
+    let mut seen = BTreeSet::new();
+    let mut left =
+        Vec::from_iter(placed.iter().filter_map(Placed::widened_table).filter(|table| seen.insert(*table)));
+    let parents = |table: Id| {
+        let keys = after
+            .schema
+            .tables
+            .get(&identities[table].key)
+            .into_iter()
+            .flat_map(|known| known.constraints.values());
+        keys.filter_map(move |key| KeyOutline::of(engine, key)).map(|key| key.parent)
+    };
+    let mut sorted = Vec::with_capacity(left.len());
+    while !left.is_empty() {
+        let waits = |table: &Id| {
+            parents(*table)
+                .any(|parent| left.iter().any(|other| other != table && identities[*other].key == parent))
+        };
+        let next = left.iter().position(|table| !waits(table)).unwrap_or_default();
+        sorted.push(left.remove(next));
+    }
+    sorted
 }
 
 /// The operations with a stage that must stay before this one.

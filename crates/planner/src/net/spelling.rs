@@ -34,12 +34,12 @@ impl Names<'_> {
     }
 }
 
-/// `after` is the catalog after the written statements.
+/// `after` is the catalog after the written statements. Without it, no view has passed a rename.
 pub(super) fn statements(
     engine: Engine,
     operations: Vec<Operation>,
     identities: &Identities,
-    after: &Catalog,
+    after: Option<&Catalog>,
 ) -> Vec<ScriptStatement> {
     let mut names = Names { identities, changed: BTreeMap::new() };
     let mut last_names = names.clone();
@@ -48,10 +48,11 @@ pub(super) fn statements(
     let (mut statements, mut restated) = (Vec::with_capacity(operations.len()), Vec::new());
     for operation in operations {
         // SQLite renames a view's column along with that of its table. The other engines keep the name that was written.
-        let output_names = (engine == Engine::Sqlite).then_some(&last_names);
+        let after = after.filter(|_| engine == Engine::Sqlite);
+        let output_names = after.map(|_| &last_names);
         let spelled = spelled(engine, &operation, &names, output_names);
         let is_interim = |one: &Mention| !identities[one.id].is_new && names.of(one.id) != last_names.of(one.id);
-        if engine == Engine::Sqlite
+        if let Some(after) = after
             && operation.kind == Kind::View
             && operation.mentions.certain.iter().any(is_interim)
         {
@@ -75,7 +76,8 @@ fn spelled(
 ) -> Vec<Token> {
     let mut spelled = operation.tokens.clone();
     for mention in operation.mentions.certain.iter().rev() {
-        let (written, name) = (&operation.tokens[mention.token], names.of(mention.id));
+        let Some(at) = mention.token else { continue };
+        let (written, name) = (&operation.tokens[at], names.of(mention.id));
         let identity = &names.identities[mention.id];
         let is_same =
             if is_mysql(engine) && identity.table.is_none() { written.value == name } else { written.names(name) };
@@ -89,13 +91,13 @@ fn spelled(
             let alias = Token::new(engine, lockstep_sql::Kind::Name, &quote(engine, output));
             replacement.extend([Token::new(engine, lockstep_sql::Kind::Word, "AS"), alias]);
         }
-        spelled.splice(mention.token..=mention.token, replacement);
+        spelled.splice(at..=at, replacement);
     }
     spelled
 }
 
 /// SQLite keeps the text of a view, so one that was created on interim names gets its last text in the finish.
 fn restating(creation: &Operation, after: &Catalog) -> Option<ScriptStatement> {
-    let (_, sql) = view(after, &creation.view_name()?)?;
+    let (_, sql) = view(after, &creation.object.as_ref()?.name)?;
     Some(ScriptStatement { restates_view: true, ..creation.statement.with_sql(Engine::Sqlite, sql) })
 }

@@ -109,7 +109,7 @@ impl<'a> Upgrade<'a> {
         let is_in_its_table =
             |id: Id| self.identities[id].table.is_some_and(|table| operation.written.contains(&table));
         let mut renames = earlier.iter().filter_map(Operation::rename);
-        operation.is_delete() && renames.any(|(id, _)| self.renamed.contains(&id) && is_in_its_table(id))
+        operation.is_delete && renames.any(|(id, _)| self.renamed.contains(&id) && is_in_its_table(id))
     }
 }
 

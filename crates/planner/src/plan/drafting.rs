@@ -29,12 +29,6 @@ pub(crate) struct Refusals {
     pub(super) others: Vec<(Line, Refused)>,
 }
 
-impl Refusals {
-    pub(super) fn has_line(&self, line: &Line) -> bool {
-        self.others.iter().chain([&*self.first]).any(|(refused, _)| refused == line)
-    }
-}
-
 impl From<(Line, Refused)> for Refusals {
     fn from(first: (Line, Refused)) -> Self {
         Self { first: Box::new(first), others: Vec::new() }
@@ -71,7 +65,7 @@ pub(super) fn draft<'a>(
             others: later_refusals(target, &rest[taken.max(1)..], catalog),
         })?;
         if statement.is_of_upgrade() {
-            precision::hasten(target.engine, &mut drafts);
+            precision::hasten(target.engine, statement, &mut drafts);
         } else {
             drafts.steps.iter_mut().for_each(|draft| draft.widens = None);
         }

@@ -363,7 +363,7 @@ pub(crate) fn plan_script(
     written.iter_mut().enumerate().for_each(|(position, statement)| statement.position = position);
 
     let chosen =
-        overlap::search(target, &written, catalog).map_err(|refusals| Error::refused(target, file, refusals))?;
+        overlap::plan(target, &written, catalog).map_err(|refusals| Error::refused(target, file, refusals))?;
     let Candidate { steps, notes, places, statements, footprint, gaps, catalog: after } = chosen;
     let subscriber_sql = match target.engine {
         Engine::Postgres => SubscriberSql::of(&steps, &statements, catalog, &after),

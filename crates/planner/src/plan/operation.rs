@@ -5,7 +5,8 @@
 
 use super::access::{Access, ColumnEdit, Edit};
 use super::arrange::{self, Placed};
-use crate::draft::{Begins, Draft, Drafted, Drafts, Effect, Finish, Role, Swap};
+use crate::draft::{Begins, Draft, Drafted, Drafts, Effect, Finish, Role, Swap, statements_of};
+use crate::name::has_word;
 use crate::rules::outline::Rights;
 use crate::wording::Hazard;
 use lockstep_core::footprint::{Claim, Footprint, Object};
@@ -144,10 +145,11 @@ impl<'a> Operation<'a> {
         if self.shares_names(earlier)
             || self.depends_on_update_clause_of(earlier)
             || self.copies_without_column_of(earlier)
+            || self.takes_key_from_swap_of(earlier)
         {
             return false;
         }
-        if self.is_beside(earlier) {
+        if self.is_beside(earlier) || self.only_adds_label_beside(earlier) {
             return true;
         }
         if earlier.is_postponed_delete() {
@@ -178,7 +180,8 @@ impl<'a> Operation<'a> {
         // A rebuild that breaks no release keeps every column, so an UPDATE can be repeated after it.
         let only_fills =
             finishes.as_ref().is_some_and(|all| all.iter().all(|one| matches!(one, Finish::Fill { .. })));
-        if only_fills && self.drafts.is_rebuild() && self.late.is_empty() {
+        let keeps_columns = self.drafts.is_rebuild() && self.late.is_empty();
+        if only_fills && (keeps_columns || self.renames_other_columns_than(earlier)) {
             return true;
         }
         let removes = finishes.as_ref().is_none_or(|finishes| finishes.contains(&&Finish::DropIndex));
@@ -191,6 +194,36 @@ impl<'a> Operation<'a> {
         }
         (!writes_rows && self.only_loosens_for(earlier))
             || finishes.is_some_and(|finishes| finishes.iter().all(|finish| self.suits(finish, earlier)))
+    }
+
+    /// True when it adds a label to an enum that `earlier` leaves as it is. No stored value has that label.
+    fn only_adds_label_beside(&self, earlier: &Self) -> bool {
+        self.drafts.steps.iter().all(|draft| draft.role == Some(Role::NewLabel))
+            && !self.access.is_by_tables
+            && [self, earlier].iter().all(|one| one.access.footprint.is_some())
+            && !self.written().any(|own| earlier.written().any(|other| own.overlaps(other)))
+    }
+
+    /// True when both replace columns, and the two tables meet only in foreign keys that point at `earlier`'s. Its hidden columns can
+    /// then stay until both are done.
+    pub(super) fn swaps_beside_hidden_columns_of(&self, earlier: &Self) -> bool {
+        let swaps = |one: &Self| one.drafts.steps.iter().any(|draft| draft.swap.is_some());
+        let housekeeping = earlier.drafts.steps.iter().filter(|draft| draft.step.is_housekeeping);
+        swaps(self)
+            && swaps(earlier)
+            && self.drafts.subject() != earlier.drafts.subject()
+            && self.access.edits.iter().all(|edit| edit.kind == Edit::Redefined)
+            && housekeeping.flat_map(|draft| &draft.step.targets).all(|table| Some(table) != self.drafts.subject())
+    }
+
+    /// The swap of a primary key names the foreign keys that point at it, and this drops or renames one of them.
+    fn takes_key_from_swap_of(&self, earlier: &Self) -> bool {
+        let mut removed =
+            self.access.claims().iter().filter(|claim| claim.removes && claim.object.kind == "constraint");
+        let swaps = || earlier.late.iter().map(|placed| &placed.draft).filter(|draft| draft.swap.is_some());
+        removed.any(|key| {
+            swaps().flat_map(|draft| statements_of(&draft.step.forward)).any(|sql| has_word(sql, &key.object.name))
+        })
     }
 
     /// The copy of its table would lack a column that `earlier` has yet to drop or rename.
@@ -282,6 +315,14 @@ impl<'a> Operation<'a> {
             && self.drafts.steps.iter().all(creates_view)
             && !self.access.claims().iter().any(|claim| claim.object.kind == "table" && claim.writes)
             && !self.access.takes_all_columns
+    }
+
+    /// True when it renames columns of SQLite that `earlier` does not name.
+    fn renames_other_columns_than(&self, earlier: &Self) -> bool {
+        let edits = &self.access.edits;
+        self.access.is_sqlite_rename
+            && !edits.is_empty()
+            && !edits.iter().any(|edit| earlier.drafts.mentions(&edit.column))
     }
 
     /// True when the new release needs none of its late steps.

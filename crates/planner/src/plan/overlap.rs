@@ -11,86 +11,61 @@ use super::operation::{Operation, waits_for_clients};
 use super::schedule::{Schedule, Wait};
 use super::{Gap, Target, arrange, compatible};
 use crate::catalog::Catalog;
-use crate::draft::{Draft, Drafted, Effect};
+use crate::draft::{Draft, Drafted, Drafts};
 use crate::journal;
+use crate::name::{backquote, has_word};
 use crate::net;
-use crate::rules::rewrite;
+use crate::rules::mysql::column::as_written;
 use crate::script::ScriptStatement;
 use crate::wording::{
-    DROP_KEY_EARLY, GapCause, Hazard, ONE_PRIMARY_KEY, REPEAT_FILL, message, one_label, refusal, split_after,
+    DROP_KEY_EARLY, GapCause, Hazard, ONE_PRIMARY_KEY, REPEAT_FILL, message, one_label, refusal, retype_instead,
+    split_after,
 };
+use lockstep_core::Engine;
+use lockstep_core::footprint::Object;
 use lockstep_core::step::ClientRequirement;
-use std::ops::RangeInclusive;
+use lockstep_sql::postgres::quote_if_needed;
 
-/// How often the statements are planned, at most.
-const ATTEMPTS_MAX: usize = 24;
-
-/// The plan with the fewest gaps.
-pub(super) fn search(
-    target: Target,
-    written: &[ScriptStatement],
-    catalog: &Catalog,
-) -> Result<Candidate, Refusals> {
-    if written.len() > STATEMENTS_MAX {
-        return attempt(target, written, written, catalog).map(|(candidate, _)| candidate);
-    }
-    let as_written = || close_gaps(target, written, written.to_vec(), catalog);
-    let in_order =
-        |statements: &[_]| close_gaps(target, written, net::statements(target, statements, catalog), catalog);
-    let rearranged = || in_order(&rewrite::rearranged(target, written, catalog)?).ok();
-    let simplified = || match in_order(written) {
-        Ok(candidate) if candidate.gaps.is_empty() => Ok(candidate),
-        first => rearranged().filter(|other| other.gaps.is_empty()).map_or(first, Ok),
+/// Plans the statements in their [net form](net).
+pub(super) fn plan(target: Target, written: &[ScriptStatement], catalog: &Catalog) -> Result<Candidate, Refusals> {
+    let statements = match written.len() > STATEMENTS_MAX {
+        true => written.to_vec(),
+        false => net::statements(target, written, catalog),
     };
-
-    // A file by itself is simplified only to close a gap or to avoid a refusal. An upgrade always is: its written statements may
-    // seem to have no gap, and yet leave the new release with old keys or values.
-    let unchanged = match (!written.iter().any(ScriptStatement::is_of_upgrade)).then(as_written) {
-        Some(Ok(candidate)) if candidate.gaps.is_empty() => return Ok(candidate),
-        unchanged => unchanged,
-    };
-    simplified().or_else(|remaining| {
-        // Those refusals that no rewrite avoids, unless a rewrite has caused them.
-        unchanged
-            .unwrap_or_else(as_written)
-            .map_err(|all| if all.has_line(&remaining.first.0) { remaining } else { all })
-    })
+    with_deletes_in_time(target, written, statements, catalog)
 }
 
-/// Rewrites `statements`, which have the same effect as the `written` ones, for as long as that may close a gap.
-fn close_gaps(
+/// A DELETE waits for the old release, unless the new release relies on a later statement that cannot run before it.
+fn with_deletes_in_time(
     target: Target,
     written: &[ScriptStatement],
-    statements: Vec<ScriptStatement>,
+    mut statements: Vec<ScriptStatement>,
     catalog: &Catalog,
 ) -> Result<Candidate, Refusals> {
-    let (mut best, mut next) = attempt(target, written, &statements, catalog)?;
-    let mut tried = vec![statements];
-    while tried.len() < ATTEMPTS_MAX && !tried.contains(&next) {
-        let Ok((candidate, rewritten)) = attempt(target, written, &next, catalog) else { break };
-        if candidate.gaps.len() <= best.gaps.len() {
-            best = candidate;
+    loop {
+        let graph = Graph::of(target, &statements, catalog)?;
+        let needed = graph.schedule().needed_deletes();
+        if !needed.iter().any(|at| statements[*at].deletes_late) {
+            return candidate(target, written, &statements, graph, catalog);
         }
-        tried.push(std::mem::replace(&mut next, rewritten));
+        needed.into_iter().for_each(|at| statements[at].deletes_late = false);
     }
-    Ok(best)
 }
 
-/// The plan of these statements, and the statements to try next.
-fn attempt(
+fn candidate(
     target: Target,
     written: &[ScriptStatement],
     statements: &[ScriptStatement],
+    mut graph: Graph<'_>,
     before: &Catalog,
-) -> Result<(Candidate, Vec<ScriptStatement>), Refusals> {
-    let mut graph = Graph::of(target, statements, before)?;
+) -> Result<Candidate, Refusals> {
     let schedule = graph.schedule();
     if let Some((function, Wait { blocker, blocked })) = schedule.function_replaced_too_late() {
         let refusal = refusal!(FunctionReplacedTooLate { function, line: statements[blocker].line });
         return Err((statements[blocked].line.clone(), refusal).into());
     }
-    let (mut steps, gaps) = (schedule.steps(), gaps(&graph.drafted, &schedule, [before, &graph.after]));
-    let rewritten = rewritten(statements, &schedule);
+    let (mut steps, gaps) =
+        (schedule.steps(), gaps(target.engine, &graph.drafted, &schedule, [before, &graph.after]));
     journal::add(&mut steps, &mut graph.drafted);
     let first_job = start_of_jobs(&graph.drafted, &steps);
     let mut candidate = Candidate::new(target, written, graph, steps, before);
@@ -102,7 +77,7 @@ fn attempt(
             candidate.steps[at].requires = ClientRequirement::Understands;
         }
     }
-    Ok((candidate, rewritten))
+    Ok(candidate)
 }
 
 /// The position of an upgrade's first job, or of the step that records the rows for it, if that does not wait for clients.
@@ -112,62 +87,14 @@ fn start_of_jobs(drafted: &Drafted<'_>, steps: &[Draft]) -> Option<usize> {
     early.position(|draft| draft.statements.iter().eq([&job]))
 }
 
-/// The statements with all rewrites that may close a gap, as far as these do not get in each other's way.
-fn rewritten(statements: &[ScriptStatement], schedule: &Schedule<'_>) -> Vec<ScriptStatement> {
-    let needed_deletes = schedule.needed_deletes();
-    if !needed_deletes.is_empty() {
-        let mut rewritten = statements.to_vec();
-        needed_deletes.into_iter().for_each(|at| rewritten[at].deletes_late = false);
-        return rewritten;
-    }
-
-    let mut rewrites: Vec<(RangeInclusive<usize>, Vec<ScriptStatement>)> = Vec::new();
-    for (needed, wait) in schedule.needed_too_late() {
-        let Some(Wait { blocker, blocked }) = wait else { continue };
-        if rewrites.iter().any(|(range, _)| blocker <= *range.end()) {
-            continue;
-        }
-        let rewrite = |last: usize| {
-            let (statements, operations) = (&statements[blocker..=last], &schedule.operations[blocker..=last]);
-            Some((blocker..=last, with_exchange(statements, operations)?))
-        };
-        rewrites.extend(rewrite(needed).or_else(|| rewrite(blocked)));
-    }
-
-    let mut rewritten = statements.to_vec();
-    for (range, replacement) in rewrites.into_iter().rev() {
-        rewritten.splice(range, replacement);
-    }
-    rewritten
-}
-
-/// The statements, if the first drops an object that the last creates again: next to each other, the two become one exchange.
-fn with_exchange(statements: &[ScriptStatement], operations: &[Operation<'_>]) -> Option<Vec<ScriptStatement>> {
-    let [first, between @ .., last] = operations else { return None };
-    let passes = |moved: &Operation<'_>| !between.iter().any(|other| moved.meets(other));
-
-    let dropped = first.drafts.steps.iter().find_map(|draft| match &draft.effect {
-        Some(Effect::Drops(object)) if draft.index.is_none() => Some(object),
-        _ => None,
-    });
-    let is_exchange = dropped.is_some() && last.drafts.steps.iter().any(|draft| draft.made() == dropped);
-    let mut moved = statements.to_vec();
-    match is_exchange && !between.is_empty() {
-        true if passes(first) => moved[..=between.len()].rotate_left(1),
-        true if passes(last) => moved[1..].rotate_right(1),
-        _ => return None,
-    }
-    Some(moved)
-}
-
 /// One for each cause.
-fn gaps(drafted: &Drafted<'_>, schedule: &Schedule<'_>, catalogs: [&Catalog; 2]) -> Vec<Gap> {
+fn gaps(engine: Engine, drafted: &Drafted<'_>, schedule: &Schedule<'_>, catalogs: [&Catalog; 2]) -> Vec<Gap> {
     let (mut gaps, mut blockers) = (Vec::new(), Vec::new());
     for (at, wait) in schedule.needed_too_late() {
         let (at, cause) = match wait {
             None => (at, own_cause(&schedule.operations[at], catalogs)),
             Some(wait) if blockers.contains(&wait.blocker) => continue,
-            Some(wait) => (wait.blocked, cause(drafted, schedule, wait)),
+            Some(wait) => (wait.blocked, cause(engine, drafted, schedule, wait, catalogs)),
         };
         blockers.push(wait.map_or(at, |wait| wait.blocker));
         gaps.push(Gap::new(drafted[at].0.line.clone(), &cause));
@@ -200,7 +127,13 @@ fn own_cause(operation: &Operation<'_>, catalogs: [&Catalog; 2]) -> GapCause {
     message!(GapCause NeedsLateStep { step: needed.map_or("", |draft| &draft.step.name), because: because.unwrap_or_default() })
 }
 
-fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked }: Wait) -> GapCause {
+fn cause(
+    engine: Engine,
+    drafted: &Drafted<'_>,
+    schedule: &Schedule<'_>,
+    Wait { blocker, blocked }: Wait,
+    catalogs: [&Catalog; 2],
+) -> GapCause {
     let mut before =
         schedule.operations[..blocked].iter().enumerate().filter(|(_, earlier)| !earlier.late.is_empty());
     if let Some((name, at)) =
@@ -208,7 +141,12 @@ fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked
     {
         let (line, absent) = (&drafted[at].0.line, Some(name).filter(|name| name.table.is_none()));
         let split = split_after(line, drafted[at].1.is_rebuild(), absent.or(schedule.absent_after(at)));
-        return message!(GapCause NameStillInUse { name, line, split });
+        let is_read = |(statement, drafts): &(&ScriptStatement, Drafts)| {
+            drafts.has_backfill() && has_word(&statement.sql, &name.name)
+        };
+        let retype =
+            type_change(engine, name, catalogs).map(|sql| retype_instead(&sql, !drafted.iter().any(is_read)));
+        return message!(GapCause NameStillInUse { name, line, retype: retype.unwrap_or_default(), split });
     }
 
     let [earlier, later] = [blocker, blocked].map(|at| &schedule.operations[at]);
@@ -226,4 +164,21 @@ fn cause(drafted: &Drafted<'_>, schedule: &Schedule<'_>, Wait { blocker, blocked
     let earlier =
         if line == waiting { "an earlier part of the same line".to_owned() } else { format!("line {line}") };
     message!(GapCause DependsOnLateStep { earlier, edit, split, repeat })
+}
+
+/// The statement that gives a column its new type, if it has another in the second catalog. SQLite has none.
+fn type_change(engine: Engine, column: &Object, catalogs: [&Catalog; 2]) -> Option<String> {
+    let table = column.table.as_ref().filter(|_| column.kind == "column")?;
+    let [old, new] = catalogs
+        .map(|catalog| catalog.schema.tables.get(table)?.columns.iter().find(|one| one.name == column.name));
+    let (_, new) = old.zip(new).filter(|(old, new)| old.data_type != new.data_type)?;
+    match engine {
+        Engine::Postgres => {
+            Some(format!("ALTER TABLE {table} ALTER {} TYPE {}", quote_if_needed(&new.name), new.data_type))
+        }
+        Engine::Mariadb | Engine::Mysql => {
+            Some(format!("ALTER TABLE {} {}", backquote(table), as_written(new).modifying()))
+        }
+        Engine::Sqlite => None,
+    }
 }

@@ -1,15 +1,18 @@
 //! A type with more digits behind the point takes effect before the deployment. The old type would round the new release's values,
 //! and no later step could bring them back. So would a rollback: it leaves the type.
+//!
+//! The same goes for a type with more room that a later data statement or view needs.
 
 use super::arrange;
 use crate::draft::{Draft, Drafts, Role, Widening, switch};
 use crate::rules::precision::grows;
+use crate::script::ScriptStatement;
 use crate::wording::{Hazard, hazard};
 use lockstep_core::Engine;
 use lockstep_core::step::{ClientRequirement, Phase};
 
-/// Moves the swaps of such columns before the deployment. The old column goes then too, unless a rollback needs it.
-pub(super) fn hasten(engine: Engine, drafts: &mut Drafts) {
+/// Moves the swaps of such columns before the deployment. The old column goes then too, unless only a rollback would notice it.
+pub(super) fn hasten(engine: Engine, statement: &ScriptStatement, drafts: &mut Drafts) {
     let swaps = drafts.steps.iter().filter(|draft| !draft.step.is_housekeeping);
     let mut widenings = Vec::from_iter(swaps.filter_map(|draft| draft.widens.clone()));
     widenings.dedup();
@@ -26,7 +29,8 @@ pub(super) fn hasten(engine: Engine, drafts: &mut Drafts) {
                 && (draft.step.phase >= Phase::SwitchWrites || draft.step.requires == ClientRequirement::Nothing)
         };
         let Widening { column: shown, from, to, may_stay } = &widening;
-        if !grows(engine, from, to) || !drafts.steps[own.clone()].iter().all(can_be_early) {
+        let is_needed = grows(engine, from, to) || statement.widens_early;
+        if !is_needed || !drafts.steps[own.clone()].iter().all(can_be_early) {
             drafts.steps.iter_mut().filter(|draft| is_own(draft)).for_each(|draft| draft.widens = None);
             continue;
         }
@@ -34,14 +38,18 @@ pub(super) fn hasten(engine: Engine, drafts: &mut Drafts) {
         // The running release may write more digits than the old type keeps. Those writes must not fail around the swap.
         let is_kept = |draft: &&Draft| !arrange::is_switch(draft) && draft.role != Some(Role::Restricting);
         let mut steps = Vec::from_iter(drafts.steps[own.clone()].iter().filter(is_kept).cloned().map(early));
-        if *may_stay {
+        if *may_stay || statement.widens_early {
             steps.extend(drafts.steps.extract_if(own.end.., |draft| is_own(draft)).map(early));
-            steps.iter_mut().for_each(|draft| draft.step.stays_after_rollback = true);
-            drafts.warn(hazard!(LengthStays { column: shown, data_type: to }));
         } else {
             drafts.steps[own.end..].iter_mut().filter(|draft| is_own(draft)).for_each(|draft| draft.widens = None);
             steps.push(switch(Phase::SwitchReads, format!("wait until no client needs the old type of {shown}")));
         }
+        if *may_stay {
+            steps.iter_mut().for_each(|draft| draft.step.stays_after_rollback = true);
+            drafts.warn(hazard!(LengthStays { column: shown, data_type: to }));
+        }
+        // Only digits are lost if another statement holds it up.
+        steps.iter_mut().for_each(|draft| _ = draft.widens.take_if(|_| !grows(engine, from, to)));
         drafts.steps.splice(own, steps);
 
         drafts.hazards.retain(|hazard| match hazard {

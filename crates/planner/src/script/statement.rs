@@ -37,6 +37,8 @@ pub struct ScriptStatement {
     pub(crate) has_public_path: bool,
     /// True: if it is a DELETE, it waits for the old release to leave.
     pub(crate) deletes_late: bool,
+    /// True: it gives a column the room that a later data statement or view needs, so it cannot wait for the finish.
+    pub(crate) widens_early: bool,
     /// True: it is a DELETE or DROP TABLE of SQLite that carries out the actions of foreign keys.
     pub(crate) cascades: bool,
     /// True: it is an UPDATE that the planner has written for a conversion, so the application's triggers must not fire.
@@ -89,6 +91,7 @@ impl ScriptStatement {
             time_zone: None,
             has_public_path: false,
             deletes_late: false,
+            widens_early: false,
             cascades: false,
             only_converts: false,
             restates_view: false,

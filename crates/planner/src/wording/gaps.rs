@@ -12,9 +12,9 @@ messages! {
          until the running release has left",
         "write `-- lockstep: as-written` and `-- lockstep: touches NAME, NAME` at the top of that file, or deploy the \
          earlier files first";
-    NameStillInUse { name, line, split }:
+    NameStillInUse { name, line, retype, split }:
         "it reuses the name of {name}, but line {line} can free that name only after the old release has stopped",
-        "choose another name; or {split}";
+        "{retype}choose another name; or {split}";
     NeedsLateStep { step, because }: "the new release needs the step `{step}`, which must wait until the old release has stopped{because}",
         "first deploy a release that works with and without this statement";
     TypesDiffer { column, types }: "the two releases expect different types of {column}{types}, and a column has one type at a time",
@@ -38,6 +38,13 @@ pub(crate) const ONE_PRIMARY_KEY: &str = ": each release needs its own primary k
 /// The `because` of a gap whose statement renames a label.
 pub(crate) fn one_label(old: &str, new: &str) -> String {
     format!(": a stored value reads as {old} or as {new}, never as both")
+}
+
+/// The `retype` of a gap whose column comes back with another type. `statement` changes the type.
+pub(crate) fn retype_instead(statement: &str, loses_values: bool) -> String {
+    let purpose =
+        if loses_values { "the drop loses all values of the column: to keep them" } else { "to change its type" };
+    format!("{purpose}, write `{statement}` in place of these statements; otherwise ")
 }
 
 /// The `split` of a gap. `absent` is an object that the files drop up to that line, and create again after it.

@@ -93,8 +93,8 @@ messages! {
     ValuesLost { column }: "the last step drops {column} with its values, and cannot be reverted";
     WiderAfterSwap { column, data_type }:
         "{column} accepts values that do not fit {data_type} only after the swap, and any such value blocks a rollback";
-    WidensEarly { column, from, to, rollback }: "{column} becomes {to} before the deployment, so that no value of the new \
-         release is rounded to {from}. The running release must work with the new type{rollback}";
+    WidensEarly { column, from, to, rollback }: "{column} becomes {to} before the deployment, because {from} would round \
+         or reject new values. The running release must work with the new type{rollback}";
     WriteFiresTrigger { trigger, done }: "{trigger} fires for every row that is {done}";
     UpdateOfColumnInUse { column }: "the old release sees the new values of {column} immediately, and must work with them";
     UpdatesNotFollowed { column }: "later updates by older releases may not reach {column}: Lockstep cannot \

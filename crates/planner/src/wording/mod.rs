@@ -76,7 +76,7 @@ pub use kinds::{Condition, Onset, Summary};
 pub use notices::Notice;
 pub use refusals::Finding;
 pub(crate) use {
-    gaps::{DROP_KEY_EARLY, GapCause, ONE_PRIMARY_KEY, REPEAT_FILL, one_label, split_after},
+    gaps::{DROP_KEY_EARLY, GapCause, ONE_PRIMARY_KEY, REPEAT_FILL, one_label, retype_instead, split_after},
     hazard, message, notice, refusal,
     refusals::Refused,
 };

@@ -17,7 +17,6 @@ messages! {
     AlreadySet { name, state }: "{name} is already {state}: skipped";
     ChangesNothing: "the statement changes nothing: skipped";
     ConditionFalse { reason }: "{reason}: skipped";
-    CreatedAgain { name, line }: "{name} is not dropped: line {line} recreates it unchanged";
     Exists { kind, name }: "{kind} {name} already exists: skipped";
     HasValue { name, value }: "type {name} already has {value}: skipped";
     JobAsks: "the job does not list its tables, so the finish waits until you confirm that it has missed no row";

@@ -265,7 +265,8 @@ messages! {
          EXPRESSION`";
     StoredColumnRewrites { column }:
         "adding {column} as a stored generated column blocks reads and writes while it rewrites the whole table",
-        "add a plain column with `-- lockstep: backfill ...` and compute it in a trigger of your own";
+        "add a plain column, then a trigger that computes it `BEFORE INSERT OR UPDATE`, then an UPDATE of all rows with \
+         `-- lockstep: run before` above it";
     TriggerExists { trigger, table }: "trigger {trigger} of {table} already exists",
         "drop it first, or choose another name";
     TriggerFiresLast { trigger, trigger_sql, table_sql }: "trigger {trigger} does not fire between the triggers that keep \

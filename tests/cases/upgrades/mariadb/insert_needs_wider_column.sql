@@ -1,5 +1,4 @@
--- The old type would round the value.
--- gap: depends_on_late_step
+-- The old type would round the value, so the INSERT follows the swap.
 CREATE TABLE t (id int PRIMARY KEY, price decimal(6,1));
 -- file
 ALTER TABLE t MODIFY price decimal(8,3);

@@ -1,5 +1,4 @@
--- Before the finish, the star would take the dropped column too.
--- gap: depends_on_late_step
+-- The star stands for the columns that stay, so the view need not wait for the drop.
 CREATE TABLE users (id int PRIMARY KEY, name text, fax text);
 CREATE TABLE comments (id int PRIMARY KEY, user_id int, body text);
 -- file

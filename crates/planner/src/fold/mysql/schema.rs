@@ -44,6 +44,12 @@ pub(crate) fn keys(table: &Table) -> impl Iterator<Item = Key> {
     table.indexes.values().filter_map(Key::of)
 }
 
+/// A unique key of MariaDB that is too long for an index. The server keeps it as an index of a hidden virtual column.
+pub(crate) fn hash_key(table: &Table) -> Option<Key> {
+    let is_innodb = Options::of(table).engine.is_none_or(|engine| same(engine, "InnoDB"));
+    keys(table).find(|key| is_innodb && key.is_unique() && key.definition().ends_with(" USING HASH"))
+}
+
 /// The columns of the primary key, and those of each unique key.
 pub(crate) fn unique_columns(table: &Table) -> Vec<Vec<String>> {
     let unique = keys(table).filter(Key::is_unique).map(|key| key.columns());

@@ -34,6 +34,16 @@ pub(super) struct Clause {
     pub(super) column: Option<String>,
     pub(super) action: Action,
     pub(super) binds: Binds,
+    /// Set when it says one attribute of the column, and nothing else.
+    pub(super) sets: Option<Attribute>,
+    /// True when it says more of a key than the catalog keeps, such as a tablespace, or drops other keys along with it.
+    pub(super) has_options: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Attribute {
+    Default,
+    Nullability,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -60,7 +70,7 @@ pub(super) enum Action {
     AddCheck,
     /// Drops a unique key on these columns, which must wait for the old release.
     DropUniqueKey(Vec<String>),
-    /// Drops any other index or constraint.
+    /// Drops any other index or constraint, or renames one.
     DropKey,
     /// Any other change of a table.
     Other,
@@ -90,7 +100,14 @@ impl Action {
 
 impl Clause {
     fn of_table(table: &str, action: Action) -> Self {
-        Self { table: table.to_owned(), column: None, action, binds: Binds::Nothing }
+        Self {
+            table: table.to_owned(),
+            column: None,
+            action,
+            binds: Binds::Nothing,
+            sets: None,
+            has_options: false,
+        }
     }
 
     fn of_column(table: &str, column: &str, action: Action) -> Self {

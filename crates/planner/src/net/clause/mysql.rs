@@ -1,6 +1,6 @@
 //! The [clauses](Clause) of MariaDB's and MySQL's statements.
 
-use super::{Action, Binds, Clause, Form};
+use super::{Action, Attribute, Binds, Clause, Form};
 use crate::catalog::Catalog;
 use crate::catalog::default::normalized;
 use crate::catalog::table::Options;
@@ -80,11 +80,15 @@ fn of_clause(name: &str, table: &Table, written: &Written) -> Clause {
             Clause::of_column(name, from, Action::Rename(new.name.clone())).binding_if(true, Binds::Columns)
         }
         Written::Default { column, value } if known(column).is_some() => {
-            Clause::of_column(name, column, if value.is_some() { Action::Redefine } else { Action::Restrict })
+            let action = if value.is_some() { Action::Redefine } else { Action::Restrict };
+            Clause { sets: Some(Attribute::Default), ..Clause::of_column(name, column, action) }
         }
         Written::AddKey(key) if key.kind != KeyKind::Primary && key.is_of_whole_columns() && !key.blocks() => {
-            Clause::of_table(name, Action::add_index(key.is_unique()))
-                .binding_if(key.name.is_empty(), Binds::Columns)
+            Clause {
+                has_options: key.written() != key.definition(),
+                ..Clause::of_table(name, Action::add_index(key.is_unique()))
+            }
+            .binding_if(key.name.is_empty(), Binds::Columns)
         }
         Written::AddForeignKey(key) => {
             let can_follow = |column: &String| known(column).is_some_and(|column| shadow::can_follow(key, column));

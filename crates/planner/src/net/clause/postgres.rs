@@ -1,6 +1,6 @@
 //! The [clauses](Clause) of PostgreSQL's statements.
 
-use super::{Action, Binds, Clause, Form};
+use super::{Action, Attribute, Binds, Clause, Form};
 use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
 use crate::fold::postgres::index::columns_of;
@@ -14,8 +14,8 @@ use crate::script::ScriptStatement;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_sql::postgres::{
-    ColumnChange, ConstraintRule, DataType, Definition, DropObjects, Expression, ObjectKind, Persistence,
-    Statement, TableAction,
+    AlterObject, ColumnChange, ConstraintRule, DataType, Definition, DropObjects, Expression, ObjectChange,
+    ObjectKind, Persistence, Statement, TableAction,
 };
 
 pub(super) fn read(statement: &ScriptStatement, catalog: &Catalog) -> Form {
@@ -36,7 +36,8 @@ pub(super) fn read(statement: &ScriptStatement, catalog: &Catalog) -> Form {
             let name = Name::of(&alter.table);
             let Some(table) = catalog.schema.tables.get(&name.key()) else { return Form::Code };
             let clauses = alter.actions.iter().flat_map(|action| match action {
-                TableAction::DropColumn { column, cascade: false, .. }
+                // The rules refuse a CASCADE that would take anything along.
+                TableAction::DropColumn { column, .. }
                     if let Some(known) = table.columns.iter().find(|known| known.name == *column) =>
                 {
                     Clause::of_dropped_column(&name.key(), known)
@@ -47,9 +48,16 @@ pub(super) fn read(statement: &ScriptStatement, catalog: &Catalog) -> Form {
         }
         Statement::CreateIndex(create) => {
             let clause = Clause::of_table(&Name::of(&create.table).key(), Action::add_index(create.is_unique));
+            let clause = Clause { has_options: create.storage.tablespace.is_some(), ..clause };
             Form::Definition(vec![clause.binding_if(create.name.is_none(), Binds::All)])
         }
         Statement::AlterObject(alter) if alter.object.kind == ObjectKind::Schema => Form::Opaque,
+        Statement::AlterObject(AlterObject { object, change: ObjectChange::Rename(_), .. })
+            if object.kind == ObjectKind::Index
+                && let Some(table) = table_of_index(catalog, &Name::of(&object.name)) =>
+        {
+            Form::Definition(vec![Clause::of_table(&table.key(), Action::DropKey)])
+        }
         Statement::DropObjects(drop) => of_drop(drop, catalog),
         Statement::Insert(_) | Statement::Update(_) | Statement::Delete(_) => Form::Rows,
         Statement::CreateObject(create) if matches!(create.definition, Definition::View { .. }) => {
@@ -104,10 +112,14 @@ fn of_action(name: &Name, table: &Table, action: &TableAction, catalog: &Catalog
         }
         TableAction::AlterColumn { column, change } if let Some(known) = known(column) => {
             let action = of_change(known, change, catalog);
-            let is_default = matches!(change, ColumnChange::SetDefault(_));
-            let is_bound = action == Action::Redefine && !is_default;
+            let sets = match change {
+                ColumnChange::SetDefault(_) | ColumnChange::DropDefault => Some(Attribute::Default),
+                ColumnChange::SetNotNull | ColumnChange::DropNotNull => Some(Attribute::Nullability),
+                _ => None,
+            };
+            let is_bound = action == Action::Redefine && sets.is_none();
             let binds = if matches!(change, ColumnChange::AddIdentity(_)) { Binds::All } else { Binds::Columns };
-            Clause::of_column(key, column, action).binding_if(is_bound, binds)
+            Clause { sets, ..Clause::of_column(key, column, action) }.binding_if(is_bound, binds)
         }
         TableAction::AddConstraint(added) => {
             let action = match &added.rule {
@@ -116,9 +128,10 @@ fn of_action(name: &Name, table: &Table, action: &TableAction, catalog: &Catalog
                 ConstraintRule::Check { .. } => Action::AddCheck,
                 _ => Action::Other,
             };
-            Clause::of_table(key, action).binding_if(added.name.is_none(), Binds::All)
+            let has_options = matches!(&added.rule, ConstraintRule::Key(key) if key.storage != Default::default());
+            Clause { has_options, ..Clause::of_table(key, action) }.binding_if(added.name.is_none(), Binds::All)
         }
-        TableAction::DropConstraint { name, .. } => {
+        TableAction::DropConstraint { name, cascade, .. } => {
             let action = match table.constraints.get(name) {
                 Some(known) if known.kind == ConstraintKind::Unique => {
                     Action::DropUniqueKey(known.columns.clone())
@@ -126,7 +139,10 @@ fn of_action(name: &Name, table: &Table, action: &TableAction, catalog: &Catalog
                 Some(known) if known.kind == ConstraintKind::PrimaryKey => Action::Other,
                 _ => Action::DropKey,
             };
-            Clause::of_table(key, action)
+            Clause { has_options: *cascade && action != Action::DropKey, ..Clause::of_table(key, action) }
+        }
+        TableAction::RenameConstraint { from, .. } if table.constraints.contains_key(from) => {
+            Clause::of_table(key, Action::DropKey)
         }
         TableAction::ValidateConstraint(_) => Clause::of_table(key, Action::AddCheck),
         TableAction::Rename(to) => Clause::of_table(key, Action::Rename(name.beside(to).key())),

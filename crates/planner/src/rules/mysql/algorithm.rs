@@ -110,7 +110,10 @@ impl RuleContext<'_> {
     pub(crate) fn refuse_beside_virtual_index(&self, found: &TableInfo) -> Result<(), Refused> {
         let is_virtual = |column: &Column| matches!(Attributes::of(column).generated, Some((_, false)));
         let is_on_one = |key: &Key| key.columns().iter().any(|name| found.column(name).is_ok_and(is_virtual));
-        let key = schema::keys(&found.table).find(is_on_one).filter(|_| !self.is_mysql());
+        let key = schema::keys(&found.table)
+            .find(is_on_one)
+            .or_else(|| schema::hash_key(&found.table))
+            .filter(|_| !self.is_mysql());
         key.map_or(Ok(()), |key| {
             Err(refusal!(IndexOnVirtualColumn {
                 index: key.name,

@@ -38,13 +38,10 @@ use lockstep_sql::mysql::Statement;
 /// What to do for the first of the statements that are left, and how many that covers.
 pub(crate) fn plan(target: Target, rest: &[ScriptStatement], catalog: &mut Catalog) -> (usize, Planned) {
     let mut rule = RuleContext { target, statement: &rest[0], later: &rest[1..], catalog, plan: of_statement };
-    if let Some((taken, drafts)) = column::rename_column::together(&mut rule) {
-        return (taken, Ok(with_log_events(rule.catalog, drafts)));
-    }
-    match table::consecutive::plan(&mut rule) {
-        Some((taken, drafts)) => (taken, Ok(drafts)),
-        None => (1, of_statement(&mut rule).map(|drafts| with_log_events(rule.catalog, drafts))),
-    }
+    let together = column::rename_column::together(&mut rule).or_else(|| table::together::plan(&mut rule));
+    let (taken, planned) =
+        together.map_or_else(|| (1, of_statement(&mut rule)), |(taken, drafts)| (taken, Ok(drafts)));
+    (taken, planned.map(|drafts| with_log_events(rule.catalog, drafts)))
 }
 
 /// Says what the consumers of the binary log will see of each backfill.

@@ -9,7 +9,6 @@ pub(crate) mod dialect;
 mod dml;
 mod do_block;
 mod index;
-mod kept;
 mod moved_trigger;
 mod node_partitions;
 mod object;
@@ -36,10 +35,10 @@ pub(crate) use table::row_security::move_behind_policies as before_row_security;
 pub(crate) use undo_log::set_up_first as set_up_undo_log;
 
 use crate::catalog::Catalog;
-use crate::draft::add_missing;
+use crate::draft::{Drafts, add_missing};
 use crate::fold::postgres as fold;
 use crate::fold::postgres::name::Name;
-use crate::rules::postgres::column::{alter_type, identity, rename_column};
+use crate::rules::postgres::column::{identity, rename_column, retyped_together};
 use crate::rules::postgres::dialect::RuleContext;
 use crate::rules::postgres::index::{alter_index, partition_index};
 use crate::rules::postgres::object::{
@@ -84,21 +83,24 @@ fn plan_next(rule: &mut RuleContext<'_>, rest: &[ScriptStatement]) -> (usize, Pl
     {
         return (count, Ok(drafts));
     }
-    identity::from_serial(rule, rest).unwrap_or_else(|| match alter_type::merged(rest) {
-        Some((count, statement)) => (count, plan_one(rule, &statement)),
-        None => (1, plan_one(rule, &rest[0])),
-    })
+    if let Some((count, drafts)) = retyped_together::plan(rule, rest) {
+        return (count, Ok(guarded(rule, drafts)));
+    }
+    identity::from_serial(rule, rest).unwrap_or_else(|| (1, plan_one(rule, &rest[0])))
 }
 
 fn plan_one(rule: &mut RuleContext<'_>, statement: &ScriptStatement) -> Planned {
-    let mut drafts = rule.plan_another(statement)?;
+    rule.plan_another(statement).map(|drafts| guarded(rule, drafts))
+}
+
+fn guarded(rule: &mut RuleContext<'_>, mut drafts: Drafts) -> Drafts {
     dependents::guard(rule, &mut drafts);
     for draft in &mut drafts.steps {
         partition_index::lock_partitions(rule.catalog, draft);
         // A foreign key, for one, is the matter of two tables.
         add_missing(&mut drafts.touches, draft.step.targets.clone());
     }
-    Ok(drafts)
+    drafts
 }
 
 fn of_statement(rule: &mut RuleContext<'_>) -> Planned {

@@ -1,7 +1,6 @@
 //! Statements with the same effect as those that were written, and a better plan.
 
 pub(crate) mod edit;
-pub(crate) mod replaced_key;
 pub(crate) mod table_name;
 mod truncate;
 
@@ -21,11 +20,23 @@ pub(crate) fn apart(target: Target, statements: &[ScriptStatement], catalog: &Ca
     match engine {
         Engine::Postgres => postgres::rewrite::apart(&statements, catalog),
         Engine::Mariadb | Engine::Mysql => mysql::rewrite::apart(target, &statements, catalog),
-        Engine::Sqlite => statements,
+        Engine::Sqlite => sqlite::rewrite::rearranged(target, &statements, catalog),
     }
 }
 
-/// Statements that are in order, without what a later one takes back.
+/// A statement for each moment at which a part of one takes effect.
+pub(crate) fn by_moment(
+    target: Target,
+    statements: Vec<ScriptStatement>,
+    catalog: &Catalog,
+) -> Vec<ScriptStatement> {
+    match target.engine {
+        Engine::Mariadb | Engine::Mysql => mysql::rewrite::interim::loosened_first(target, statements, catalog),
+        Engine::Postgres | Engine::Sqlite => statements,
+    }
+}
+
+/// Statements that are in order, in the forms that an engine's rules plan best.
 pub(crate) fn simplified(
     target: Target,
     mut statements: Vec<ScriptStatement>,
@@ -33,7 +44,9 @@ pub(crate) fn simplified(
 ) -> Vec<ScriptStatement> {
     let mut simplified = match target.engine {
         Engine::Postgres => postgres::rewrite::simplified(statements, catalog),
-        Engine::Mariadb | Engine::Mysql => mysql::rewrite::simplified(target, statements, catalog),
+        Engine::Mariadb | Engine::Mysql => {
+            mysql::rewrite::implicit_index::kept(target.engine, statements, catalog)
+        }
         Engine::Sqlite => {
             sqlite::cascade::mark(&mut statements);
             sqlite::rewrite::simplified(target, &statements, catalog).unwrap_or(statements)
@@ -44,15 +57,4 @@ pub(crate) fn simplified(
             statement.is_of_upgrade() && !statement.says(&Directive::Compatible) && statement.moment().is_none();
     }
     simplified
-}
-
-/// SQLite's statements with renames moved past rebuilds, for when their order leaves a gap. `None`: that changes nothing.
-pub(crate) fn rearranged(
-    target: Target,
-    statements: &[ScriptStatement],
-    catalog: &Catalog,
-) -> Option<Vec<ScriptStatement>> {
-    let rearranged =
-        (target.engine == Engine::Sqlite).then(|| sqlite::rewrite::rearranged(target, statements, catalog))?;
-    (!rearranged.iter().map(|one| &one.sql).eq(statements.iter().map(|one| &one.sql))).then_some(rearranged)
 }

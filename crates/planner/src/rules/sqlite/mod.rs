@@ -9,7 +9,7 @@ mod column;
 pub(super) mod dialect;
 mod dml;
 mod full_text;
-mod index;
+pub(crate) mod index;
 mod object;
 pub(super) mod outline;
 mod refused;

@@ -113,7 +113,7 @@ pub(crate) fn compare(shown: &str, are_equal: Assertion) -> Draft {
 pub(crate) fn fits<D: Dialect>(found: &TableInfo<D>, column: &str, old_type: &str, misfits: &str) -> Draft {
     let shown = found.display_name(column);
     let check = found.no_row(format!("every value of {shown} fits {old_type}"), misfits);
-    on_rollback(&format!("check the values of {shown} (rollback only)"), check)
+    on_rollback(&fits_name(&shown), check)
         .why("No-op; a rollback begins here, and only if every value fits the old column.")
 }
 
@@ -121,9 +121,31 @@ pub(crate) fn fits<D: Dialect>(found: &TableInfo<D>, column: &str, old_type: &st
 pub(crate) fn came_back<D: Dialect>(found: &TableInfo<D>, column: &str, differs: &str) -> Draft {
     let shown = found.display_name(column);
     on_rollback(
-        &format!("compare the columns of {shown} (rollback only)"),
+        &came_back_name(&shown),
         found.no_row(format!("every value of {shown} is in both columns"), differs),
     )
+}
+
+pub(crate) fn fits_name(columns: &str) -> String {
+    format!("check the values of {columns} (rollback only)")
+}
+
+pub(crate) fn came_back_name(columns: &str) -> String {
+    format!("compare the columns of {columns} (rollback only)")
+}
+
+/// One step with the checks that these make in a rollback.
+pub(crate) fn checks_together(steps: impl Iterator<Item = Draft>, name: String) -> Option<Draft> {
+    let mut all = steps.reduce(|mut all, next| {
+        if let (Some(Action::Assert { assertions }), Some(Action::Assert { assertions: more })) =
+            (&mut all.step.revert, next.step.revert)
+        {
+            assertions.extend(more);
+        }
+        all
+    })?;
+    all.step.name = name;
+    Some(all)
 }
 
 fn on_rollback(name: &str, check: Assertion) -> Draft {

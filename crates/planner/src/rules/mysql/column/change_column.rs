@@ -2,7 +2,7 @@
 //! what it would copy while writes wait goes another way.
 
 use crate::catalog::column::Attributes;
-use crate::draft::{one_by_one, statements_of};
+use crate::draft::{Drafts, one_by_one, statements_of};
 use crate::fold::mysql::column::{change_column, set_default, set_visibility};
 use crate::fold::mysql::schema;
 use crate::rules::mysql::column::redefinition::Redefinition;
@@ -11,11 +11,13 @@ use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE};
 use crate::rules::mysql::table::charset;
 use crate::rules::mysql::{constraint, index, revert_clause};
+use crate::rules::precision;
 use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::backfill;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{ClientRequirement, Phase};
+use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::key::Key;
 use lockstep_sql::mysql::text::{quote, same};
@@ -36,6 +38,47 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, ne
         drafts.append(index::add(rule, &rule.found(&found.name)?, &key)?);
     }
     Ok(drafts)
+}
+
+/// True for a MODIFY that only gives a column more room, by a second column, and can wait for the finish.
+pub(crate) fn only_widens(rule: &RuleContext<'_>, found: &TableInfo, clause: &Clause) -> bool {
+    let Clause::Change { from, new, .. } = clause else { return false };
+    let Ok(there) = found.column(from) else { return false };
+    let change = Redefinition::of(rule, found, there, new);
+    let (old_type, new_type) = (&there.data_type, &change.made.data_type);
+    *from == new.name
+        && *new == new.without_keys()
+        && new.position.is_none()
+        && change.only_changes_type()
+        && types::are_of_one_family(old_type, new_type)
+        && !precision::grows(rule.target.engine, old_type, new_type)
+        && needed(&change) == Ok(Algorithm::Copy)
+        // Otherwise its old column limits the values, and cannot be kept for a rollback.
+        && conversion::not_exactly(old_type, from).is_some()
+        && shadow::check(&change).is_ok()
+}
+
+/// One swap for all clauses, if there are several and each [`only_widens`].
+pub(crate) fn widened_together(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    clauses: &[Clause],
+) -> Option<Drafts> {
+    let can_wait = rule.statement.directives.is_empty() && !rule.statement.widens_early;
+    (can_wait && clauses.len() > 1 && clauses.iter().all(|clause| only_widens(rule, found, clause)))
+        .then_some(())?;
+    let columns = Vec::from_iter(clauses.iter().filter_map(|clause| match clause {
+        Clause::Change { from, new, .. } => Some((found.column(from).ok()?, new)),
+        _ => None,
+    }));
+    let changes = Vec::from_iter(columns.iter().map(|(there, new)| Redefinition::of(rule, found, there, new)));
+    let drafts = change_type::swapped(&changes).ok()?;
+    let engine = rule.target.engine;
+    for (there, new) in columns {
+        change_column(rule.table_mut(found), engine, &there.name, new);
+        rule.catalog.set_column_comment(&found.name, &new.name, new.comment.clone());
+    }
+    Some(drafts)
 }
 
 /// MODIFY and CHANGE say the whole definition: what they leave out is gone, and writes of running releases may rely on it.

@@ -8,6 +8,7 @@ use crate::fold::mysql::schema;
 use crate::fold::mysql::schema::collation;
 use crate::rules::mysql::column::{self, charset_of, types};
 use crate::rules::mysql::dialect::TableInfo;
+use crate::script::ScriptStatement;
 use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::schema::{Column, Table};
 use lockstep_sql::mysql::text::{self, quote};
@@ -48,6 +49,21 @@ pub(crate) fn check(found: &TableInfo, there: &Column, becomes: &Table, made: &C
     Err(refusal!(NarrowerType { to, from, column: shown, name: there.name }))
 }
 
+/// A condition that the values of a column must meet in its new type, if that type rejects only what no client is likely to write. A
+/// copy of the table enforces it like a new check.
+pub(crate) fn new_condition(there: &Column, made: &Column) -> Option<String> {
+    let (name, [(from, _, old_sign), (to, _, new_sign)]) =
+        (quote(&there.name), [there, made].map(|column| types::parts(&column.data_type)));
+    if column::is_json(made) && !column::is_json(there) && from.ends_with("text") {
+        return Some(format!("json_valid({name})"));
+    }
+    // The server gives out no negative numbers.
+    let is_numbered = [there, made].iter().all(|column| Attributes::of(column).auto_increment);
+    let loses_sign = !old_sign.contains("unsigned") && new_sign.contains("unsigned");
+    let has_room = range(from, false).zip(range(to, true)).is_some_and(|(old, new)| old.1 <= new.1);
+    (is_numbered && loses_sign && has_room).then(|| format!("{name} >= 0"))
+}
+
 /// True when the new release cannot work with the old definition, not even for a while.
 pub(crate) fn is_needed(there: &Column, made: &Column) -> bool {
     let is_filled = |column: &Column| column.default.is_some() || Attributes::of(column).auto_increment;
@@ -79,7 +95,7 @@ fn holds_characters(from: &str, to: &str) -> bool {
 
 /// [`check`] for each column of a copied table. There labels are converted as the server keeps them, and those outside ASCII are not
 /// found again.
-pub(crate) fn check_copy(found: &TableInfo, becomes: &Table) -> Result<(), Refused> {
+pub(crate) fn check_copy(statement: &ScriptStatement, found: &TableInfo, becomes: &Table) -> Result<(), Refused> {
     for there in &found.table.columns {
         let Some(made) = schema::column(becomes, &there.name) else { continue };
         let has_labels = ["enum", "set"].contains(&types::parts(&there.data_type).0);
@@ -87,7 +103,10 @@ pub(crate) fn check_copy(found: &TableInfo, becomes: &Table) -> Result<(), Refus
         if has_labels && !there.data_type.is_ascii() && charsets[0] != charsets[1] {
             return Err(refusal!(LabelsInOtherCharset { column: found.display_name(&there.name) }));
         }
-        check(found, there, becomes, made)?;
+        // An upgrade asks whether the running release meets the condition.
+        if !statement.is_of_upgrade() || new_condition(there, made).is_none() {
+            check(found, there, becomes, made)?;
+        }
     }
     Ok(())
 }

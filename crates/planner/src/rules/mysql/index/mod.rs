@@ -51,6 +51,9 @@ fn refuse_blocking(rule: &RuleContext<'_>, found: &TableInfo, key: &Key) -> Resu
     if key.blocks() {
         return Err(refusal!(FulltextIndexBlocks { table: found }));
     }
+    if schema::hash_key(&found.table).is_some() {
+        rule.refuse_beside_virtual_index(found)?;
+    }
     if rule.is_mysql() && key.has_expression() {
         Err(refusal!(ExpressionIndexBlocks { table: found }))
     } else {

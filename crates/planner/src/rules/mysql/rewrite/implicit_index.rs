@@ -12,7 +12,7 @@ use lockstep_sql::mysql::key::{Key, KeyKind};
 use lockstep_sql::mysql::text::{includes, quote, same, same_list};
 
 /// The statements, after one for each index that a new key could replace while later steps still name it.
-pub(super) fn kept(engine: Engine, statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
+pub(crate) fn kept(engine: Engine, statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
     let mut all: Vec<ScriptStatement> = Vec::new();
     for statement in statements.iter().filter(|statement| statement.directives.is_empty()) {
         let Some((table, clauses)) = alteration(statement) else { continue };

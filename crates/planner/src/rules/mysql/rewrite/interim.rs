@@ -5,65 +5,29 @@ use super::{Present, alteration};
 use crate::catalog::Catalog;
 use crate::fold::mysql::column::in_catalog;
 use crate::fold::mysql::schema;
-use crate::name::has_word;
 use crate::rules::mysql::column::change_column::is_widening;
 use crate::rules::mysql::column::{as_written, charset_of, types};
-use crate::rules::outline::Outline;
 use crate::script::ScriptStatement;
 use crate::target::Target;
 use lockstep_core::Engine;
 use lockstep_core::schema::Table;
-use lockstep_sql::mysql;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::column::NewColumn;
-use lockstep_sql::mysql::key::KeyKind;
-use lockstep_sql::mysql::text::{content, quote, same};
+use lockstep_sql::mysql::text::{content, quote};
 
 /// The statements, with the interim definitions before each such one.
-pub(super) fn loosened_first(
+pub(crate) fn loosened_first(
     target: Target,
-    mut statements: Vec<ScriptStatement>,
+    statements: Vec<ScriptStatement>,
     catalog: &Catalog,
 ) -> Vec<ScriptStatement> {
-    let (engine, mut now, mut at) = (target.engine, Present::of(target, catalog), 0);
-    while at < statements.len() {
-        if let Some(next) = allows_null_next(engine, &statements[at..]) {
-            let optional = statements.remove(at + next);
-            statements[at] = statements[at].with_sql(engine, &optional.sql);
-        }
-        if let Some(both) = with_next_default(engine, &statements[at..], &now) {
-            statements.splice(at..at + 2, [both]);
-        }
-        let first = loosening(engine, &statements[at], &now).unwrap_or_default();
-        now.follow(&statements[at]);
-        let next = at + first.len() + 1;
-        statements.splice(at..at, first);
-        at = next;
+    let (mut now, mut all) = (Present::of(target, catalog), Vec::new());
+    for statement in statements {
+        all.extend(loosening(target.engine, &statement, &now).into_iter().flatten());
+        now.follow(&statement);
+        all.push(statement);
     }
-    statements
-}
-
-/// The position of a statement that repeats the first one without its NOT NULL.
-fn allows_null_next(engine: Engine, statements: &[ScriptStatement]) -> Option<usize> {
-    let (table, new) = modified(&statements[0]).filter(|(_, new)| new.not_null && new.position.is_none())?;
-    let next = 1 + statements[1..].iter().position(|later| may_redefine(engine, later, table, &new.name))?;
-    (modified(&statements[next])? == (table, &NewColumn { not_null: false, ..new.clone() })).then_some(next)
-}
-
-/// One MODIFY for the first two statements, if they give a column another type and then a default.
-fn with_next_default(
-    engine: Engine,
-    statements: &[ScriptStatement],
-    now: &Present<'_>,
-) -> Option<ScriptStatement> {
-    let [first, next, ..] = statements else { return None };
-    let (table, new) = modified(first)?;
-    let (other, [Clause::Default { column, value: Some(value) }]) = alteration(next)? else { return None };
-    let old = schema::column(now.table(table)?, &new.name)?;
-    let is_retyped = in_catalog(new, engine, None).data_type != old.data_type;
-    let both = NewColumn { default: Some(value.clone()), ..new.clone() };
-    (is_retyped && other == table && same(column, &new.name) && next.directives.is_empty())
-        .then(|| first.with_sql(engine, &format!("ALTER TABLE {} {}", quote(table), both.moving())))
+    all
 }
 
 /// The statements that come before this one.
@@ -142,28 +106,4 @@ fn in_type(data_type: &str, default: &str) -> Option<String> {
         _ => types::is_integer(name) && matches!(default.trim_matches('\'').parse::<i8>(), Ok(0..)),
     };
     fits.then(|| default.to_owned())
-}
-
-/// The table and the new definition, if the statement is one plain MODIFY.
-fn modified(statement: &ScriptStatement) -> Option<(&String, &NewColumn)> {
-    let (table, [Clause::Change { from, new, .. }]) = alteration(statement)? else { return None };
-    (*from == new.name && *new == new.without_keys() && statement.directives.is_empty()).then_some((table, new))
-}
-
-fn may_redefine(engine: Engine, statement: &ScriptStatement, table: &str, column: &str) -> bool {
-    let is_of_other_column = |clause: &Clause| match clause {
-        Clause::AddColumn { new, .. } => !same(&new.name, column),
-        Clause::Change { from: other, .. } | Clause::Default { column: other, .. } => !same(other, column),
-        Clause::AddForeignKey(_) | Clause::DropForeignKey { .. } | Clause::DropIndex { .. } => true,
-        Clause::AddKey(key) => key.kind != KeyKind::Primary,
-        _ => false,
-    };
-    has_word(&statement.sql, table)
-        && match alteration(statement) {
-            Some((_, clauses)) => !clauses.iter().all(is_of_other_column),
-            None if matches!(statement.mysql(), Some(mysql::Statement::CreateTable(_))) => {
-                has_word(&statement.sql, "like")
-            }
-            None => Outline::of(engine, statement).writes.is_empty(),
-        }
 }

@@ -3,14 +3,11 @@
 mod clauses;
 mod fills;
 mod foreign_keys;
-mod implicit_index;
-mod interim;
-mod primary_key;
-mod reused_key_name;
+pub(crate) mod implicit_index;
+pub(crate) mod interim;
 
 use crate::catalog::Catalog;
 use crate::fold;
-use crate::rules::rewrite::replaced_key::brought_together;
 use crate::script::{Directive, ScriptStatement};
 use crate::target::Target;
 use lockstep_core::schema::Table;
@@ -22,24 +19,8 @@ use std::borrow::Cow;
 pub(crate) fn apart(target: Target, statements: &[ScriptStatement], catalog: &Catalog) -> Vec<ScriptStatement> {
     let engine = target.engine;
     let statements = foreign_keys::dropped_before_tables(engine, statements, catalog);
-    let statements = primary_key::replaced_at_once(engine, statements);
-    let statements = reused_key_name::freed(engine, statements, catalog);
     let statements = clauses::renames_spelled_out(target, clauses::split(engine, statements), catalog);
     fills::as_backfills(engine, &statements)
-}
-
-/// See [`crate::rules::rewrite::simplified`].
-pub(crate) fn simplified(
-    target: Target,
-    statements: Vec<ScriptStatement>,
-    catalog: &Catalog,
-) -> Vec<ScriptStatement> {
-    let engine = target.engine;
-    let statements = foreign_keys::indexes_dropped_last(engine, statements, catalog);
-    let statements =
-        brought_together(statements, |statements| foreign_keys::replaced(engine, statements, catalog));
-    let statements = interim::loosened_first(target, statements, catalog);
-    implicit_index::kept(engine, statements, catalog)
 }
 
 /// The table and the clauses of an ALTER TABLE.

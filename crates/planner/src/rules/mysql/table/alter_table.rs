@@ -6,7 +6,9 @@ use crate::draft::{Begins, Draft, Drafts, assertion, one_by_one};
 use crate::fold::mysql::column::in_catalog;
 use crate::fold::mysql::{alter_table, clause, refused, schema};
 use crate::rules::mysql::column::redefinition::{Redefinition, forbid_null_in_primary_key};
-use crate::rules::mysql::column::{add_column, change_column, defaults, drop_column, rename_column, types};
+use crate::rules::mysql::column::{
+    add_column, change_column, conversion, defaults, drop_column, rename_column, types,
+};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, renaming};
 use crate::rules::mysql::table::one_copy::{self, Copying};
 use crate::rules::mysql::table::{charset, rebuild, rename_table, table_option, vector_index};
@@ -60,8 +62,9 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: AlterTable) -> Planned {
     let widens = clauses.iter().any(|clause| matches!(clause, Clause::AddColumn { new, .. } if is_seen(new)));
     let mut hazards = Vec::from_iter(widens.then(|| hazard!(MoreColumns { table: name })));
     hazards.extend((ignores_errors && !found.is_new).then(|| hazard!(IgnoreLeftOut { table: name })));
-    let rules =
-        Vec::from_iter(clauses.iter().filter(|_| !found.is_new).filter_map(|clause| new_rule(&found, clause)));
+    let rules = Vec::from_iter(
+        clauses.iter().filter(|_| !found.is_new).filter_map(|clause| new_rule(rule, &found, clause)),
+    );
     let mut drafts = by_state(rule, name, clauses)?.with_hazards(hazards);
     for (hazard, columns) in rules {
         drafts = drafts.with_new_rule(hazard, &found, columns);
@@ -71,7 +74,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: AlterTable) -> Planned {
 }
 
 /// Which writes a clause rejects that the table takes now, and the columns if it is a key.
-fn new_rule(found: &TableInfo, clause: &Clause) -> Option<(Hazard, Vec<String>)> {
+fn new_rule(rule: &RuleContext<'_>, found: &TableInfo, clause: &Clause) -> Option<(Hazard, Vec<String>)> {
     let broken = |name: &str, kind: &str| {
         hazard!(ViolationsFail { name: if name.is_empty() { format!("the new {kind}") } else { name.to_owned() } })
     };
@@ -90,6 +93,10 @@ fn new_rule(found: &TableInfo, clause: &Clause) -> Option<(Hazard, Vec<String>)>
             duplicates(&if key.is_of_whole_columns() { key.columns() } else { Vec::new() })
         }
         Clause::Change { from, new, .. } if new.unique || new.primary => duplicates(std::slice::from_ref(from)),
+        Clause::Change { from, new, .. } => {
+            let made = in_catalog(new, rule.target.engine, Options::of(&found.table).collation);
+            Some((broken(&conversion::new_condition(found.column(from).ok()?, &made)?, ""), Vec::new()))
+        }
         Clause::AddForeignKey(key) => Some((broken(&key.name, "foreign key"), key.columns.clone())),
         Clause::AddCheck { name, is_enforced: true, .. } => Some((broken(name, "check"), Vec::new())),
         _ => None,
@@ -255,6 +262,14 @@ pub(crate) fn pass(clause: &Clause, all: &[Clause]) -> u8 {
 
 /// Plans each clause in place, or as a part of one copy of the table.
 fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, copying: Copying) -> Planned {
+    let found = rule.found(name)?;
+    let has_own_ways = vector_index::of(&found).is_some() || has_locking_engine(&found);
+    if copying <= Copying::Unavoidable
+        && !has_own_ways
+        && let Some(drafts) = change_column::widened_together(rule, &found, &clauses)
+    {
+        return Ok(drafts);
+    }
     let mut all = Drafts::default();
     while let Some(key) = take_redefined(&mut clauses) {
         let found = rule.found(name)?;
@@ -320,14 +335,17 @@ fn in_use(rule: &mut RuleContext<'_>, name: &str, mut clauses: Vec<Clause>, copy
     Ok(all)
 }
 
+fn has_locking_engine(found: &TableInfo) -> bool {
+    Options::of(&found.table).engine.is_some_and(|engine| LOCKING_ENGINES.iter().any(|known| same(engine, known)))
+}
+
 fn refuse_locking_engine(found: &TableInfo, clause: &Clause, in_place: Drafts) -> Planned {
-    let engine = Options::of(&found.table).engine.unwrap_or_default();
     let rebuilds = in_place.has_backfill()
         || matches!(
             clause,
             Clause::AddColumn { .. } | Clause::DropColumn { .. } | Clause::AddKey(_) | Clause::Force
         );
-    if rebuilds && !in_place.steps.is_empty() && LOCKING_ENGINES.iter().any(|known| same(engine, known)) {
+    if rebuilds && !in_place.steps.is_empty() && has_locking_engine(found) {
         return Err(refusal!(CopyOfOtherEngine { name: found.name }));
     }
     Ok(in_place)

@@ -11,13 +11,16 @@ use crate::rules::mysql::dialect::TableInfo;
 use crate::rules::mysql::table::copy::Copy;
 use crate::wording::{Hazard, Refused, refusal};
 use lockstep_core::Engine;
-use lockstep_core::schema::{Column, Table};
+use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_core::step::Assertion;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::key::KeyKind;
 use lockstep_sql::mysql::text::{self, mentions, quote};
 use std::collections::BTreeMap;
+
+/// The limit on the name of a constraint.
+const NAME_CHARS_MAX: usize = 64;
 
 /// The copy must tell rows apart as the table does.
 pub(super) fn refuse_keys(found: &TableInfo, becomes: &Table, key: &[String]) -> Result<(), Refused> {
@@ -132,7 +135,8 @@ pub(super) fn form(
         }
         clause::apply(engine, &found.name, &mut now.table, clause);
     }
-    let statements = (!written.is_empty()).then(|| written.join(", ")).into_iter().chain(partitions);
+    let checks = if engine == Engine::Mysql { numbering_checks(found, copy)? } else { Vec::new() };
+    let statements = checks.into_iter().chain((!written.is_empty()).then(|| written.join(", "))).chain(partitions);
     Ok((now.table, statements.map(|text| format!("ALTER TABLE {} {text}", quote(copy))).collect()))
 }
 
@@ -142,11 +146,35 @@ fn adding_keys(new: &NewColumn) -> impl Iterator<Item = String> {
 }
 
 /// What must hold of the rows before anything is copied.
-pub(super) fn conditions(found: &TableInfo, clauses: &[Clause]) -> impl Iterator<Item = Assertion> {
-    clauses.iter().filter_map(move |clause| {
+pub(super) fn conditions(
+    found: &TableInfo,
+    becomes: &Table,
+    clauses: &[Clause],
+) -> impl Iterator<Item = Assertion> {
+    let of_check = move |clause: &Clause| {
         let Clause::AddCheck { expression, is_enforced: true, .. } = clause else { return None };
         Some(found.no_row(format!("every row of {found} satisfies the new check"), format!("NOT ({expression})")))
-    })
+    };
+    let of_type = move |there: &Column| {
+        let condition = conversion::new_condition(there, schema::column(becomes, &there.name)?)?;
+        Some(found.no_row(format!("every row of {found} satisfies {condition}"), format!("NOT ({condition})")))
+    };
+    clauses.iter().filter_map(of_check).chain(found.table.columns.iter().filter_map(of_type))
+}
+
+/// MySQL names the checks of a copy after that copy, and renames them with it. So they keep their names only if it has derived these
+/// from the table's. Returns the statements that give each check of the empty `copy` its number.
+fn numbering_checks(found: &TableInfo, copy: &str) -> Result<Vec<String>, Refused> {
+    let checks = found.table.constraints.iter().filter(|(_, known)| known.kind == ConstraintKind::Check);
+    let (mut drops, mut additions) = (Vec::new(), Vec::new());
+    for (position, (name, check)) in checks.enumerate() {
+        let number = name.strip_prefix(&found.name).and_then(|rest| rest.strip_prefix("_chk_"));
+        let own = number.map(|number| format!("{copy}_chk_{number}")).filter(|own| own.len() <= NAME_CHARS_MAX);
+        let own = own.ok_or_else(|| refusal!(CopyWithChecks { name: found }))?;
+        drops.push(format!("DROP CHECK {}", quote(&format!("{copy}_chk_{}", position + 1))));
+        additions.push(constraint::adding(&own, check));
+    }
+    Ok([drops, additions].iter().filter(|clauses| !clauses.is_empty()).map(|clauses| clauses.join(", ")).collect())
 }
 
 /// Columns whose type clients can tell, as they are shown.

@@ -107,7 +107,7 @@ pub(super) fn plan(
         return Ok(None);
     }
     definition::refuse_keys(found, &becomes, key)?;
-    conversion::check_copy(found, &becomes)?;
+    conversion::check_copy(rule.statement, found, &becomes)?;
     let after = TableInfo { table: becomes.clone(), ..found.clone() };
     let forth = Copy {
         target: rule.target,
@@ -130,7 +130,8 @@ pub(super) fn plan(
     definition::refuse_computed_in_utc(&forth)?;
 
     let mut steps = build(&forth, &names, deferred_indexes(rule, &after));
-    steps[0].require(definition::conditions(found, clauses).chain(definition::collisions(found, &becomes)));
+    steps[0]
+        .require(definition::conditions(found, &becomes, clauses).chain(definition::collisions(found, &becomes)));
     let (changed, is_needed) =
         (definition::changed_types(found, &becomes), definition::is_needed(found, &becomes, clauses));
     if changed.is_empty() {

@@ -27,7 +27,7 @@ use crate::rules::strategy::guard;
 use crate::rules::strategy::shadow_column;
 use crate::rules::strategy::unknown_objects::KnownObjects;
 use crate::wording::{Refused, hazard, notice, refusal};
-use lockstep_core::schema::{Column, ConstraintKind, Table};
+use lockstep_core::schema::{Column, Table};
 use lockstep_core::step::{Action, Assertion, ClientRequirement, Phase};
 use lockstep_sql::mysql::clause::{self, Clause};
 use lockstep_sql::mysql::key::{ForeignKey, KeyKind};
@@ -50,8 +50,9 @@ pub(crate) fn can(found: &TableInfo, others: &[Clause], clause: &Clause) -> bool
         }
         Clause::AddKey(key) => {
             let is_on_new = key.columns().iter().any(|column| clause::adds(others, column));
-            let is_beside_vector = key.kind != KeyKind::Primary && vector_index::of(found).is_some();
-            schema::index(&found.table, &key.name).is_none() && (key.blocks() || is_beside_vector || is_on_new)
+            let is_beside_special = key.kind != KeyKind::Primary
+                && (vector_index::of(found).is_some() || schema::hash_key(&found.table).is_some());
+            schema::index(&found.table, &key.name).is_none() && (key.blocks() || is_beside_special || is_on_new)
         }
         Clause::AddCheck { .. }
         | Clause::DropPrimaryKey
@@ -77,7 +78,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
     let (becomes, mut form) = definition::form(rule.target.engine, found, clauses, &names.copy)?;
     definition::refuse_keys(found, &becomes, &key)?;
     definition::refuse_new_unique_key(found, &becomes)?;
-    conversion::check_copy(found, &becomes)?;
+    conversion::check_copy(rule.statement, found, &becomes)?;
     let keys = Keys { indexes: Vec::new(), foreign: schema::foreign_keys(&found.table).collect() };
     let (cascading, passive): (Vec<_>, Vec<_>) =
         keys.twins(found).foreign.into_iter().partition(ForeignKey::cascades);
@@ -100,7 +101,8 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
         constraint::trusted(rule, &names.copy, &key, &key.adding()).goes_through(rows)
     });
     let mut copy = come.steps(on_copy.chain([names.noted()]).collect());
-    copy.make.require(definition::conditions(found, clauses).chain(definition::collisions(found, &becomes)));
+    copy.make
+        .require(definition::conditions(found, &becomes, clauses).chain(definition::collisions(found, &becomes)));
     copy.make.require(cascading.iter().map(|key| constraint::orphans(name, key)));
     copy.make = copy.make.holds_all(parents.clone(), EXCLUSIVE);
     let mut steps = copy.steps();
@@ -159,9 +161,7 @@ fn refuse(rule: &RuleContext<'_>, found: &TableInfo) -> Result<(), Refused> {
     if options.is_versioned {
         return Err(refusal!(CopyOfVersioned { name }));
     }
-    cascades::refuse_cycle(rule, found)?;
-    let has_checks = found.table.constraints.values().any(|known| known.kind == ConstraintKind::Check);
-    if has_checks && rule.is_mysql() { Err(refusal!(CopyWithChecks { name })) } else { Ok(()) }
+    cascades::refuse_cycle(rule, found)
 }
 
 /// Foreign keys of other tables that point at this one, with their tables. Refused where the copy's columns would not fit them.

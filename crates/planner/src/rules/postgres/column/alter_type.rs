@@ -4,10 +4,9 @@ use crate::catalog::Catalog;
 use crate::catalog::column::{Attributes, set_collation};
 use crate::catalog::postgres::is_same_sql;
 use crate::draft::{Draft, Drafts, Swap};
-use crate::fold::postgres::name::Name;
 use crate::fold::postgres::syntax::{self, clause};
 use crate::fold::postgres::{self as fold, types};
-use crate::name::{joined, quote};
+use crate::name::quote;
 use crate::rules::postgres::column::conversion::{self, is_assignable, is_widening, moves_zone};
 use crate::rules::postgres::column::replace_column::{self, Replacement, Ways};
 use crate::rules::postgres::column::{altered, move_sequence, shadow, time_zone};
@@ -16,14 +15,12 @@ use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, TableInfo};
 use crate::rules::precision;
 use crate::rules::rule::{nothing, on};
-use crate::script::{Directive, ScriptStatement};
+use crate::script::Directive;
 use crate::wording::{Hazard, Refused, hazard, notice, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::postgres::ColumnChange::{DropDefault, SetDefault, SetType};
-use lockstep_sql::postgres::{
-    self as sql, AlterTable, DataType, Expression, ExpressionKind, TableAction, quote_if_needed,
-};
+use lockstep_sql::postgres::{self as sql, DataType, Expression, ExpressionKind, TableAction, quote_if_needed};
 use std::fmt::Display;
 
 /// What a statement says of the default of a column whose type it changes.
@@ -53,36 +50,6 @@ pub(crate) fn takes_along(action: &TableAction, all: &[TableAction]) -> bool {
         SetDefault(_) => matches!(other, SetType { .. }),
         _ => false,
     })
-}
-
-/// The statements that follow each other and change the type and the default of one column, as one statement; and how many they are.
-pub(crate) fn merged(rest: &[ScriptStatement]) -> Option<(usize, ScriptStatement)> {
-    fn read(statement: &ScriptStatement) -> Option<&AlterTable> {
-        if let sql::Statement::AlterTable(alter) = statement.parsed()? { Some(alter) } else { None }
-    }
-    let first = read(rest.first()?)?;
-    let (column, _) = altered(first.actions.first()?)?;
-    let is_of_column = |action: &TableAction| matches!(altered(action), Some((name, DropDefault | SetDefault(_) | SetType { .. })) if name == column);
-    let belongs = |alter: &&AlterTable| {
-        Name::of(&alter.table) == Name::of(&first.table)
-            && alter.is_only == first.is_only
-            && alter.actions.iter().all(is_of_column)
-    };
-    let group: Vec<&AlterTable> = rest.iter().map_while(read).take_while(belongs).collect();
-
-    // A default before the type is one of the old type.
-    let mut changes = group.iter().flat_map(|alter| &alter.actions).filter_map(altered).map(|(_, change)| change);
-    if group.len() < 2 || !matches!(changes.find(|change| **change != DropDefault), Some(SetType { .. })) {
-        return None;
-    }
-
-    let more = joined(&group[1..], "", |alter| format!("\n, {}", alter.actions_sql));
-    let directives = rest[..group.len()].iter().flat_map(|statement| statement.directives.clone()).collect();
-    let statement = syntax::statement(&format!("{}{more}", rest[0].sql))?;
-    Some((
-        group.len(),
-        ScriptStatement { sql: statement.sql, kind: statement.kind, directives, ..rest[0].clone() },
-    ))
 }
 
 /// A column and the type that it gets.
@@ -175,7 +142,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Result<(
         replace_column::plan(
             rule,
             found,
-            Replacement { there: existing, wanted: &wanted, ways: &ways, keeps_default },
+            &[Replacement { there: existing, wanted: &wanted, ways: &ways, keeps_default }],
         )
     });
     if planned.is_err() && found.is_empty_here() {
@@ -301,7 +268,7 @@ fn widened(rule: &mut RuleContext<'_>, change: Retyping<'_>) -> Drafts {
 }
 
 /// The name that the new column keeps, and how values are converted.
-fn ways(rule: &RuleContext<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused> {
+pub(super) fn ways(rule: &RuleContext<'_>, change: Retyping<'_>) -> Result<(String, Ways), Refused> {
     let Retyping { found, existing, to, using, .. } = change;
     if let Some((column, directed, _)) = rule.statement.conversion_of(&existing.name)
         && let Some(written) =

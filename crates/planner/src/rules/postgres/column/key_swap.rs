@@ -32,6 +32,7 @@ use lockstep_core::step::{Action, Phase};
 const OF_PLAIN_TABLES: &str = " AND conrelid NOT IN (SELECT partrelid FROM pg_catalog.pg_partitioned_table)";
 
 /// A primary key over the column, and the foreign keys that point at it.
+#[derive(Clone)]
 pub(crate) struct Key {
     name: String,
     pub(crate) definition: String,
@@ -115,25 +116,29 @@ impl Key {
     }
 }
 
-/// The steps that hand the key and the numbering over from `old` to `new`, in the transaction of the step `also`.
+/// The steps that hand the key and the numbering over from each old column to its new one, in the transaction of the step `also`.
 pub(crate) fn steps(
     rule: &RuleContext<'_>,
     found: &TableInfo,
-    [old, new]: [&Column; 2],
+    columns: &[[&Column; 2]],
     mut also: Draft,
 ) -> Vec<Draft> {
     // Forward before `also` renames the columns, back after it has restored their names.
-    let mut forward = Vec::from_iter(move_sequence::moved(&found.name, old, [old, new]));
+    let mut forward =
+        Vec::from_iter(columns.iter().filter_map(|[old, new]| move_sequence::moved(&found.name, old, [old, new])));
     forward.extend(statements_of(&also.step.forward).to_vec());
     let mut revert = also.step.revert.as_ref().map_or(&[][..], statements_of).to_vec();
-    revert.extend(move_sequence::moved(&found.name, old, [new, old]));
-    let Some(key) = &key(rule, found, &old.name) else {
+    revert.extend(columns.iter().filter_map(|[old, new]| move_sequence::moved(&found.name, old, [new, old])));
+    let Some(([old, new], key)) = &columns.iter().find_map(|pair| Some((*pair, key(rule, found, &pair[0].name)?)))
+    else {
         let is_needed = !forward.is_empty();
         (also.step.forward, also.step.revert) = (together(forward), Some(together(revert)));
         return Vec::from_iter(is_needed.then_some(also));
     };
+    let with_new = |text: String, [old, new]: &[&Column; 2]| references::with_column(&text, &old.name, &new.name);
+    let new_key = Key { definition: columns.iter().fold(key.definition.clone(), with_new), ..key.clone() };
     let (going, coming) =
-        (key.indexes("old_key", &old.name, &old.name), key.indexes("new_key", &old.name, &new.name));
+        (key.indexes("old_key", &old.name, &old.name), new_key.indexes("new_key", &old.name, &new.name));
     let why = "A rollback needs this unique index to make the old column the primary key again.";
     let spares = going.iter().map(|index| index.step().why(why).in_contract());
 

@@ -18,8 +18,10 @@ pub(crate) mod order;
 mod own_indexes;
 pub(crate) mod rename_column;
 pub(crate) mod replace_column;
+pub(crate) mod retyped_together;
 pub(crate) mod second_key;
 pub(crate) mod shadow;
+mod swapped;
 pub(crate) mod time_zone;
 
 use crate::catalog::table::Options;

@@ -325,10 +325,8 @@ fn lookups_of_all(
 ) -> Result<Vec<Carried>, Refused> {
     let mut all: Vec<Carried> = Vec::new();
     for own in copies {
-        let mut with_others = found.clone();
-        for other in copies.iter().filter(|other| other.from != own.from) {
-            fold::column::rename_in_table(&mut with_others.table, other.from, other.to);
-        }
+        let others = copies.iter().filter(|other| other.from != own.from);
+        let with_others = shadow::with_columns(found, others.map(|other| (other.from, other.to.to_owned())));
         let mut carried = lookups(rule, &with_others, own.from, own.to)?;
         let earlier = Vec::from_iter(all.iter().flat_map(|earlier| &earlier.indexes).map(|(name, _)| name));
         carried.indexes.retain(|(name, _)| !earlier.contains(&name));

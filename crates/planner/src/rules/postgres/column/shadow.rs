@@ -4,6 +4,7 @@ use crate::catalog::column::Attributes;
 use crate::catalog::postgres::{Checking, IndexDefinition};
 use crate::catalog::table::{Identity, Options};
 use crate::draft::{Draft, one_by_one, step, together};
+use crate::fold::postgres::column::rename_in_table;
 use crate::fold::postgres::foreign_key::{own_part, with_own_column};
 use crate::fold::postgres::lookup::{children, is_key};
 use crate::fold::postgres::name::Name;
@@ -135,6 +136,46 @@ pub(crate) fn both(rule: &RuleContext<'_>, found: &TableInfo, names: [&str; 3]) 
         carried.constraint_parts = carried.constraints.iter().flat_map(of_constraint).collect();
     }
     Ok([come, kept])
+}
+
+/// What the names of a retyped column's new and old form begin with.
+pub(crate) const FORMS: [&str; 2] = ["new", "old"];
+
+/// [`both`] for each of some retyped columns. An index or constraint on several of them belongs to the first, and has the forms of all.
+pub(crate) fn both_of_all(
+    rule: &RuleContext<'_>,
+    found: &TableInfo,
+    columns: &[&str],
+) -> Result<Vec<[Carried; 2]>, Refused> {
+    let mut all: Vec<[Carried; 2]> = Vec::new();
+    for (at, column) in columns.iter().enumerate() {
+        let names = FORMS.map(|form| found.name.own(form, column));
+        let of_form = |form: usize| -> Result<Carried, Refused> {
+            let others = columns.iter().filter(|other| *other != column);
+            let table = with_columns(found, others.map(|other| (*other, found.name.own(FORMS[form], other))));
+            let mut carried = both(rule, &table, [column, &names[0], &names[1]])?[form].clone();
+            for earlier in all.iter().map(|earlier| &earlier[form]) {
+                carried.indexes.retain(|(name, _)| earlier.indexes.iter().all(|(other, _)| other != name));
+                carried.constraints.retain(|(name, _)| earlier.constraints.iter().all(|(other, _)| other != name));
+            }
+            if columns[..at].iter().any(|earlier| found.primary_key_over(earlier).is_some()) {
+                carried.keys.clear();
+            }
+            Ok(carried)
+        };
+        all.push([of_form(0)?, of_form(1)?]);
+    }
+    Ok(all)
+}
+
+/// The table, with other names for some columns.
+pub(crate) fn with_columns<'a>(
+    found: &TableInfo,
+    names: impl IntoIterator<Item = (&'a str, String)>,
+) -> TableInfo {
+    let mut renamed = found.clone();
+    names.into_iter().for_each(|(from, to)| rename_in_table(&mut renamed.table, from, &to));
+    renamed
 }
 
 /// What holds for any second column beside this one.

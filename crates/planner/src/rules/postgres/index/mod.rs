@@ -14,10 +14,10 @@ use crate::fold::postgres::lookup::{Reach, is_key};
 use crate::fold::postgres::name::{Name, has_own_index};
 use crate::fold::postgres::syntax::clause;
 use crate::rules::postgres::constraint::foreign_key;
+use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE, SHARE_UPDATE_EXCLUSIVE, TableInfo};
 use crate::rules::postgres::index::build::{Manner, concurrently, duplicates_of};
 use crate::rules::postgres::table::unknown_columns;
-use crate::rules::postgres::{dependents, kept};
 use crate::rules::rule::{Planned, anywhere, nothing, on};
 use crate::wording::{Refused, hazard, notice, refusal};
 use lockstep_core::schema::Index;
@@ -36,7 +36,7 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, create: &CreateIndex) -> Planne
         return rule.on_unknown(&found.name, |rule, found| create_on(rule, found, create));
     }
     let found = rule.found(found.name)?;
-    kept::created_index(rule, &found, create).map_or_else(|| create_on(rule, &found, create), Ok)
+    create_on(rule, &found, create)
 }
 
 fn create_on(rule: &mut RuleContext<'_>, found: &TableInfo, create: &CreateIndex) -> Planned {
@@ -138,13 +138,12 @@ fn drafts(
         .of_columns(&[])
 }
 
-/// DROP INDEX. One that the statement drops alone may be kept.
-pub(crate) fn drop(rule: &mut RuleContext<'_>, index: &Name, if_exists: bool, is_alone: bool) -> Planned {
+/// DROP INDEX.
+pub(crate) fn drop(rule: &mut RuleContext<'_>, index: &Name, if_exists: bool) -> Planned {
     if let Some(found) = rule.table_of_index(index)
         && let Some(known) = found.table.indexes.get(&index.name)
     {
-        let kept = is_alone.then(|| kept::dropped_index(rule, &found, &index.name)).flatten();
-        return kept.map_or_else(|| drop_known(rule, &found, index, known), Ok);
+        return drop_known(rule, &found, index, known);
     }
     if if_exists && rule.catalog.is_complete {
         return Ok(nothing(index, notice!(Absent { kind: "index", name: index })));

@@ -28,7 +28,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, drop: &DropObjects) -> Planned {
     let together: Vec<Name> = all.iter().map(|old| old.name.clone()).collect();
     let one = |old: &Object| match old.kind {
         ObjectKind::Table => drop_table::plan(rule, old, &together, cascade),
-        ObjectKind::Index => index::drop(rule, &old.name, old.is_optional, all.len() == 1),
+        ObjectKind::Index => index::drop(rule, &old.name, old.is_optional),
         ObjectKind::Schema | ObjectKind::ForeignTable if cascade => Err(refusal!(Cascade { name: old.key() })),
         _ => old.skipped(rule).map_or_else(|| existing(rule, old, cascade), Ok),
     };

@@ -112,7 +112,7 @@ fn replaced(
         let mut drafts = replace_column::plan(
             rule,
             &found,
-            Replacement { there, wanted: &wanted, ways: &ways, keeps_default: true },
+            &[Replacement { there, wanted: &wanted, ways: &ways, keeps_default: true }],
         )?;
         steps.add(std::mem::take(&mut drafts.steps)).ok_or(Unreadable)?;
         all.append(drafts);

@@ -1,7 +1,7 @@
 //! ALTER TYPE and ALTER DOMAIN. What the server would prove of the rows of all tables that use a domain it proves while writes wait:
 //! that is done only where no table uses it.
 
-use crate::draft::{Draft, Drafts, step, together};
+use crate::draft::{Draft, Drafts, Role, step, together};
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::object::Object;
 use crate::name::quote;
@@ -115,6 +115,7 @@ fn value_added(rule: &mut RuleContext<'_>, of: &Object, value: &str, forward: St
         .why(
             "No client writes the new label yet. It is usable only after its commit, so it has a step of its own.",
         )
+        .role(Role::NewLabel)
         .reverted_by(revert);
     draft.step.stays_after_rollback = stays;
     anywhere(vec![draft]).with_hazards(stays.then(|| hazard!(LabelStays { name: key, value })))

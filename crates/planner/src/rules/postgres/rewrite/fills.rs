@@ -1,6 +1,5 @@
 //! Merges the UPDATEs of one new column, so that a trigger can repeat them for the old release's rows.
 
-use super::net_effect::is_plain_definition;
 use super::{alter_table, replaced};
 use crate::catalog::Catalog;
 use crate::fold::postgres::name::Name;
@@ -10,7 +9,7 @@ use crate::fold::postgres::types;
 use crate::name::quote;
 use crate::rules::postgres::computed_update::has_slow_join;
 use crate::script::ScriptStatement;
-use lockstep_sql::postgres::{self as sql, Assignment, ColumnChange, ExpressionKind, TableAction};
+use lockstep_sql::postgres::{self as sql, Assignment, ColumnChange, ExpressionKind, ObjectKind, TableAction};
 use lockstep_sql::token::Token;
 
 /// An UPDATE that sets one column.
@@ -145,4 +144,21 @@ impl<'a> Fill<'a> {
         let brackets = if data_type.ends_with("[]") { "[]" } else { "" };
         Some(if data_type.starts_with("character") { format!("text{brackets}") } else { data_type })
     }
+}
+
+/// True for DDL that runs no code, and after which tables have the names that they had.
+fn is_plain_definition(statement: &ScriptStatement) -> bool {
+    let moves = |action: &TableAction| matches!(action, TableAction::Rename(_) | TableAction::SetSchema(_));
+    let is_plain = match statement.parsed() {
+        Some(sql::Statement::AlterTable(alter)) => !alter.actions.iter().any(moves),
+        Some(sql::Statement::DropObjects(drop)) => {
+            drop.kind == ObjectKind::Index || (drop.kind == ObjectKind::Type && !drop.cascade)
+        }
+        Some(sql::Statement::CreateObject(create)) => {
+            matches!(create.definition, sql::Definition::Enum(_)) && !create.or_replace
+        }
+        Some(sql::Statement::CreateTable(_) | sql::Statement::CreateIndex(_)) => true,
+        _ => false,
+    };
+    is_plain && statement.directives.is_empty()
 }

@@ -3,12 +3,7 @@
 mod enums;
 mod fills;
 mod foreign_keys;
-mod net_effect;
-mod new_types;
-mod passing_code;
 mod paused_trigger;
-mod replaced_key;
-mod reused_key_name;
 mod temporary;
 
 use self::foreign_keys::{cascaded_key_drops, key_drops, key_drops_of_column};
@@ -18,9 +13,8 @@ use crate::fold::postgres::name::Name;
 use crate::fold::postgres::syntax::{self, lex};
 use crate::rules::postgres::column::{alter_type, altered};
 use crate::rules::postgres::table::alter_table;
-use crate::rules::rewrite::replaced_key::brought_together;
 use crate::script::{Directive, ScriptStatement};
-use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, ObjectKind, TableAction};
+use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, TableAction};
 use lockstep_sql::token::Reader;
 
 /// See [`crate::rules::rewrite::apart`].
@@ -34,16 +28,13 @@ pub(crate) fn apart(statements: &[ScriptStatement], catalog: &Catalog) -> Vec<Sc
             parts.push(part);
         }
     }
-    reused_key_name::freed(enums::simplified(&temporary::dropped_early(parts), catalog), catalog)
+    enums::simplified(&temporary::dropped_early(parts), catalog)
 }
 
 /// See [`crate::rules::rewrite::simplified`].
 pub(crate) fn simplified(statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
-    let left = net_effect::of(statements, catalog);
-    let left = foreign_keys::kept_until_drop(passing_code::left_out(left, catalog), catalog);
-    let left = paused_trigger::disabled(left, catalog);
-    let left = brought_together(left, |statements| replaced_key::find(statements, catalog));
-    fills::merged(new_types::merged(left, catalog), catalog)
+    let statements = paused_trigger::disabled(foreign_keys::kept_until_drop(statements, catalog), catalog);
+    fills::merged(statements, catalog)
 }
 
 /// Another text in the place of a statement.
@@ -67,15 +58,7 @@ fn single_action(statement: &ScriptStatement) -> Option<(Name, &TableAction)> {
     Some((Name::of(&alter.table), action))
 }
 
-/// The index that a DROP INDEX without a directive drops alone.
-fn dropped_index(statement: &ScriptStatement) -> Option<(Name, bool)> {
-    let sql::Statement::DropObjects(drop) = statement.parsed()? else { return None };
-    let [index] = &drop.objects[..] else { return None };
-    let is_plain = drop.kind == ObjectKind::Index && !drop.cascade && statement.directives.is_empty();
-    is_plain.then(|| (Name::of(&index.name), drop.if_exists))
-}
-
-/// As [`by_action`], unless a default belongs together with another action. The rules rejoin a type and the default after it.
+/// As [`by_action`], unless a default belongs together with another action. A type and the default after it are [joined](crate::net) where that helps.
 fn split(statement: &ScriptStatement) -> Option<Vec<ScriptStatement>> {
     let actions = &alter_table(statement)?.actions;
     let is_type_then_default = matches!(

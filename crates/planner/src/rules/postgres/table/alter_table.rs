@@ -9,7 +9,6 @@ use crate::rules::postgres::column::rename_column::Rename;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
 use crate::rules::postgres::constraint::{add_constraint, alter_constraint, drop_constraint};
 use crate::rules::postgres::dialect::{RuleContext, TableInfo};
-use crate::rules::postgres::kept;
 use crate::rules::postgres::object::trigger;
 use crate::rules::postgres::table::{only, partition, rename_table, row_security, table_option, unknown_columns};
 use crate::rules::rule::{Planned, nothing};
@@ -62,7 +61,7 @@ fn plan_action(rule: &mut RuleContext<'_>, alter: &AlterTable, name: &Name, acti
     }
     let found = rule.found(name.clone())?;
     refuse_beforehand(rule, alter, &found, action)?;
-    kept::key(rule, &found, action).map_or_else(|| dispatch(rule, alter, &found, action), Ok)
+    dispatch(rule, alter, &found, action)
 }
 
 fn refuse_beforehand(
@@ -92,7 +91,7 @@ fn suits_any_table(action: &TableAction) -> bool {
 }
 
 /// A second column would need a twin of the key, which cannot be built online.
-fn refuse_temporal_key(found: &TableInfo, action: &TableAction) -> Result<(), Refused> {
+pub(crate) fn refuse_temporal_key(found: &TableInfo, action: &TableAction) -> Result<(), Refused> {
     let (TableAction::RenameColumn { from: column, .. }
     | TableAction::AlterColumn { column, change: ColumnChange::SetType { .. } }) = action
     else {

@@ -6,11 +6,10 @@ mod column_swap;
 mod computed_columns;
 mod early_drop;
 mod kept_view;
-mod net_effect;
 mod plain_form;
+mod recreated_table;
 mod rename;
 mod renames_last;
-mod reused_key_name;
 mod round_trip;
 
 use self::rename::Rename;
@@ -127,16 +126,15 @@ fn normalize(statements: &mut Vec<ScriptStatement>, at: usize, catalog: &Catalog
     }
 }
 
-/// See [`crate::rules::rewrite::rearranged`].
+/// See [`crate::rules::rewrite::apart`].
 pub(crate) fn rearranged(
     target: Target,
     statements: &[ScriptStatement],
     catalog: &Catalog,
 ) -> Vec<ScriptStatement> {
-    let mut statements = net_effect::of(with_other_inserts_first(statements), catalog);
+    let mut statements = recreated_table::as_rebuilds(with_other_inserts_first(statements), catalog);
     kept_view::until_replaced(&mut statements);
     super::cascade::mark(&mut statements);
-    let statements = reused_key_name::freed(&statements, catalog);
     renames_last::of(target, statements.clone(), catalog).unwrap_or(statements)
 }
 

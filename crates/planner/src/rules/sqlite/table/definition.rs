@@ -154,7 +154,10 @@ pub(crate) fn write_column(column: &Column, keys: &[&Constraint]) -> Result<Stri
     let is_deferrable = |option: &String| option.contains("deferrable") || option.contains("initially");
     let (mut deferrable, others): (Vec<_>, Vec<_>) = column.options.iter().cloned().partition(is_deferrable);
     let mut parts = vec![quote(&column.name)];
-    parts.extend((!column.data_type.is_empty()).then(|| text::executable(&column.data_type)));
+    parts.extend(
+        (!column.data_type.is_empty())
+            .then(|| text::executable(&column.data_type).replace(" (", "(").replace(", ", ",")),
+    );
     parts.extend(own(PrimaryKey).map(|_| "PRIMARY KEY".to_owned()));
     parts.extend(others.iter().find(|option| *option == "autoincrement").map(|option| option.to_uppercase()));
     parts.extend((!column.nullable).then(|| "NOT NULL".to_owned()));

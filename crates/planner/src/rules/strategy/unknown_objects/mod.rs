@@ -154,7 +154,7 @@ pub(crate) fn guard_added_column<D: Dialect>(
 fn around(catalog: &Catalog, table: &str) -> Vec<String> {
     let suffix = format!(" of {table}");
     let rules = catalog.objects("rule").filter_map(|(key, _)| key.strip_suffix(&suffix));
-    let postponed = catalog.outgoing.iter().chain(&catalog.outgoing_keys).chain(&catalog.kept);
+    let postponed = catalog.outgoing.iter().chain(&catalog.outgoing_keys);
     let postponed = postponed.filter(|(of, _)| of == table).map(|(_, name)| name.as_str());
     let mut names: Vec<String> = rules.chain(postponed).map(str::to_owned).collect();
     // PostgreSQL's name for the rule behind every view.

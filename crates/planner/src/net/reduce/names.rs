@@ -1,10 +1,10 @@
-//! Reduces the operations on one identity to their net effect, unless an operation in between may tell the difference.
+//! A table or column gets its last name at once, and a column that comes and goes is left out.
 
-use super::clause::{Action, Binds};
-use super::identity::{Id, Identities};
-use super::operation::{Kind, Operation};
+use crate::net::clause::{Action, Binds};
+use crate::net::identity::{Id, Identities};
+use crate::net::operation::{Kind, Operation};
 
-pub(super) fn to_net_effect(operations: &mut Vec<Operation>, identities: &mut Identities) {
+pub(in crate::net) fn reduce(operations: &mut Vec<Operation>, identities: &mut Identities) {
     let mut kept: Vec<Operation> = Vec::with_capacity(operations.len());
     for operation in operations.drain(..) {
         let is_absorbed = match (operation.rename(), operation.dropped_column(identities)) {
