@@ -82,6 +82,8 @@ pub(crate) enum Role {
     Opaque,
     /// It gives an object what belongs to it, such as rights, a comment or its first index.
     Attribute,
+    /// It changes the type of a sequence.
+    SequenceType,
     /// It adds a label to an enum.
     NewLabel,
     /// It changes the rights of all objects of a schema.

@@ -1,6 +1,6 @@
 //! Gives the rules the statements of an upgrade in a form and an order that they can plan, however the files spell them.
 //!
-//! Each statement becomes an [`Operation`] on tables and columns with [identities](identity), which survive a rename. Operations that
+//! Each statement becomes an [`Operation`] on tables, columns and [keys](key) with [identities](identity), which survive a rename. Operations that
 //! cancel each other [are reduced](reduce). Those that wait for the old release [go last](order). In the end, each statement is spelled
 //! with the names that are in force at its place.
 //!

@@ -204,16 +204,19 @@ impl<'a> Operation<'a> {
             && !self.written().any(|own| earlier.written().any(|other| own.overlaps(other)))
     }
 
-    /// True when both replace columns, and the two tables meet only in foreign keys that point at `earlier`'s. Its hidden columns can
-    /// then stay until both are done.
-    pub(super) fn swaps_beside_hidden_columns_of(&self, earlier: &Self) -> bool {
+    /// True when `earlier` replaces a key, and this only gives its sequence or a reference to it another type. The hidden columns of
+    /// `earlier` can then stay until both are done.
+    pub(super) fn follows_type_of(&self, earlier: &Self) -> bool {
         let swaps = |one: &Self| one.drafts.steps.iter().any(|draft| draft.swap.is_some());
         let housekeeping = earlier.drafts.steps.iter().filter(|draft| draft.step.is_housekeeping);
-        swaps(self)
-            && swaps(earlier)
+        let retypes_other_table = swaps(self)
             && self.drafts.subject() != earlier.drafts.subject()
             && self.access.edits.iter().all(|edit| edit.kind == Edit::Redefined)
-            && housekeeping.flat_map(|draft| &draft.step.targets).all(|table| Some(table) != self.drafts.subject())
+            && housekeeping
+                .flat_map(|draft| &draft.step.targets)
+                .all(|table| Some(table) != self.drafts.subject());
+        let retypes_sequence = self.drafts.steps.iter().all(|draft| draft.role == Some(Role::SequenceType));
+        swaps(earlier) && (retypes_other_table || retypes_sequence)
     }
 
     /// The swap of a primary key names the foreign keys that point at it, and this drops or renames one of them.

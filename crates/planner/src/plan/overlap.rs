@@ -1,7 +1,7 @@
-//! Looks for a plan in which the old and the new release can run side by side, and says why where there is none.
+//! Plans the statements so that the old and the new release can run side by side, and says why where they cannot.
 //!
 //! The statements come [in order](crate::net), and their steps are ordered by their dependencies. They are planned again only if a
-//! DELETE cannot wait for the old release, or if a dropped object has to meet its replacement.
+//! DELETE cannot wait for the old release.
 
 use super::access::{ColumnEdit, Edit};
 use super::candidate::Candidate;

@@ -216,7 +216,7 @@ impl<'a> Schedule<'a> {
         let mut later = self.operations.iter().zip(&self.rounds).skip(at + 1).filter(|(one, _)| one.has_steps());
         later.any(|(other, round)| {
             let follows = *round > self.rounds[at] || !other.late.is_empty();
-            follows && !other.is_independent_of(own) && !other.swaps_beside_hidden_columns_of(own)
+            follows && !other.is_independent_of(own) && !other.follows_type_of(own)
         })
     }
 }

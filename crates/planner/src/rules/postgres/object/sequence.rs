@@ -1,7 +1,7 @@
 //! ALTER SEQUENCE.
 
 use crate::catalog::column::Attributes;
-use crate::draft::step;
+use crate::draft::{Role, step};
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::object::Object;
 use crate::rules::postgres::dialect::RuleContext;
@@ -24,8 +24,9 @@ pub(crate) fn alter(
     let phase = if is_restart { Phase::Backfill } else { Phase::Expand };
     let step = step(format!("alter {sequence}"), phase, forward, rule.statement.directed_revert().or(back))
         .why("The change applies to values that the sequence issues from this step on.");
-    Ok(anywhere(vec![step])
-        .can_follow_release_if(matches!(options, [SequenceOption::Type(_)]))
+    let only_retypes = matches!(options, [SequenceOption::Type(_)]);
+    Ok(anywhere(vec![if only_retypes { step.role(Role::SequenceType) } else { step }])
+        .can_follow_release_if(only_retypes)
         .with_hazards(is_restart.then(|| hazard!(SequenceRestarts { name: key }))))
 }
 
