@@ -1,4 +1,4 @@
-use super::in_order;
+use super::{in_order, reduced};
 use crate::catalog::Catalog;
 use crate::fold;
 use crate::name::bare;
@@ -118,6 +118,106 @@ fn operations_on_one_column_are_reduced() {
         "ALTER TABLE t ADD x int; UPDATE t SET x = a; ALTER TABLE t RENAME x TO y",
         "t ADD y int; UPDATE t SET y = a",
     );
+}
+
+/// As [`check`], for the reductions that leave the names alone. Each `;` of `written` also ends a file.
+#[track_caller]
+fn check_reduced(target: Target, before: &str, written: &str, expected: &str) {
+    let mut catalog = catalog(target);
+    crate::replay(target, "before.sql", before, &mut catalog).unwrap();
+    let mut statements = parsed(target, written);
+    for (number, statement) in statements.iter_mut().enumerate() {
+        statement.line.file = Some(number.to_string().into());
+    }
+    let plain = |sql: &str| sql.replace(['"', '`', '\n'], "").replace("ALTER TABLE ", "").replace("public.", "");
+    let texts = Vec::from_iter(reduced(target, statements, &catalog).iter().map(|one| plain(&one.sql)));
+    assert_eq!(texts.join("; "), plain(expected));
+}
+
+#[test]
+fn a_foreign_key_stays_unless_a_statement_may_need_it_gone() {
+    let (key, unique) =
+        ("ALTER TABLE t ADD CONSTRAINT k FOREIGN KEY (b) REFERENCES p (d)", "CREATE UNIQUE INDEX u ON p (d)");
+    let around = |target: Target, between: &str, stays: bool| {
+        let drop = if target == POSTGRES { "DROP CONSTRAINT" } else { "DROP FOREIGN KEY" };
+        let written = format!("ALTER TABLE t {drop} k; {between}; {key}");
+        check_reduced(target, &format!("{unique}; {key}"), &written, if stays { between } else { &written });
+    };
+    around(POSTGRES, "ALTER TABLE t ALTER b TYPE bigint", true);
+    around(POSTGRES, "ALTER TABLE t ALTER b TYPE int USING b + 1", false);
+    around(POSTGRES, "DELETE FROM p", false);
+    around(POSTGRES, "TRUNCATE p", false);
+    around(POSTGRES, "DROP INDEX u; CREATE UNIQUE INDEX w ON p (d) WITH (fillfactor = 50)", false);
+    around(POSTGRES, "ALTER TABLE t DROP b; ALTER TABLE t ADD b int", false);
+    around(
+        POSTGRES,
+        "ALTER TABLE t ADD CONSTRAINT k CHECK (a > 0); UPDATE p SET a = 1; ALTER TABLE t DROP CONSTRAINT k",
+        false,
+    );
+    around(MARIADB, "UPDATE t SET b = 1 WHERE b IS NULL; ALTER TABLE t MODIFY b int NOT NULL DEFAULT 2", true);
+    around(MARIADB, "UPDATE p SET d = d + 1; ALTER TABLE t MODIFY b int NOT NULL DEFAULT 2", false);
+    around(MARIADB, "UPDATE t SET b = 1", false);
+    around(MARIADB, "ALTER TABLE t MODIFY b bigint DEFAULT 2", false);
+}
+
+#[test]
+fn a_key_that_comes_and_goes_is_left_out_unless_it_has_an_effect() {
+    let around = |target: Target, add: &str, is_needed: bool| {
+        let written = format!("{add}; DROP INDEX u{}", if target == MARIADB { " ON t" } else { "" });
+        check_reduced(target, "", &written, if is_needed { &written } else { "" });
+    };
+    around(POSTGRES, "CREATE UNIQUE INDEX u ON t (a)", false);
+    around(SQLITE, "CREATE UNIQUE INDEX u ON t (a); INSERT OR IGNORE INTO t (a) VALUES (1)", true);
+    around(MARIADB, "ALTER TABLE t ADD UNIQUE u (a)", false);
+    around(MARIADB, "ALTER IGNORE TABLE t ADD UNIQUE u (a)", true);
+}
+
+#[test]
+fn a_default_that_is_set_again_is_left_out_unless_a_statement_can_tell() {
+    let (drop, set) = ("ALTER TABLE t ALTER a DROP DEFAULT", "ALTER TABLE t ALTER a SET DEFAULT 9");
+    check_reduced(POSTGRES, "", &format!("{drop}; {set}"), set);
+    for (target, between) in [
+        (POSTGRES, "INSERT INTO t (id) VALUES (1)"),
+        (POSTGRES, "DROP SEQUENCE IF EXISTS s"),
+        (MARIADB, "ALTER TABLE t MODIFY a int"),
+    ] {
+        let written = format!("{drop}; {between}; {set}");
+        check_reduced(target, "", &written, &written);
+    }
+}
+
+#[test]
+fn only_a_whole_copy_without_side_effects_is_no_new_column() {
+    let copy = |update: &str| {
+        format!("ALTER TABLE t ADD x int; {update}; ALTER TABLE t DROP a; ALTER TABLE t RENAME x TO a")
+    };
+    let (whole, trigger) =
+        (copy("UPDATE t SET x = a"), "CREATE TRIGGER g BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION f()");
+    check_reduced(POSTGRES, "", &whole, "t ALTER COLUMN a DROP DEFAULT");
+    for (before, written) in [
+        ("", &copy("UPDATE t SET x = a WHERE id > 1")),
+        ("", &copy("UPDATE t SET x = -a")),
+        ("", &copy("UPDATE t SET x = b")),
+        ("", &whole.replace("x int", "x bigint")),
+        ("CREATE INDEX i ON t (a)", &whole),
+        (trigger, &whole),
+    ] {
+        check_reduced(POSTGRES, before, written, written);
+    }
+}
+
+#[test]
+fn a_dropped_object_meets_its_replacement_unless_it_is_in_the_way() {
+    let (drop, create) =
+        ("DROP TRIGGER g ON t", "CREATE TRIGGER g BEFORE UPDATE ON t FOR EACH ROW EXECUTE FUNCTION f()");
+    let other = "ALTER TABLE p DROP d";
+    check_reduced(POSTGRES, create, &format!("{drop}; {other}; {create}"), &format!("{other}; {drop}; {create}"));
+    for between in ["UPDATE p SET d = 1", "ALTER TABLE t DROP a"] {
+        let written = format!("{drop}; {between}; {create}");
+        check_reduced(POSTGRES, create, &written, &written);
+    }
+    let used = format!("{create}; UPDATE t SET a = 1; {drop}");
+    check_reduced(POSTGRES, "", &used, &used);
 }
 
 #[test]

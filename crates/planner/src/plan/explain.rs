@@ -31,7 +31,10 @@ pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: 
             drafts.warn(hazard!(ProtectedLate { line: lines[created] }));
         }
         let foreign_key = drafts.steps.iter().filter(|draft| draft.key_rules.is_some()).find_map(Draft::made);
-        if let Some(key) = foreign_key.filter(|_| statement.is_of_upgrade() && is_late(at)) {
+        let stays_until_finish = || waiting.iter().any(|drop| returning_key(drop, &drafts.steps).is_some());
+        if let Some(key) =
+            foreign_key.filter(|_| statement.is_of_upgrade() && is_late(at) && !stays_until_finish())
+        {
             drafts.warn(hazard!(KeyComesLate { name: key.name }));
         }
         let is_named = drafts.hazards.iter().any(|hazard| matches!(hazard, Hazard::AbsentMeanwhile { .. }));

@@ -39,6 +39,8 @@ pub struct ScriptStatement {
     pub(crate) deletes_late: bool,
     /// True: it gives a column the room that a later data statement or view needs, so it cannot wait for the finish.
     pub(crate) widens_early: bool,
+    /// True: it drops a foreign key only for the sake of wider types, which wait for the finish.
+    pub(crate) drops_key_late: bool,
     /// True: it is a DELETE or DROP TABLE of SQLite that carries out the actions of foreign keys.
     pub(crate) cascades: bool,
     /// True: it is an UPDATE that the planner has written for a conversion, so the application's triggers must not fire.
@@ -92,6 +94,7 @@ impl ScriptStatement {
             has_public_path: false,
             deletes_late: false,
             widens_early: false,
+            drops_key_late: false,
             cascades: false,
             only_converts: false,
             restates_view: false,

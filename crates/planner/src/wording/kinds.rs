@@ -454,7 +454,7 @@ impl Hazard {
                 &format!("{column} from {from} to {to}"),
             ),
             Self::WidensEarly { column, from, to, rollback } => of(
-                "the running release must work with the new type, which keeps more digits:",
+                "the running release must work with the wider type, which comes before the deployment:",
                 &format!("{column} from {from} to {to}{rollback}"),
             ),
             Self::WidensLater { column, from, to } => of(

@@ -43,6 +43,9 @@ pub(super) fn read(engine: Engine, statement: &ScriptStatement, catalog: &Catalo
                 }
                 _ => vec![of_clause(&alter.name, table, written)],
             });
+            // With IGNORE, a new unique key deletes duplicates.
+            let clauses =
+                clauses.map(|clause| Clause { has_options: clause.has_options || alter.ignores_errors, ..clause });
             Form::Definition(clauses.map(|clause| clause.binding_if(has_derived_name, Binds::All)).collect())
         }
         Statement::DropTables(drop) => {
@@ -123,7 +126,10 @@ fn of_modify(engine: Engine, name: &str, table: &Table, new: &NewColumn) -> Vec<
     let gives_more =
         (made.nullable && !old.nullable) || (made.default.is_some() && default(old) != default(&made));
     let restricts = (old.nullable && !made.nullable) || (old.default.is_some() && made.default.is_none());
-    let keeps_rest = is_plain(new) && new.position.is_none() && made.options == old.options;
+    // AUTO_INCREMENT is among the options.
+    let keeps_rest = is_plain(&NewColumn { auto_increment: false, ..new.clone() })
+        && new.position.is_none()
+        && made.options == old.options;
 
     let (from, to) = (&old.data_type, &made.data_type);
     let bytes = types::bytes_max(schema::collation(table, old).map_or("utf8mb4", charset_of));

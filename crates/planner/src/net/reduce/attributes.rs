@@ -16,7 +16,7 @@ pub(in crate::net) fn reduce(
     after: &Catalog,
 ) {
     for at in (0..operations.len()).rev() {
-        if is_superseded(&operations[at..], identities) {
+        if is_superseded(engine, &operations[at..], identities) {
             operations.remove(at);
         }
     }
@@ -34,7 +34,7 @@ pub(in crate::net) fn reduce(
 }
 
 /// True when the first operation only sets an attribute, and a later one sets it again or drops the column before anything can tell.
-fn is_superseded(operations: &[Operation], identities: &Identities) -> bool {
+fn is_superseded(engine: Engine, operations: &[Operation], identities: &Identities) -> bool {
     let [first, later @ ..] = operations else { return false };
     let [own @ Change { subject: column, sets: Some(attribute), .. }] = &first.changes[..] else { return false };
     let sets_it = |one: &Operation| matches!(&one.changes[..], [next] if next.subject == *column && next.sets == Some(*attribute));
@@ -54,7 +54,7 @@ fn is_superseded(operations: &[Operation], identities: &Identities) -> bool {
         Attribute::Default | Attribute::Nullability => true,
     };
     let can_tell = |between: &Operation| match between.kind {
-        Kind::Definition => between.changes.iter().any(|change| depends_on(change, own, identities)),
+        Kind::Definition => between.changes.iter().any(|change| depends_on(engine, change, own, identities)),
         // A trigger of an UPDATE may insert rows, whose values count unless the column goes.
         Kind::Rows => !(is_dropped && *attribute == Attribute::Default && between.is_update_without_defaults()),
         Kind::View => false,
@@ -64,16 +64,19 @@ fn is_superseded(operations: &[Operation], identities: &Identities) -> bool {
 }
 
 /// True when `change` may work only with the attribute that `earlier` has set.
-fn depends_on(change: &Change, earlier: &Change, identities: &Identities) -> bool {
+fn depends_on(engine: Engine, change: &Change, earlier: &Change, identities: &Identities) -> bool {
     match change.action {
         Action::Other => change.subject == identities.table_of(earlier.subject),
         // A default may use the sequence of that table.
         Action::Drop => identities[change.subject].table.is_none(),
+        Action::Rename(_) => false,
+        _ if change.subject != earlier.subject || change.sets.is_some() => false,
         // A default is not cast where the type is.
-        Action::Redefine if change.subject == earlier.subject && change.sets.is_none() => {
+        Action::Redefine if engine == Engine::Postgres => {
             earlier.sets == Some(Attribute::Default) || !change.has_other_type()
         }
-        _ => false,
+        // A MODIFY restates the attribute.
+        _ => engine != Engine::Postgres,
     }
 }
 

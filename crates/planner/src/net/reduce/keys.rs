@@ -18,7 +18,12 @@ pub(in crate::net) fn reduce(engine: Engine, operations: &mut Vec<Operation>, id
     if is_mysql(engine) {
         keys.at_each_drop(Keys::keep_index_of_foreign_key);
     }
-    keys.at_each_drop(Keys::keep_in_force);
+    // A foreign key can stay only if the key that it points at does.
+    keys.at_each_drop(|keys, at, key| (key.kind != KeyKind::Foreign).then(|| keys.keep_in_force(at, key))?);
+    keys.at_each_drop(|keys, at, key| (key.kind == KeyKind::Foreign).then(|| keys.keep_in_force(at, key))?);
+    if is_mysql(engine) {
+        keys.at_each_drop(Keys::keep_until_widened);
+    }
     for at in (0..keys.operations.len()).rev() {
         keys.set_aside(at);
     }
@@ -142,6 +147,23 @@ impl Keys<'_> {
         if !has_its_name {
             self.operations.swap(place, place + 1);
         }
+        Some(())
+    }
+
+    /// MariaDB and MySQL replace no column under a foreign key. If only wider types need it gone, it stays until the finish, as they do.
+    fn keep_until_widened(&mut self, drop: usize, old: &Key) -> Option<()> {
+        let (add, _) = self.next_added(drop, |_, new| old.kind == KeyKind::Foreign && old.has_columns_of(new))?;
+        let between = &self.operations[drop + 1..add];
+        let first = between.iter().position(|one| !self.can_stay(old, one))?;
+        let only_widens = |one: &Operation| {
+            one.kind == Kind::Definition
+                && one.statement.directives.is_empty()
+                && one.changes.iter().all(|change| change.action == Action::Widen)
+        };
+        between.iter().all(|one| self.can_stay(old, one) || only_widens(one)).then_some(())?;
+
+        self.operations[drop].statement.drops_key_late = self.operations[drop].statement.is_of_upgrade();
+        self.operations[drop..=drop + first].rotate_left(1);
         Some(())
     }
 

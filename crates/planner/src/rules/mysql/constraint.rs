@@ -161,6 +161,7 @@ pub(crate) fn drop_known(
             let step = dropped(Algorithm::NoCopy, unchecked(rule, &found.name, &again))
                 .drops_object("constraint", name, Some(&found.name))
                 .holds_all(target.iter().filter(|target| **target != found.name), EXCLUSIVE);
+            let step = if rule.statement.drops_key_late { step.in_contract().can_follow_release() } else { step };
             Ok(on(found, vec![Draft { key_rules, ..step }])
                 .touching(target)
                 .with_hazard(hazard!(RollbackUnchecked { name }))
