@@ -5,7 +5,7 @@ use super::volatile;
 use crate::catalog::Catalog;
 use crate::catalog::table::Options;
 use crate::draft::{Draft, Drafts, Finish, Role};
-use crate::name::{bare, has_word};
+use crate::name::{bare, has_word, joined};
 use crate::plan::only_sets_defaults;
 use crate::rules::outline::{KeyOutline, Outline};
 use crate::rules::{batch_key, usage};
@@ -325,17 +325,28 @@ impl<'a> DataStatement<'a> {
             .ok_or_else(|| format!("a journal cannot have the key of {name}"))
     }
 
-    /// What makes the names of its journals differ from those of all other statements. Editing the file leaves it as it is.
+    /// What makes the names of its journals differ from those of all other statements. An edit of the file leaves it as it is, unless the
+    /// statement then writes something else.
     pub(super) fn origin(&self, earlier: &[Self]) -> String {
-        let file = self.statement.line.file.as_deref().unwrap_or_default();
+        let (file, written) = (self.statement.line.file.as_deref().unwrap_or_default(), self.written());
         let is_alike =
-            |other: &&Self| other.statement.line.file == self.statement.line.file && other.writes == self.writes;
+            |other: &&Self| other.statement.line.file == self.statement.line.file && other.written() == written;
         // Prisma's files differ only in their folder.
         let mut path = file.rsplit('/');
         let name = path.next().unwrap_or_default();
         let folder =
             path.next().filter(|_| !name.contains(|letter: char| letter.is_ascii_digit())).unwrap_or_default();
-        format!("{folder}/{name} {}", earlier.iter().filter(is_alike).count())
+        format!("{folder}/{name} {written} {}", earlier.iter().filter(is_alike).count())
+    }
+
+    /// Its writes, as a text that stays the same in later releases.
+    fn written(&self) -> String {
+        joined(self.writes.iter().flatten(), "; ", |(table, write)| match write {
+            Write::Insert { .. } => format!("insert {table}"),
+            Write::Update { columns } => format!("update {table} {}", columns.join(",").to_lowercase()),
+            Write::Delete => format!("delete {table}"),
+            Write::Truncate => format!("truncate {table}"),
+        })
     }
 }
 

@@ -75,6 +75,11 @@ pub(crate) fn add(steps: &mut Vec<Draft>, drafted: &mut Drafted<'_>) {
     let followers = followed.iter().filter_map(|(journaled, first)| Some((journaled.follower.as_ref()?, first)));
     placed.splice(needed..needed, followers.flat_map(|(follower, first)| follower.at_end_of_prepare(first)));
     for (part, tables) in parts.iter().filter(|(_, tables)| tables.early().chain(&tables.late).next().is_some()) {
+        let mut names = BTreeSet::new();
+        debug_assert!(
+            tables.early().chain(&tables.late).all(|one| names.insert(&one.name)),
+            "a journal is shared"
+        );
         // A rollback needs such a journal until it has kept the values of the new column.
         let is_first =
             |draft: &Draft| draft.step.part == *part && (draft.journaled.is_some() || !tables.fills.is_empty());
