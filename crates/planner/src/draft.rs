@@ -430,6 +430,8 @@ pub(crate) struct Drafts {
     pub(crate) redefines: Vec<Redefinition>,
     /// The position of the statement that creates the object whose rights or row security it sets.
     pub(crate) protects: Option<usize>,
+    /// The earlier statements that have copied what it drops, by their positions, each with the hazard that says so.
+    pub(crate) guarded_copies: Vec<(usize, Hazard)>,
     /// As [`crate::plan::Explained::follow_ups`].
     pub(crate) follow_ups: Vec<String>,
     /// The actions of foreign keys that its DELETE has yet to be given, on SQLite.

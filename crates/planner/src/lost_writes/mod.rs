@@ -413,7 +413,9 @@ impl Copies {
 
             let what = if column.is_empty() { table.clone() } else { format!("{table}.{column}") };
             if !source.is_repeated {
-                drafts.warn(hazard!(WritesAfterCopyLost { what, line: source.line }));
+                let hazard = hazard!(WritesAfterCopyLost { what, line: source.line });
+                drafts.guarded_copies.push((source.copy, hazard.clone()));
+                drafts.warn(hazard);
             }
             let loss = source.lose(at, drafts);
             loss.is_converted |= !converted.is_empty();

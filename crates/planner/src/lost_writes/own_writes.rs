@@ -2,7 +2,7 @@
 //! copy waits until the old release has left, and needs no comparison.
 
 use super::{Copies, Loss, Source};
-use crate::draft::Drafted;
+use crate::draft::{Drafted, Drafts};
 use crate::name;
 use crate::rules::outline::Outline;
 use crate::rules::strategy::removal;
@@ -32,9 +32,12 @@ impl Copies {
             copy.hazards
                 .retain(|hazard| !matches!(hazard, Hazard::InsertMissesWrites | Hazard::UpdateMissesWrites));
         }
-        for source in self.sources.iter().filter(|source| waiting.contains(&source.copy)) {
-            let is_of_copy = |hazard: &Hazard| matches!(hazard, Hazard::WritesAfterCopyLost { line, .. } if **line == source.line.to_string());
-            drafted.iter_mut().for_each(|(_, drafts)| drafts.hazards.retain(|hazard| !is_of_copy(hazard)));
+        for (_, Drafts { guarded_copies, hazards, .. }) in drafted {
+            for (_, hazard) in guarded_copies.extract_if(.., |(copy, _)| waiting.contains(copy)) {
+                if let Some(at) = hazards.iter().position(|own| *own == hazard) {
+                    hazards.remove(at);
+                }
+            }
         }
         waiting
     }

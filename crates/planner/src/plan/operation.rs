@@ -429,12 +429,11 @@ impl<'a> Operation<'a> {
                 _ => false,
             }
         };
-        // The guard of a copied column would take these rows for late writes.
-        let is_guarded = |hazard: &Hazard| matches!(hazard, Hazard::WritesAfterCopyLost { .. });
         earlier.access.claims().iter().filter(|claim| claim.writes).all(is_harmless)
             && !self.access.replaces_rows
             && !earlier.access.edits.iter().any(|edit| edit.kind != Edit::Dropped)
-            && !earlier.drafts.hazards.iter().any(is_guarded)
+            // The guard of a copied column would take these rows for late writes.
+            && earlier.drafts.guarded_copies.is_empty()
     }
 
     /// Before its own late steps, it only allows NULL in columns that `earlier` does not change.

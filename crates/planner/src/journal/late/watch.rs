@@ -8,7 +8,6 @@ use crate::bookkeeping::is_of_framework;
 use crate::draft::Draft;
 use crate::name::joined;
 use crate::rules::copied_rows::digest;
-use crate::wording::Hazard;
 use lockstep_core::step::{Backfill, Phase};
 use lockstep_sql::{Write, quote};
 
@@ -40,8 +39,8 @@ impl Watch {
     /// None if a later statement drops what it has read: that drop has a guard of its own.
     pub(super) fn all(upgrade: &Upgrade<'_, '_>) -> Vec<Self> {
         let data = upgrade.data();
-        let is_guard = |hazard: &Hazard| matches!(hazard, Hazard::WritesAfterCopyLost { line, .. } if **line == data.statement.line.to_string());
-        if upgrade.drafted.iter().any(|(_, drafts)| drafts.hazards.iter().any(is_guard)) {
+        if upgrade.drafted.iter().flat_map(|(_, drafts)| &drafts.guarded_copies).any(|(copy, _)| *copy == data.at)
+        {
             return Vec::new();
         }
         let is_read = |table: &&String| {
