@@ -31,10 +31,10 @@ impl Movable<'_> {
             _ => {}
         }
         let is_freed = |name: &String| self.operation.freed.contains(name);
-        let mut names = other.mentions.words.union(&other.taken);
+        let may_be_column = |name: &String| other.taken.contains(name) || other.mentions.may_have_column(name);
         let takes_freed_name = match self.frees_shared_name() {
-            true => names.chain(&other.mentions.keys).any(is_freed),
-            false => self.shares_table(other) && names.any(is_freed),
+            true => other.mentions.words.iter().chain(&other.taken).chain(&other.mentions.keys).any(is_freed),
+            false => self.shares_table(other) && self.operation.freed.iter().any(may_be_column),
         };
         takes_freed_name
             || self.operation.changes.iter().any(|Change { subject, action, .. }| match action {

@@ -43,6 +43,8 @@ pub(super) struct Mentions {
     pub(super) certain: Vec<Mention>,
     /// Its other names, also those in strings, in lower case.
     pub(super) words: BTreeSet<String>,
+    /// Those of the words that stand in a definition only as a keyword, a type or a new name, as `type` does in `ALTER a TYPE bigint`.
+    no_columns: BTreeSet<String>,
     /// The names of indexes and constraints in a definition, in lower case.
     pub(super) keys: BTreeSet<String>,
     /// Every table that it may mean.
@@ -60,6 +62,11 @@ impl Mentions {
         self.certain.iter().any(|mention| mention.id == id)
     }
 
+    /// True when one of its `words` may be a column of this name.
+    pub(super) fn may_have_column(&self, name: &str) -> bool {
+        self.words.contains(name) && !self.no_columns.contains(name)
+    }
+
     /// The same for another text, which keeps its spelling.
     pub(super) fn without_tokens(&self) -> Self {
         let certain = self.certain.iter().map(|mention| Mention { token: None, ..*mention }).collect();
@@ -68,7 +75,12 @@ impl Mentions {
 
     /// Of a text in which nothing is certain.
     pub(super) fn add_words(&mut self, engine: Engine, text: &str) {
-        self.words.extend(usage::names(&opened(engine, text)));
+        usage::names(&opened(engine, text)).for_each(|word| self.add_word(word));
+    }
+
+    pub(super) fn add_word(&mut self, word: String) {
+        self.no_columns.remove(&word);
+        self.words.insert(word);
     }
 }
 
@@ -123,7 +135,22 @@ impl<'a> Resolver<'a> {
         mentions.referenced = referenced.map(|one| one.id).collect();
         mentions.tables.insert(subject_id);
         mentions.scope.insert(subject_id);
+        mentions.no_columns = self.only_outside_expressions(&mentions);
         mentions
+    }
+
+    /// The uncertain words of a definition that stand in no list, expression or string.
+    fn only_outside_expressions(&self, mentions: &Mentions) -> BTreeSet<String> {
+        let (mut outside, mut depth, mut has_expression) = (mentions.words.clone(), 0, false);
+        for (at, token) in self.tokens.iter().enumerate() {
+            depth += i32::from(token.is_symbol("(")) - i32::from(token.is_symbol(")"));
+            has_expression |= is_keyword(token, "as default using where");
+            let is_certain = mentions.certain.iter().any(|mention| mention.token == Some(at));
+            if !is_certain && (depth > 0 || has_expression || token.kind != Kind::Word) {
+                usage::names(&opened(self.engine, &token.text)).for_each(|word| _ = outside.remove(&word));
+            }
+        }
+        outside
     }
 
     /// For a data statement, or the query of a view.

@@ -371,14 +371,15 @@ impl Operation {
     /// True when one of its words may mean this table or column.
     pub(super) fn may_name(&self, id: Id, identities: &Identities) -> bool {
         let identity = &identities[id];
-        let is_in_scope = identity.table.is_none_or(|table| self.mentions.scope.contains(&table));
+        let is_in_scope = identity.table.is_some_and(|table| self.mentions.scope.contains(&table));
         match self.kind {
             Kind::Opaque => true,
             _ if self.rename().is_some_and(|(renamed, _)| renamed == id) => false,
             // The body of a trigger's function need not name its table.
             Kind::Code => !identity.names.is_disjoint(&self.mentions.words),
+            _ if identity.table.is_none() => !identity.names.is_disjoint(&self.mentions.words),
             Kind::Definition | Kind::Rows | Kind::View => {
-                is_in_scope && !identity.names.is_disjoint(&self.mentions.words)
+                is_in_scope && identity.names.iter().any(|name| self.mentions.may_have_column(name))
             }
         }
     }

@@ -44,7 +44,7 @@ fn rename_earlier(
         } else {
             let naming = &mut earlier[at];
             naming.changes[0].action = Action::Rename(to.to_owned());
-            naming.mentions.words.insert(to.to_lowercase());
+            naming.mentions.add_word(to.to_lowercase());
             naming.taken.insert(to.to_lowercase());
             naming.statement.allowed.extend_from_slice(&rename.statement.allowed);
             if let Some(name) = naming.tokens.last_mut() {

@@ -9,6 +9,7 @@ use crate::fold::postgres::types;
 use crate::name::quote;
 use crate::rules::postgres::computed_update::has_slow_join;
 use crate::script::ScriptStatement;
+use lockstep_core::schema::Table;
 use lockstep_sql::postgres::{self as sql, Assignment, ColumnChange, ExpressionKind, ObjectKind, TableAction};
 use lockstep_sql::token::Token;
 
@@ -69,12 +70,12 @@ impl<'a> Fill<'a> {
         // A trigger would fire once instead of twice.
         let creates_trigger =
             earlier.iter().any(|statement| matches!(statement.parsed(), Some(sql::Statement::CreateTrigger(_))));
-        catalog
+        let table = catalog
             .schema
             .tables
             .get(&self.table.key())
             .filter(|table| table.triggers.is_empty() && !creates_trigger)?;
-        let at = earlier.iter().rposition(|statement| !self.can_precede(statement))?;
+        let at = earlier.iter().rposition(|statement| !self.can_precede(statement, table))?;
         let first = Fill::of(&earlier[at], catalog)
             .filter(|first| first.table == self.table && first.column == self.column)?;
         if first.alias.is_some() && self.has_token(|token| token.names(&self.table.name)) {
@@ -111,17 +112,16 @@ impl<'a> Fill<'a> {
             .map_or(&[], |alter| &alter.actions)
     }
 
-    /// True for a statement that changes nothing which this one reads.
-    fn can_precede(&self, statement: &ScriptStatement) -> bool {
-        let is_harmless = |action: &TableAction| {
-            matches!(
-                action,
-                TableAction::DropColumn { .. }
-                    | TableAction::AlterColumn {
-                        change: ColumnChange::SetDefault(_) | ColumnChange::SetNotNull,
-                        ..
-                    }
-            )
+    /// True for a statement that changes nothing which this one reads. `table` is its table before the upgrade.
+    fn can_precede(&self, statement: &ScriptStatement, table: &Table) -> bool {
+        let is_harmless = |action: &TableAction| match action {
+            TableAction::DropColumn { .. } => true,
+            // It is older than the column.
+            TableAction::DropConstraint { name, .. } => table.constraints.contains_key(name),
+            TableAction::AlterColumn { change, .. } => {
+                matches!(change, ColumnChange::SetDefault(_) | ColumnChange::SetNotNull)
+            }
+            _ => false,
         };
         is_plain_definition(statement) && self.actions_of(statement).iter().all(is_harmless)
     }
