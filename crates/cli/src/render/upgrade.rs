@@ -451,7 +451,8 @@ mod tests {
 
     #[test]
     fn a_gap_within_a_line_does_not_say_that_the_line_waits_for_itself() {
-        let sql = "ALTER TABLE users DROP mail; CREATE VIEW everyone AS SELECT * FROM users";
+        let sql =
+            "ALTER TABLE users DROP mail; CREATE VIEW everyone AS SELECT * FROM (SELECT * FROM users) AS own";
         let causes = sample::upgrade_plan(&[("0002_a", sql)]).gap_text();
         assert!(causes.contains("after an earlier part of the same line"), "{causes}");
     }

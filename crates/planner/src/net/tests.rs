@@ -221,6 +221,16 @@ fn a_dropped_object_meets_its_replacement_unless_it_is_in_the_way() {
 }
 
 #[test]
+fn a_drop_frees_the_name_of_a_rename_that_is_left_out() {
+    let written = "ALTER TABLE t RENAME c TO d; ALTER TABLE t DROP d; ALTER TABLE t RENAME TO u; ALTER TABLE u RENAME a TO c";
+    let written = parsed(POSTGRES, written);
+    assert_eq!(
+        effect(POSTGRES, &in_order(POSTGRES, written.clone(), &catalog(POSTGRES))),
+        effect(POSTGRES, &written)
+    );
+}
+
+#[test]
 fn a_name_may_mean_another_column_after_an_opaque_statement() {
     let written = "UPDATE t SET a = 1;\n-- lockstep: opaque\n-- lockstep: irreversible\nALTER TABLE t DROP a;
         ALTER TABLE t ADD a int; ALTER TABLE t RENAME a TO x";

@@ -6,11 +6,14 @@ use crate::net::operation::{Kind, Operation};
 
 pub(in crate::net) fn reduce(operations: &mut Vec<Operation>, identities: &mut Identities) {
     let mut kept: Vec<Operation> = Vec::with_capacity(operations.len());
-    for operation in operations.drain(..) {
+    for mut operation in operations.drain(..) {
         let is_absorbed = match (operation.rename(), operation.dropped_column(identities)) {
             (Some((id, to)), _) => rename_earlier(&mut kept, &operation, (id, to), identities),
             (None, Some(column)) if !operation.may_name(column, identities) => {
-                never_rename(&mut kept, column, identities);
+                // The drop then frees the column's earlier name.
+                operation
+                    .freed
+                    .extend(never_rename(&mut kept, column, identities).into_iter().flat_map(|one| one.freed));
                 never_add(&mut kept, column, identities)
             }
             _ => false,
@@ -61,16 +64,13 @@ fn rename_earlier(
     can_be_spelled && is_added
 }
 
-/// Leaves out the last rename of a column that is dropped, unless an operation since needs either name.
-fn never_rename(earlier: &mut Vec<Operation>, column: Id, identities: &Identities) {
+/// Leaves out the last rename of a column that is dropped, unless an operation since needs either name. Returns that rename.
+fn never_rename(earlier: &mut Vec<Operation>, column: Id, identities: &Identities) -> Option<Operation> {
     let renames_it =
         |operation: &Operation| operation.actions_on(column).any(|action| matches!(action, Action::Rename(_)));
-    if let Some(at) = earlier.iter().rposition(renames_it)
-        && earlier[at].rename().is_some()
-        && !earlier[at + 1..].iter().any(|between| between.needs_name_of(column, identities))
-    {
-        earlier.remove(at);
-    }
+    let at = earlier.iter().rposition(renames_it).filter(|at| earlier[*at].rename().is_some())?;
+    let is_needed = earlier[at + 1..].iter().any(|between| between.needs_name_of(column, identities));
+    (!is_needed).then(|| earlier.remove(at))
 }
 
 /// Leaves out a column that is dropped before anything has used it. False if that cannot be done.

@@ -101,6 +101,7 @@ fn as_rename(engine: Engine, statement: &ScriptStatement, now: &Present<'_>) -> 
         && Column { name: old.name.clone(), ..in_catalog(new, engine, Options::of(table).collation) } == *old
         && *new == new.without_keys()
         && new.comment.is_none()
+        && new.storage.is_empty()
         && new.position.is_none();
     let sql = format!("ALTER TABLE {} RENAME COLUMN {} TO {}", quote(name), quote(from), quote(&new.name));
     only_renames.then(|| statement.with_sql(engine, &sql))

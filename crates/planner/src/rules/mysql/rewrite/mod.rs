@@ -26,7 +26,7 @@ pub(crate) fn apart(target: Target, statements: &[ScriptStatement], catalog: &Ca
 /// The table and the clauses of an ALTER TABLE.
 fn alteration(statement: &ScriptStatement) -> Option<(&String, &[Clause])> {
     match statement.mysql()? {
-        mysql::Statement::AlterTable(alter) => Some((&alter.name, &alter.clauses)),
+        mysql::Statement::AlterTable(alter) if !alter.ignores_errors => Some((&alter.name, &alter.clauses)),
         _ => None,
     }
 }

@@ -33,7 +33,9 @@ fn run_of(
 ) -> Option<(usize, AlterTable)> {
     let read = |statement: &ScriptStatement| match statement.mysql()? {
         Statement::AlterTable(alter)
-            if statement.directives.is_empty() && statement.allowed == rule.statement.allowed =>
+            if statement.directives.is_empty()
+                && !alter.ignores_errors
+                && statement.allowed == rule.statement.allowed =>
         {
             alter.clauses.iter().all(|clause| belongs(statement, clause)).then(|| alter.clone())
         }

@@ -18,6 +18,7 @@ pub(crate) mod order;
 mod own_indexes;
 pub(crate) mod rename_column;
 pub(crate) mod replace_column;
+pub(crate) mod replacement;
 pub(crate) mod retyped_together;
 pub(crate) mod second_key;
 pub(crate) mod shadow;

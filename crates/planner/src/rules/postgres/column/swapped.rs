@@ -10,7 +10,7 @@ use crate::name::{joined, quote};
 use crate::rules::postgres::column::conversion::{self, family, is_citext};
 use crate::rules::postgres::column::misfits::{self, Search};
 use crate::rules::postgres::column::own_indexes::{Columns, OwnIndexes};
-use crate::rules::postgres::column::replace_column::{
+use crate::rules::postgres::column::replacement::{
     Replacement, accepting_misfits, await_decision, move_default, retire,
 };
 use crate::rules::postgres::column::shadow::{self, Carried, Flow, Misfit, Shadow};
