@@ -1,5 +1,6 @@
 //! `change capture` with real frameworks, whose projects are in `tests/capture/`. Each framework then judges the node by itself.
 
+mod history_tables;
 mod other_databases;
 mod secrets;
 mod sources;
@@ -13,6 +14,7 @@ use std::path::{Path, PathBuf};
 
 const FAILED: i32 = 1;
 const USAGE: i32 = 2;
+const DENIED: i32 = 6;
 const NEEDS_DECISION: i32 = 8;
 
 #[tokio::test(flavor = "multi_thread")]

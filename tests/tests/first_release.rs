@@ -160,12 +160,7 @@ async fn a_finished_release_is_shown_as_approved_during_its_retention() {
 /// Runs the framework's own command on every node, as the owner of the tables.
 pub(crate) fn migrate(shop: &Shop, line: &str) {
     let words = Vec::from_iter(line.split(' '));
-    for url in &shop.urls {
-        let url = if shop.shards.engine == Engine::Postgres {
-            url.replace("//lockstep@", "//shop_owner@")
-        } else {
-            url.clone()
-        };
+    for url in (0..shop.urls.len()).map(|node| owner_url(shop, node)) {
         let mut command = Command::new("env");
         command.envs(shop.variables.iter().cloned()).env("DATABASE_URL", url);
         check(command.args(&words).current_dir(&shop.root), 0, "");
@@ -175,6 +170,14 @@ pub(crate) fn migrate(shop: &Shop, line: &str) {
 pub(crate) fn copy_project(shop: &Shop, name: &str) {
     let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("capture").join(name).join(".");
     check(Command::new("cp").arg("-r").arg(source).arg(&shop.root), 0, "");
+}
+
+/// The URL with which a framework migrates that node.
+pub(crate) fn owner_url(shop: &Shop, node: usize) -> String {
+    match shop.shards.engine {
+        Engine::Postgres => shop.urls[node].replace("//lockstep@", "//shop_owner@"),
+        _ => shop.urls[node].clone(),
+    }
 }
 
 async fn django_code_becomes_jobs(engine: Engine) {

@@ -19,7 +19,7 @@ const REMOVED_VARIABLES: [&str; 7] = [
     "LOCKSTEP_OPERATOR_TOKEN_FILE",
 ];
 
-const FIXED_VARIABLES: [(&str, &str); 4] = [
+const FIXED_VARIABLES: [(&str, &str); 6] = [
     // So that two runs send the same statements. Python's order of sets depends on the seed.
     ("PYTHONHASHSEED", "0"),
     ("TZ", "UTC"),
@@ -27,6 +27,10 @@ const FIXED_VARIABLES: [(&str, &str); 4] = [
     ("NO_COLOR", "1"),
     // Rails's preloader would run the command in a process with older settings, and without Lockstep's files.
     ("DISABLE_SPRING", "1"),
+    // MikroORM would leave a snapshot of each throwaway database among the migrations.
+    ("MIKRO_ORM_MIGRATIONS_SNAPSHOT_ON_MIGRATE", "false"),
+    // With `NODE_ENV=test`, Kysely would list nothing.
+    ("CONSOLA_LEVEL", "3"),
 ];
 
 /// A framework's migrate command.

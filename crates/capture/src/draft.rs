@@ -24,6 +24,8 @@ pub(crate) struct Draft {
     pub(crate) records: String,
     /// False if `body` has an undecided part.
     pub(crate) is_decided: bool,
+    /// As [`Migration::has_jobs`].
+    pub(crate) has_jobs: bool,
     /// The form with a job.
     pub(crate) job: Option<Candidate>,
 }
@@ -57,6 +59,7 @@ impl Draft {
             body: lines.join("\n") + "\n",
             definitions: definitions.join("\n"),
             is_decided: parts.iter().all(|part| part.doubt.is_none()),
+            has_jobs: migration.has_jobs,
             job: with_job(engine, migration, &parts, &records),
             records,
         }

@@ -131,6 +131,10 @@ impl Effect {
         }
     }
 
+    pub(crate) fn written_table(self) -> Option<String> {
+        if let Self::Write { table, .. } = self { Some(table) } else { None }
+    }
+
     /// True when a rollback undoes it.
     pub(crate) fn is_change(&self) -> bool {
         matches!(self, Self::Definition | Self::Write { .. })
@@ -185,6 +189,8 @@ fn query(tokens: &Tokens<'_>, names: &Names) -> Effect {
         |name: &String| names.functions.contains(name) || ["nextval", "setval"].contains(&name.as_str());
     match tokens.calls().find(uses_state) {
         Some(function) => Effect::Call { function },
+        // Kysely sets a timeout for that one statement.
+        None if tokens.calls().any(|name| name == "pg_advisory_lock") => Effect::None,
         None if tokens.calls().any(|name| name == "set_config") => Effect::Setting,
         None => Effect::None,
     }

@@ -1,7 +1,9 @@
 //! Why a capture or a job has failed.
 
 use crate::job::WRITERS_STOPPED;
+use lockstep_core::objects::listed;
 use lockstep_rehearsal::local_server;
+use std::collections::BTreeSet;
 use std::process::ExitStatus;
 
 /// Why a capture or a job has failed. None is retryable.
@@ -122,9 +124,17 @@ pub enum Error {
         "a statement of the command has bytes that are not UTF-8; write binary values as hexadecimal literals"
     )]
     NotUtf8,
-    /// The command changed the schema, and wrote no known tool's table.
-    #[error("the command changed the schema, but recorded no migration in any of {0}")]
-    UnknownTool(String),
+    /// The command changed the database, and wrote no known tool's table. These are the tables that it wrote.
+    #[error("the command changed the database, but recorded no migration in a history table that Lockstep knows{}", written(.0))]
+    UnknownTool(BTreeSet<String>),
+    /// The row that records this migration differs between two runs.
+    #[error("the command records {migration} with other values on each run:\n  {}\n  {}", records[0], records[1])]
+    RecordDiffers {
+        /// The tool's name for it.
+        migration: String,
+        /// The statement of each run.
+        records: [String; 2],
+    },
     /// Two runs of the command applied different migrations.
     #[error("the command ran other migrations the second time, or ran them in another order")]
     NotRepeatable,
@@ -162,4 +172,8 @@ pub enum Error {
     /// The files do not do what the command does.
     #[error("the files and the command produce different schemas: {}", .0.join("; "))]
     ReplayDiffers(Vec<String>),
+}
+
+fn written(tables: &BTreeSet<String>) -> String {
+    if tables.is_empty() { String::new() } else { format!("; it wrote to {}", listed(tables)) }
 }

@@ -7,10 +7,14 @@ pub(crate) enum Framework {
     Alembic,
     Rails,
     Knex,
+    TypeOrm,
+    Sequelize,
+    Kysely,
+    MikroOrm,
 }
 
 /// The last part of a program's path, or the module of `python -m`.
-const PROGRAMS: [(&str, Framework); 7] = [
+const PROGRAMS: [(&str, Framework); 16] = [
     ("manage.py", Framework::Django),
     ("django-admin", Framework::Django),
     ("django", Framework::Django),
@@ -18,14 +22,26 @@ const PROGRAMS: [(&str, Framework); 7] = [
     ("rails", Framework::Rails),
     ("rake", Framework::Rails),
     ("knex", Framework::Knex),
+    ("typeorm", Framework::TypeOrm),
+    ("typeorm-ts-node-commonjs", Framework::TypeOrm),
+    ("typeorm-ts-node-esm", Framework::TypeOrm),
+    ("sequelize", Framework::Sequelize),
+    ("sequelize-cli", Framework::Sequelize),
+    ("kysely", Framework::Kysely),
+    ("kysely-ctl", Framework::Kysely),
+    ("mikro-orm", Framework::MikroOrm),
+    ("mikro-orm-esm", Framework::MikroOrm),
 ];
 
 /// Options that choose the settings or the database. Each has a value.
-const OPTIONS_OF_SETTINGS: [&str; 6] =
-    ["--database", "--settings", "--pythonpath", "--env", "--knexfile", "--cwd"];
+const OPTIONS_OF_SETTINGS: &str = "--database --settings --pythonpath --env --knexfile --cwd -d --dataSource -c --config \
+    --url --options-path --migrations-path -e --environment --context --contextName";
+
+/// Flags that every subcommand needs. npm passes on what follows `--`, and Kysely would ask the network for a newer version.
+const FLAGS_OF_SETTINGS: [&str; 2] = ["--", "--no-outdated-check"];
 
 /// Options that choose neither a database nor migrations. With django-tenants, the shared schema's history has all migrations.
-const OTHER_OPTIONS: [&str; 4] = ["--verbosity", "-v", "--schema", "-s"];
+const OTHER_OPTIONS: [&str; 6] = ["--verbosity", "-v", "--schema", "-s", "--transaction", "-t"];
 
 /// The same, without a value.
 const OTHER_FLAGS: [&str; 7] =
@@ -87,7 +103,8 @@ impl Call {
                 argument.split_once('=').map_or((&**argument, false), |(name, _)| (name, true));
             let mut value = || if has_value { None } else { arguments.next().cloned() };
             match framework {
-                _ if OPTIONS_OF_SETTINGS.contains(&name) => {
+                _ if FLAGS_OF_SETTINGS.contains(&name) => call.settings.push(argument.clone()),
+                _ if OPTIONS_OF_SETTINGS.split_whitespace().any(|option| option == name) => {
                     call.settings.extend([argument.clone()].into_iter().chain(value()));
                 }
                 _ if OTHER_OPTIONS.contains(&name) => drop(value()),
@@ -99,7 +116,7 @@ impl Call {
                     call.runs_all_migrations &= name != "VERSION";
                     call.settings.push(argument.clone());
                 }
-                Framework::Rails | Framework::Knex => return None,
+                _ => return None,
             }
         }
         Some(call)
@@ -109,7 +126,7 @@ impl Call {
     pub(crate) fn probe(&self) -> Vec<String> {
         match self.framework {
             Framework::Alembic => self.with(&["current"]),
-            Framework::Django | Framework::Rails | Framework::Knex => self.listing(),
+            _ => self.listing(),
         }
     }
 
@@ -119,7 +136,10 @@ impl Call {
             Framework::Django => self.with(&["showmigrations", "--plan", "--skip-checks"]),
             Framework::Alembic => self.with(&["history", "--verbose"]),
             Framework::Rails => self.with(&[&format!("db:migrate:status{}", self.task_suffix)]),
-            Framework::Knex => self.with(&["migrate:list"]),
+            Framework::Knex | Framework::Kysely => self.with(&["migrate:list"]),
+            Framework::TypeOrm => self.with(&["migration:show"]),
+            Framework::Sequelize => self.with(&["db:migrate:status"]),
+            Framework::MikroOrm => self.with(&["migration:pending"]),
         }
     }
 
@@ -142,7 +162,10 @@ impl Framework {
                 subcommand == "db:prepare"
                     || (subcommand.starts_with("db:migrate") && !subcommand.starts_with("db:migrate:status"))
             }
-            Self::Knex => subcommand == "migrate:latest",
+            Self::Knex | Self::Kysely => subcommand == "migrate:latest",
+            Self::TypeOrm => subcommand == "migration:run",
+            Self::Sequelize => subcommand == "db:migrate",
+            Self::MikroOrm => subcommand == "migration:up",
         }
     }
 }
@@ -168,6 +191,14 @@ mod tests {
                 "sh|-c|./manage.py migrate && A=1 ./manage.py migrate_schemas -s base",
                 Some("sh|-c|./manage.py SHOW & sh|-c|A=1 ./manage.py SHOW"),
             ),
+            (
+                "npm|run|typeorm|migration:run|--|-d|a.ts|-t|each",
+                Some("npm|run|typeorm|migration:show|--|-d|a.ts"),
+            ),
+            ("npx|sequelize-cli|db:migrate|--url={url}", Some("npx|sequelize-cli|db:migrate:status|--url={url}")),
+            ("npx|mikro-orm|migration:up|--config|a.ts", Some("npx|mikro-orm|migration:pending|--config|a.ts")),
+            ("npx|typeorm|migration:run|--fake", None),
+            ("npx|sequelize-cli|db:migrate|--to|1-a.js", None),
             ("sh|-c|./manage.py migrate && flyway migrate", None),
             ("sh|-c|flyway migrate; ./manage.py migrate", None),
             ("bin/rails|db:migrate:status", None),

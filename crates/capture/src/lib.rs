@@ -11,6 +11,7 @@
 mod address;
 mod clock;
 mod command;
+mod database_name;
 mod doubt;
 mod draft;
 mod effect;
@@ -27,6 +28,7 @@ mod sandbox;
 mod sources;
 mod syntax;
 mod tenant_schemas;
+mod tools;
 
 pub use address::Address;
 pub use command::Command;
@@ -38,9 +40,10 @@ pub use probe::Probe;
 pub use sources::{Difference, Input, Sources};
 
 use draft::{Draft, terminated};
+use effect::Effect;
 use folder::Folder;
 use lockstep_core::{Engine, Schema};
-use lockstep_planner::bookkeeping::recording_tables;
+use lockstep_planner::bookkeeping::HistoryTable;
 use lockstep_planner::source::SourceChange;
 use migration::Run;
 use permissions::{Changes, Snapshot};
@@ -49,6 +52,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::SystemTime;
 use tenant_schemas::Part;
+use tools::Tools;
 
 /// The schema on which the pending migrations run.
 #[derive(Clone, Debug)]
@@ -62,6 +66,8 @@ pub struct Base {
     pub may_be_incomplete: bool,
     /// Set for a PostgreSQL database with a schema for each tenant.
     pub template_schema: Option<String>,
+    /// Set if the project describes its history table.
+    pub history: Option<HistoryTable>,
 }
 
 /// What becomes of code that uses rows.
@@ -99,12 +105,12 @@ pub async fn capture(
     let sandbox = server.sandbox(Ids::Usual).await?;
     let mut warnings = Vec::from_iter(sandbox.refused.iter().map(|refused| format!("the copy lacks {refused}")));
     let schema = sandbox.schema().await?;
-    let applied = applied_migrations(&sandbox, &schema).await?;
+    let applied = applied_migrations(&sandbox, base, &schema).await?;
     let parts = Part::all(base.template_schema.as_deref());
     let old_permissions = permissions(&sandbox, &schema, &parts).await?;
 
-    let runs = record(&sandbox, command, &parts).await?;
-    let wanted = sandbox.schema().await?;
+    let recording = Recording { command, parts: &parts, described: base.history.as_ref(), before: &schema };
+    let (runs, wanted) = recording.run(&sandbox).await?;
     let new_permissions = permissions(&sandbox, &wanted, &parts).await?;
     warnings.extend(runs.iter().flat_map(|run| &run.tables_written_outside).map(|table| {
         format!("the command writes {table} outside of its migrations; if your databases need those rows, add them in a migration")
@@ -112,7 +118,7 @@ pub async fn capture(
 
     let twins = match runs.iter().all(|run| run.migrations.is_empty()) {
         true => parts.iter().map(|_| Run::default()).collect(),
-        false => record(&server.sandbox(Ids::Shifted).await?, command, &parts).await?,
+        false => recording.run(&server.sandbox(Ids::Shifted).await?).await?.0,
     };
     let (mut folder, mut drafts, mut last_writes) = (Folder::new(existing), Vec::new(), Vec::new());
     let post_deployment = post_deployment_migrations(command.directory);
@@ -122,6 +128,10 @@ pub async fn capture(
         }
         let mut permissions = Changes::between(base.engine, &old_permissions[at], &new_permissions[at]);
         for (mut migration, mut twin) in run.migrations.into_iter().zip(twin.migrations) {
+            if migration.records != twin.records {
+                let records = [&migration, &twin].map(|one| one.records.concat().replace('\n', " "));
+                return Err(Error::RecordDiffers { migration: migration.id, records });
+            }
             let writes = permissions.take_named(&migration.permission_words(base.engine));
             migration.replace_permission_writes(&writes);
             twin.replace_permission_writes(&writes);
@@ -135,6 +145,7 @@ pub async fn capture(
     }
     for draft in drafts.iter_mut().filter(|draft| !draft.is_decided) {
         let obstacle = match (code, &base.template_schema, &draft.job) {
+            _ if !draft.has_jobs => "only the code of Django, Alembic and Rails can",
             (Code::Undecided, ..) => "the folder or the command is not that of lockstep.toml",
             (_, Some(_), None) => "it uses rows of a shared schema, or in several places",
             (.., None) => "it uses rows in several places, with DDL between them",
@@ -144,7 +155,10 @@ pub async fn capture(
     }
     if drafts.iter().any(|draft| draft.job.is_some()) {
         let (sandbox, part) = (server.sandbox(Ids::Usual).await?, parts[parts.len() - 1]);
-        warnings.extend(job::trial::try_all(&sandbox, command, part, &mut drafts).await?);
+        warnings.extend(
+            job::trial::try_all(&sandbox, command, part, &Tools::of(base.history.as_ref(), &wanted), &mut drafts)
+                .await?,
+        );
     }
     drafts.into_iter().try_for_each(|draft| folder.add_migration(draft))?;
     folder.add_permissions(&last_writes);
@@ -161,28 +175,41 @@ fn post_deployment_migrations(project: &Path) -> BTreeSet<String> {
     entries.filter_map(|entry| Some(entry.file_name().to_str()?.split_once('_')?.0.to_owned())).collect()
 }
 
-/// Runs the command, and sorts its statements into the migrations of each part.
-async fn record(sandbox: &Sandbox, command: Command<'_>, parts: &[Part<'_>]) -> Result<Vec<Run>, Error> {
-    let started = SystemTime::now();
-    let log = sandbox.log_of(command.run(&sandbox.address)).await?;
-    if log.is_empty() {
-        return Err(Error::NotConnected(sandbox.address.engine));
-    }
-    let (engine, period) = (sandbox.address.engine, started..=SystemTime::now());
-    let mut runs = Vec::new();
-    for part in parts {
-        let mut statements = recording::read(engine, &part.entries_of(&log)?, sandbox.names().await?)?;
-        if let Part::Tenants { template } = part
-            && statements.is_empty()
-        {
-            return Err(Error::TemplateNotMigrated((*template).to_owned()));
+/// What each run of the command has in common.
+struct Recording<'a> {
+    command: Command<'a>,
+    parts: &'a [Part<'a>],
+    described: Option<&'a HistoryTable>,
+    before: &'a Schema,
+}
+
+impl Recording<'_> {
+    /// Runs the command, and sorts its statements into the migrations of each part. Also returns the schema afterwards.
+    async fn run(&self, sandbox: &Sandbox) -> Result<(Vec<Run>, Schema), Error> {
+        let started = SystemTime::now();
+        let log = sandbox.log_of(self.command.run(&sandbox.address)).await?;
+        if log.is_empty() {
+            return Err(Error::NotConnected(sandbox.address.engine));
         }
-        for statement in &mut statements {
-            statement.text.sql = clock::without_current_times(engine, &statement.text.sql, &period);
+        let (engine, period) = (sandbox.address.engine, started..=SystemTime::now());
+        let after = sandbox.schema().await?;
+        let (tools, mut runs) = (Tools::of(self.described, &after), Vec::new());
+        for part in self.parts {
+            let mut statements = recording::read(engine, &part.entries_of(&log)?, sandbox.names().await?)?;
+            if let Part::Tenants { template } = part
+                && statements.is_empty()
+            {
+                return Err(Error::TemplateNotMigrated((*template).to_owned()));
+            }
+            for statement in &mut statements {
+                let writes_rows = matches!(statement.effect, Effect::Write { .. });
+                let sql = clock::without_current_times(engine, &statement.text.sql, &period);
+                statement.text.sql = database_name::without(engine, &sql, &sandbox.address.database, writes_rows);
+            }
+            runs.push(Run::of(engine, &tools, self.before, statements)?);
         }
-        runs.push(Run::of(engine, statements)?);
+        Ok((runs, after))
     }
-    Ok(runs)
 }
 
 async fn permissions(sandbox: &Sandbox, schema: &Schema, parts: &[Part<'_>]) -> Result<Vec<Snapshot>, Error> {
@@ -194,10 +221,13 @@ async fn permissions(sandbox: &Sandbox, schema: &Schema, parts: &[Part<'_>]) -> 
 }
 
 /// The migrations that the tools' tables list.
-async fn applied_migrations(sandbox: &Sandbox, schema: &Schema) -> Result<BTreeSet<String>, Error> {
+async fn applied_migrations(sandbox: &Sandbox, base: &Base, schema: &Schema) -> Result<BTreeSet<String>, Error> {
     let mut applied = BTreeSet::new();
-    for (table, key) in recording_tables() {
-        applied.extend(sandbox.rows(schema, table, key).await?.iter().map(|row| row.join(".")));
+    for history in Tools::of(base.history.as_ref(), schema).tables() {
+        for (name, table) in history.tables_in(schema) {
+            let query = format!("SELECT {} FROM {name}", history.key_in(base.engine, table).join(", "));
+            applied.extend(sandbox.query(&query).await?.iter().map(|row| row.join(".")));
+        }
     }
     Ok(applied)
 }

@@ -4,8 +4,9 @@ use crate::Error;
 use crate::effect::{Effect, Verb};
 use crate::recording::Statement;
 use crate::syntax::Tokens;
-use lockstep_core::Engine;
-use lockstep_planner::bookkeeping::{self, PERMISSION_TABLES, TOOL_SETTINGS_TABLES, recording_tables};
+use crate::tools::Tools;
+use lockstep_core::{Engine, Schema};
+use lockstep_planner::bookkeeping::PERMISSION_TABLES;
 use lockstep_planner::script::Text;
 use lockstep_sql::{Kind, pieces};
 use std::collections::BTreeSet;
@@ -26,14 +27,8 @@ pub(crate) struct Migration {
     pub(crate) statements: Vec<Statement>,
     /// The writes to the tool's table.
     pub(crate) records: Vec<String>,
-}
-
-fn is_recording_table(table: &str) -> bool {
-    recording_tables().any(|(name, _)| name == table)
-}
-
-pub(crate) fn is_of_tool(table: &str) -> bool {
-    is_recording_table(table) || TOOL_SETTINGS_TABLES.contains(&table)
+    /// True when its code can run as a job.
+    pub(crate) has_jobs: bool,
 }
 
 /// A deletion does not count: Django has looked up the rows that refer to it.
@@ -43,23 +38,41 @@ fn writes_permissions(statement: &Statement) -> bool {
 }
 
 impl Run {
-    pub(crate) fn of(engine: Engine, mut statements: Vec<Statement>) -> Result<Self, Error> {
+    /// `base` is the schema before the command.
+    pub(crate) fn of(
+        engine: Engine,
+        tools: &Tools,
+        base: &Schema,
+        mut statements: Vec<Statement>,
+    ) -> Result<Self, Error> {
         // A tool reads or creates its table before it runs a migration.
-        let first = statements.iter().position(|statement| names_recording_table(engine, statement));
-        let inside = statements.split_off(first.unwrap_or(statements.len()));
+        let first = statements.iter().enumerate().find_map(|(at, one)| Some((at, tools.named_by(engine, one)?)));
+        let end_of_hooks = first.filter(|(_, table)| table.has_hooks).map(|(at, _)| at);
+        if end_of_hooks.is_none() {
+            tools.skip_repeated_creations(engine, base, &mut statements);
+        }
+        let inside = statements.split_off(end_of_hooks.unwrap_or(0));
         let mut run = Self::default();
-        let mut current = Migration { statements: run.definitions_of(statements), ..Migration::default() };
+        let mut current = Migration { statements: run.definitions_of(tools, statements), ..Migration::default() };
         for mut statement in inside {
-            if let Some(record) = bookkeeping::record(engine, &statement.text.sql) {
+            let mut tables = tools.tables().iter();
+            if let Some((record, table)) =
+                tables.find_map(|one| Some((one.record(engine, &statement.text.sql)?, one)))
+            {
                 current.records.push(record.sql);
                 if let Some(id) = record.migration {
-                    run.migrations.push(Migration { id, ..std::mem::take(&mut current) });
+                    run.migrations.push(Migration {
+                        id,
+                        has_jobs: table.has_jobs,
+                        ..std::mem::take(&mut current)
+                    });
                 }
                 continue;
             }
+            tools.direct_metadata_write(engine, &mut statement);
             match &mut statement.effect {
-                Effect::Read { tables } => tables.retain(|table| !is_of_tool(table)),
-                Effect::Write { table, .. } if TOOL_SETTINGS_TABLES.contains(&table.as_str()) => continue,
+                Effect::Read { tables } => tables.retain(|table| !tools.own(table)),
+                Effect::Write { table, .. } if tools.lock_with(table) => continue,
                 Effect::Write { table, verb: Verb::InsertSelect } if current.has_just_created(engine, table) => {
                     statement.effect = Effect::Definition;
                 }
@@ -71,14 +84,17 @@ impl Run {
             }
         }
 
-        let definitions = run.definitions_of(current.statements);
+        let uses_rows = |one: &Statement| matches!(one.effect, Effect::Write { .. } | Effect::Call { .. });
+        let rest = match end_of_hooks.is_none() && current.statements.iter().any(uses_rows) {
+            true => current.statements,
+            false => run.definitions_of(tools, current.statements),
+        };
         match run.migrations.last_mut() {
-            Some(last) => last.statements.extend(definitions),
-            None if definitions.iter().all(|statement| names_tool_table(engine, statement)) => {}
+            Some(last) => last.statements.extend(rest),
+            None if rest.iter().all(|one| !uses_rows(one) && tools.are_named_by(engine, one)) => {}
             None => {
-                return Err(Error::UnknownTool(
-                    Vec::from_iter(recording_tables().map(|(name, _)| name)).join(", "),
-                ));
+                let written = rest.into_iter().filter_map(|statement| statement.effect.written_table());
+                return Err(Error::UnknownTool(written.chain(run.tables_written_outside).collect()));
             }
         }
         run.migrations.iter_mut().for_each(|migration| migration.sort_indexes(engine));
@@ -90,10 +106,10 @@ impl Run {
     }
 
     /// Takes the definitions of statements that belong to no migration, and notes their writes.
-    fn definitions_of(&mut self, mut statements: Vec<Statement>) -> Vec<Statement> {
+    fn definitions_of(&mut self, tools: &Tools, mut statements: Vec<Statement>) -> Vec<Statement> {
         for statement in &statements {
             if let Effect::Write { table, .. } = &statement.effect
-                && !is_of_tool(table)
+                && !tools.own(table)
                 && !PERMISSION_TABLES.contains(&table.as_str())
             {
                 self.tables_written_outside.insert(table.clone());
@@ -170,19 +186,6 @@ fn without_returning(engine: Engine, sql: &str) -> String {
         tokens_taken <= keyword
     });
     before.map(|piece| piece.text).collect::<String>().trim_end().to_owned()
-}
-
-pub(crate) fn names_recording_table(engine: Engine, statement: &Statement) -> bool {
-    names(engine, statement, is_recording_table)
-}
-
-fn names_tool_table(engine: Engine, statement: &Statement) -> bool {
-    names(engine, statement, is_of_tool)
-}
-
-fn names(engine: Engine, statement: &Statement, is_wanted: fn(&str) -> bool) -> bool {
-    let tokens = Tokens::of(engine, &statement.text.sql);
-    tokens.positions().filter_map(|at| tokens.name(at)).any(|(name, _)| is_wanted(&name.bare))
 }
 
 #[cfg(test)]

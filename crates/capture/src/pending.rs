@@ -12,15 +12,20 @@ use std::path::Path;
 /// A migrate command, turned into one that only reads.
 pub struct Question {
     words: Vec<String>,
-    framework: Framework,
+    /// `None`: the command is the project's own, and prints one migration a line.
+    framework: Option<Framework>,
 }
 
 impl Question {
-    /// `None` for a command that is no known framework's, or that selects migrations in its own way.
+    /// `list` is the project's own command, and may be empty. Then the result is `None` for a migrate command that is no known
+    /// framework's, or that selects migrations in its own way.
     #[must_use]
-    pub fn for_command(words: &[String]) -> Option<Self> {
+    pub fn for_command(words: &[String], list: &[String]) -> Option<Self> {
+        if !list.is_empty() {
+            return Some(Self { words: list.to_vec(), framework: None });
+        }
         let call = Call::all(words)?.into_iter().next().filter(|call| call.runs_all_migrations)?;
-        Some(Self { words: call.listing(), framework: call.framework })
+        Some(Self { words: call.listing(), framework: Some(call.framework) })
     }
 
     /// The migrations that `base` lacks and that none of the `files` has. The command runs in `directory`, with a throwaway database.
@@ -36,7 +41,7 @@ impl Question {
     ) -> Result<Vec<String>, Error> {
         let mut server = Server::start(base).await?;
         let sandbox = server.sandbox(Ids::Usual).await?;
-        let applied = applied_migrations(&sandbox, &sandbox.schema().await?).await?;
+        let applied = applied_migrations(&sandbox, base, &sandbox.schema().await?).await?;
         let output = sandbox.fenced(Command { words: &self.words, directory }.run(&sandbox.address)).await?;
         let pending = pending(self.framework, &output, &applied);
         Ok(pending.into_iter().filter(|migration| !has_file(migration, files)).map(str::to_owned).collect())
@@ -44,12 +49,20 @@ impl Question {
 }
 
 /// `applied` are the rows of the framework's table.
-fn pending<'a>(framework: Framework, listing: &'a str, applied: &BTreeSet<String>) -> Vec<&'a str> {
+fn pending<'a>(framework: Option<Framework>, listing: &'a str, applied: &BTreeSet<String>) -> Vec<&'a str> {
+    use Framework::{Alembic, Django, Knex, Kysely, MikroOrm, Rails, Sequelize, TypeOrm};
     let migration: fn(&str) -> Option<&str> = match framework {
-        Framework::Django => |line| line.strip_prefix("[ ]")?.split_whitespace().next(),
-        Framework::Rails => |line| line.trim_start().strip_prefix("down ")?.split_whitespace().next(),
-        Framework::Knex => |line| Some(line.trim()).filter(|name| name.contains('.') && !name.contains(' ')),
-        Framework::Alembic => return pending_revisions(&revisions(listing), applied),
+        None => |line| Some(line.trim()).filter(|name| !name.is_empty()),
+        Some(Django) => |line| line.strip_prefix("[ ]")?.split_whitespace().next(),
+        Some(Rails) => |line| line.trim_start().strip_prefix("down ")?.split_whitespace().next(),
+        Some(Knex) => |line| Some(line.trim()).filter(|name| name.contains('.') && !name.contains(' ')),
+        // In a pipeline, Kysely begins each line with its level.
+        Some(TypeOrm | Kysely) => |line| Some(line.split_once("[ ] ")?.1.trim()),
+        Some(Sequelize) => |line| Some(line.strip_prefix("down ")?.trim()),
+        Some(MikroOrm) => {
+            |line| Some(line.trim().strip_circumfix('│', '│')?.trim()).filter(|name| *name != "Name")
+        }
+        Some(Alembic) => return pending_revisions(&revisions(listing), applied),
     };
     listing.lines().filter_map(migration).filter(|migration| !applied.contains(*migration)).collect()
 }
@@ -112,7 +125,7 @@ fn has_file(migration: &str, files: &[SourceChange]) -> bool {
 #[cfg(test)]
 mod tests {
     use super::pending;
-    use crate::framework::Framework::{Alembic, Django, Knex, Rails};
+    use crate::framework::Framework::{Alembic, Django, Knex, Kysely, MikroOrm, Rails, Sequelize, TypeOrm};
 
     const TWO_BRANCHES: &str = "\
 Rev: a2 (head)\nParent: a1\nAlso depends on: billing\nPath: a2.py\n\n    Rev: x\n    mail -> email\n
@@ -133,9 +146,17 @@ Rev: b1 (branchpoint)\nParent: <base>\nBranches into: b2, a2\nBranch names: bill
             (Alembic, merged, "c", ""),
             (Rails, " Status   Migration ID\n   up     1  A\n  down    2  B", "1", "2"),
             (Knex, "Found 1 Completed Migration file/files.\n1_a.js\n2_b.js\n", "1_a.js", "2_b.js"),
+            (TypeOrm, "[X] 1 A1\n[ ] B2", "A1", "B2"),
+            (Kysely, "[info] Found 2 migrations:\n[log] [✓] 1_a\n[log] [ ] 2_b", "1_a", "2_b"),
+            (Sequelize, "Using environment \"test\".\nup 1-a.js\ndown 2-b.js", "1-a.js", "2-b.js"),
+            (MikroOrm, "┌──────┐\n│ Name │\n├──────┤\n│ B2   │\n└──────┘", "", "B2"),
         ] {
             let applied = applied.split_whitespace().map(str::to_owned).collect();
-            assert_eq!(pending(framework, listing, &applied).join(" "), expected, "{framework:?} {applied:?}");
+            assert_eq!(
+                pending(Some(framework), listing, &applied).join(" "),
+                expected,
+                "{framework:?} {applied:?}"
+            );
         }
     }
 }

@@ -13,6 +13,7 @@ mod exit;
 mod failure;
 mod follow;
 mod help;
+mod history;
 mod local_agent;
 mod observe;
 mod output;

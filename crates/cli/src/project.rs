@@ -3,6 +3,8 @@
 //! Deliberately absent: secrets, and the names of files that hold any. A pull request can edit this file.
 
 use crate::failure::Failure;
+use crate::history;
+use lockstep_planner::bookkeeping::HistoryTable;
 use lockstep_proto::view::Driver;
 use serde::{Deserialize, Serialize};
 use std::io::ErrorKind;
@@ -28,6 +30,10 @@ pub(crate) struct Project {
     pub(crate) migrate_is_safe: bool,
     /// The files and folders of the framework's migrations, relative to `root`. Empty: Lockstep searches the project for them.
     pub(crate) sources: Vec<PathBuf>,
+    /// Set if its history table is not a built-in tool's under the default name.
+    pub(crate) history: Option<HistoryTable>,
+    /// A command that prints one migration a line. May be empty.
+    pub(crate) list: Vec<String>,
     /// Client addresses of agents. May be empty.
     pub(crate) endpoints: Vec<String>,
     /// Codes of the decisions that `release prepare` accepts for every release.
@@ -47,6 +53,7 @@ struct Document {
     project: Keys,
     #[serde(default, skip_serializing_if = "DriverKeys::is_empty")]
     driver: DriverKeys,
+    history: Option<history::Keys>,
 }
 
 #[derive(Default, Deserialize, PartialEq, Serialize)]
@@ -119,16 +126,22 @@ impl Project {
             return Ok(None);
         }
 
-        let Document { project: keys, driver } = toml::from_str(&text).map_err(|error| {
+        let Document { project: keys, driver, history } = toml::from_str(&text).map_err(|error| {
             let line = error.span().map_or(0, |span| text[..span.start].matches('\n').count()) + 1;
             Failure::usage(format!("{}: line {line}: {}", path.display(), error.message()))
         })?;
+        let described = history.as_ref().map(history::Keys::table).transpose();
+        let described =
+            described.map_err(|problem| Failure::usage(format!("{}: [history]: {problem}", path.display())))?;
+        let list = history.map(|keys| keys.list).unwrap_or_default();
         let mut project = Self {
             root: root.to_owned(),
             app: keys.app,
             folder: root.join(keys.folder),
             migrate: keys.migrate,
-            probe: keys.probe,
+            probe: if keys.probe.is_empty() { list.clone() } else { keys.probe },
+            history: described,
+            list,
             migrate_is_safe: keys.migrate_is_safe,
             sources: keys.sources,
             endpoints: keys.endpoints,
@@ -160,7 +173,7 @@ impl Project {
         let project = Keys { app, folder, migrate, probe, migrate_is_safe, sources, endpoints, allow, users };
         let Driver { names_columns, prepares_statements } = self.driver;
         let driver = DriverKeys { names_columns, confirmed: names_columns == Some(true), prepares_statements };
-        let text = toml::to_string(&Document { project, driver })
+        let text = toml::to_string(&Document { project, driver, history: None })
             .map_err(|error| Failure::usage(format!("cannot write {FILE}: {error}")))?;
         Ok(format!("# Defaults for the `lockstep` command. Commit this file: it holds no secrets.\n{text}"))
     }
@@ -202,6 +215,9 @@ mod tests {
             ("[project]\napp = 'shop'", "missing field `folder`"),
             ("[project]\napp = 'shop'\nfolder = 'm'\nmigrate = 'rake'", "line 4: invalid type"),
             ("[project]\napp = shop", "line 2: "),
+            ("[project]\napp = 'a'\nfolder = 'm'\n[history]\ntable = 'done'", "[history]: it needs `key`"),
+            ("[project]\napp = 'a'\nfolder = 'm'\n[history]\ntable = 'done'\ntool = 'x'", "no built-in tool"),
+            ("[project]\napp = 'a'\nfolder = 'm'\n[history]\ntable = 's.done'\nkey = ['a']", "without its schema"),
         ] {
             let message = read(text).unwrap_err();
             assert!(message.contains(expected), "{message}");

@@ -131,6 +131,7 @@ fn change(number: usize) -> Spec {
         drops_journals: false,
         writers: None,
         only_adds_columns: false,
+        history: None,
         part: None,
         job: None,
         can_follow_release: false,

@@ -142,6 +142,19 @@ pub struct Step {
     /// [pass a backfill](Self::lets_through). Needs format 19.
     #[serde(default, skip_serializing_if = "crate::change::is_false")]
     pub only_adds_columns: bool,
+    /// Set if it only records migrations, in a table whose name does not show that it is a migration tool's. Needs format 19.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub history: Option<HistoryKind>,
+}
+
+/// What the history table of a migration tool holds.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum HistoryKind {
+    /// A row for each applied migration.
+    List,
+    /// Only the newest migration of each branch.
+    Heads,
 }
 
 /// What a step takes of one node's database, projected from what it took on a sample of that node's rows.
@@ -186,6 +199,7 @@ impl Step {
             drops_journals: false,
             writers: None,
             only_adds_columns: false,
+            history: None,
             job: None,
             can_follow_release: false,
             is_housekeeping: false,

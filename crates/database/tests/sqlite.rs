@@ -77,6 +77,7 @@ fn nothing() -> lockstep_core::Step {
         drops_journals: false,
         writers: None,
         only_adds_columns: false,
+        history: None,
         part: None,
         job: None,
         can_follow_release: false,

@@ -98,7 +98,7 @@ pub fn plan_upgrade(
         all.left_out.extend(script.left_out);
         all.skips.extend(script.skips);
     }
-    bookkeeping.take_from(target.engine, &mut all.statements, catalog);
+    bookkeeping.take_from(target.engine, &mut all.statements, catalog)?;
     let mut plan = match written.is_empty() {
         true => plan::plan_script(target, name, name, &all, catalog)?,
         false => as_written::plan(target, name, &all, &written, catalog)?,

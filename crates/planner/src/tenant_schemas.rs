@@ -76,6 +76,7 @@ impl Resolver {
                     | Directive::Run(_)
                     | Directive::Compatible
                     | Directive::Copy
+                    | Directive::History { .. }
                     | Directive::Opaque => {}
                 }
             }

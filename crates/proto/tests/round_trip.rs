@@ -108,6 +108,7 @@ fn step(phase: Phase, forward: Action, revert: Option<Action>) -> Step {
             new: ["green".into()].into(),
         })),
         only_adds_columns: true,
+        history: Some(lockstep_core::step::HistoryKind::Heads),
         part: Some(Part::Tenants { template: "template".into() }),
         job: Some("fill_slugs".to_owned()),
         can_follow_release: true,

@@ -16,6 +16,7 @@ use lockstep_core::change::Spec;
 use lockstep_core::rehearsal::{self, Outcome, Recording, Script};
 use lockstep_core::usage::{Finding, Question};
 use lockstep_core::{ChangeId, Engine, Footprint, LogIndex};
+use lockstep_planner::bookkeeping::HistoryTable;
 use lockstep_planner::name::Words;
 use lockstep_planner::source::SourceChange;
 use lockstep_presentation::sentence;
@@ -45,9 +46,9 @@ pub trait Host {
         None
     }
 
-    /// The nodes' history tables. With `words`, also their objects that these name. If only a silent node has a migration, the
-    /// preconditions of its steps stop it.
-    async fn survey(&self, _words: Option<&Words>) -> Vec<ahead::Alike> {
+    /// The nodes' history tables, among them the `declared` ones. With `words`, also their objects that these name. If only a silent node
+    /// has a migration, the preconditions of its steps stop it.
+    async fn survey(&self, _declared: &[HistoryTable], _words: Option<&Words>) -> Vec<ahead::Alike> {
         Vec::new()
     }
 

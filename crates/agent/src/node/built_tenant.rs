@@ -76,7 +76,8 @@ impl Tenant<'_> {
             Vec::from_iter(state.builders_of(&fingerprint).iter().map(|builder| self.suspect(state, builder)))
         });
         let mut rows = Vec::new();
-        for query in history::queries(self.database.engine(), schema).iter().filter(|_| !suspects.is_empty()) {
+        for query in history::queries(self.database.engine(), schema, &[]).iter().filter(|_| !suspects.is_empty())
+        {
             rows.extend(self.rows(&query.sql()).await?);
         }
         let seen = Some((fingerprint, rows));

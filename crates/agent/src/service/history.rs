@@ -12,7 +12,7 @@ pub(super) async fn read(context: &Context) -> Result<v1::ListToolHistoriesRespo
     let (_, database) = &context.planning_node()?;
     let schema = database.schema().await.map_err(|error| status_of(&error))?;
     let mut histories = Vec::new();
-    for query in history::queries(database.engine(), &schema) {
+    for query in history::queries(database.engine(), &schema, &[]) {
         let rows = database.text_rows(&query.sql()).await.map_err(|error| status_of(&error))?;
         let History { tool, table, applied, applied_up_to, failed } = query.history(&rows);
         let (applied, failed) = (Vec::from_iter(applied), Vec::from_iter(failed));

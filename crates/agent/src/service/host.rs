@@ -9,6 +9,7 @@ use lockstep_core::command::Role;
 use lockstep_core::rehearsal::{Change, Outcome, Problem, Recording, Script};
 use lockstep_core::usage::{Finding, Question};
 use lockstep_core::{Command, Step};
+use lockstep_planner::bookkeeping::HistoryTable;
 use lockstep_planner::name::Words;
 use lockstep_planner::script::STACK_BYTES;
 use lockstep_presentation::wording;
@@ -124,8 +125,10 @@ impl Host for Local {
         if self.as_if_settled.is_empty() { catalog::kept(&self.context, words).await } else { None }
     }
 
-    async fn survey(&self, words: Option<&Words>) -> Vec<Alike> {
-        survey::ask(&self.context, words).boxed().await
+    async fn survey(&self, declared: &[HistoryTable], words: Option<&Words>) -> Vec<Alike> {
+        // A plan shows whether such a table has a value, and a file can declare any table.
+        let declared = if self.caller.actor.role.includes(Role::Operator) { declared } else { &[] };
+        survey::ask(&self.context, declared, words).boxed().await
     }
 
     async fn log_copy_obstacle(&self) -> Option<String> {

@@ -8,7 +8,7 @@ use lockstep_core::footprint::{Footprint, Object, Scope};
 use lockstep_core::node::Node;
 use lockstep_core::{AgentId, Schema};
 use lockstep_database::Database;
-use lockstep_planner::bookkeeping::history;
+use lockstep_planner::bookkeeping::{HistoryTable, history};
 use lockstep_planner::name::Words;
 use lockstep_rollout::ahead::Alike;
 use serde::{Deserialize, Serialize};
@@ -24,6 +24,9 @@ const SCHEMAS_TIME_MAX: Duration = Duration::from_secs(120);
 #[derive(Serialize, Deserialize)]
 pub(super) struct Question {
     history_tables: BTreeSet<String>,
+    /// Those that the files declare.
+    #[serde(default)]
+    declared: Vec<HistoryTable>,
     words: Option<Words>,
 }
 
@@ -34,9 +37,9 @@ impl Question {
 }
 
 /// See [`lockstep_rollout::driver::Host::survey`].
-pub(super) async fn ask(context: &Context, words: Option<&Words>) -> Vec<Alike> {
+pub(super) async fn ask(context: &Context, declared: &[HistoryTable], words: Option<&Words>) -> Vec<Alike> {
     let (history_tables, agents) = context.consensus.with_state(|state| {
-        let tables = state.objects().0.keys().filter(|name| history::is_read(name));
+        let tables = state.objects().0.keys().filter(|name| history::is_read(name, declared));
         (
             BTreeSet::from_iter(tables.cloned()),
             Vec::from_iter(state.agents().values().map(|agent| (agent.id, agent.name.clone()))),
@@ -45,7 +48,7 @@ pub(super) async fn ask(context: &Context, words: Option<&Words>) -> Vec<Alike> 
     if history_tables.is_empty() {
         return Vec::new();
     }
-    let question = &Question { history_tables, words: words.cloned() };
+    let question = &Question { history_tables, declared: declared.to_vec(), words: words.cloned() };
     let of_agent = async |(id, name): (AgentId, String)| match name == context.own.agent_name {
         true => answer(context, question).await,
         false => context
@@ -113,7 +116,7 @@ async fn of_node(
 ) -> Option<Alike> {
     let (_visit, template) = (database.visit(), context.own.template_schema.as_deref());
     let mut found = Alike { are_schemas: node.tenant_schema.is_some(), ..Alike::default() };
-    for query in history::queries_by_part(database.engine(), history_tables, template) {
+    for query in history::queries_by_part(database.engine(), history_tables, template, &question.declared) {
         if node.covers(query.table()) {
             let sql = node.tenant_schema.as_ref().map_or(query.sql(), |own| own.qualify(&query.sql(), &node.name));
             found.histories.push(query.history(&database.text_rows(&sql).await.ok()?));

@@ -85,10 +85,10 @@ impl UpgradeService for Upgrades {
 
     async fn get_schema_dump(
         &self,
-        _: Request<v1::GetSchemaDumpRequest>,
+        request: Request<v1::GetSchemaDumpRequest>,
     ) -> Result<Response<v1::GetSchemaDumpResponse>, Status> {
         let _permit = self.context.admit_upgrade()?;
-        schema_dump::read(&self.context).await.map(Response::new)
+        schema_dump::read(&self.context, &request).await.map(Response::new)
     }
 }
 

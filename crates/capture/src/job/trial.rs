@@ -3,10 +3,10 @@
 use super::{Guard, Job};
 use crate::draft::Draft;
 use crate::effect::Effect;
-use crate::migration::{is_of_tool, names_recording_table};
 use crate::recording::{self, Statement};
 use crate::sandbox::Sandbox;
 use crate::tenant_schemas::Part;
+use crate::tools::Tools;
 use crate::{Command, Error};
 use lockstep_planner::bookkeeping::PERMISSION_TABLES;
 
@@ -32,6 +32,7 @@ pub(crate) async fn try_all(
     sandbox: &Sandbox,
     command: Command<'_>,
     part: Part<'_>,
+    tools: &Tools,
     drafts: &mut [Draft],
 ) -> Result<Vec<String>, Error> {
     let mut warnings = Vec::new();
@@ -48,7 +49,7 @@ pub(crate) async fn try_all(
             continue;
         };
         run(&candidate.before).await?;
-        let outcome = try_one(sandbox, command, part, migration, candidate).await;
+        let outcome = try_one(sandbox, command, part, tools, migration, candidate).await;
         run(&candidate.rest).await?;
         warnings.extend(outcome.err().map(|error| draft.give_up_job(error)));
     }
@@ -59,6 +60,7 @@ async fn try_one(
     sandbox: &Sandbox,
     command: Command<'_>,
     part: Part<'_>,
+    tools: &Tools,
     migration: &str,
     candidate: &Candidate,
 ) -> Result<(), Error> {
@@ -68,17 +70,20 @@ async fn try_one(
     let log = sandbox.log_of(run).await?;
     let sent = recording::read(engine, &part.entries_of(&log)?, sandbox.names().await?)?;
     let changes_schema = sent.iter().any(|statement| statement.effect == Effect::Definition);
-    let own = sent.iter().skip_while(|statement| !names_recording_table(engine, statement));
+    let own = sent.iter().skip_while(|statement| tools.named_by(engine, statement).is_none());
     let own = own.map(|Statement { effect, .. }| effect);
-    if changes_schema || !of_application(own).eq(of_application(&candidate.effects)) {
+    if changes_schema || !of_application(tools, own).eq(of_application(tools, &candidate.effects)) {
         return Err(Error::JobDiffers);
     }
     Ok(())
 }
 
 /// The reads and writes of the application's own rows.
-fn of_application<'a>(effects: impl IntoIterator<Item = &'a Effect>) -> impl Iterator<Item = &'a Effect> {
-    let is_own = |table: &String| !is_of_tool(table) && !PERMISSION_TABLES.contains(&table.as_str());
+fn of_application<'a>(
+    tools: &Tools,
+    effects: impl IntoIterator<Item = &'a Effect>,
+) -> impl Iterator<Item = &'a Effect> {
+    let is_own = |table: &String| !tools.own(table) && !PERMISSION_TABLES.contains(&table.as_str());
     effects.into_iter().filter(move |effect| match effect {
         Effect::Read { tables } => tables.iter().any(is_own),
         Effect::Write { table, .. } => is_own(table),

@@ -2,15 +2,32 @@ use super::Run;
 use crate::Error;
 use crate::draft::Draft;
 use crate::recording::tests::recorded;
+use crate::tools::Tools;
 use lockstep_core::Engine::{self, Mariadb, Postgres, Sqlite};
+use lockstep_core::Schema;
+use lockstep_planner::bookkeeping::HistoryTable;
 use lockstep_planner::source::UNDECIDED_ADVICE;
 
 const LOOK: &str = "SELECT version FROM schema_migrations";
 const RECORD: &str = "INSERT INTO schema_migrations (version) VALUES ('1')";
 
+/// The project has described the table `steps`, and its database has one extension.
+fn run_of(engine: Engine, log: &str) -> Result<Run, Error> {
+    let described = HistoryTable {
+        name: "steps".to_owned(),
+        key: vec!["name".to_owned()],
+        lock_table: Some("steps_lock".to_owned()),
+        metadata_table: Some("views".to_owned()),
+        ..HistoryTable::default()
+    };
+    let mut base = Schema::default();
+    base.objects.entry("extension".to_owned()).or_default().insert("uuid-ossp".to_owned(), String::new());
+    Run::of(engine, &Tools::of(Some(&described), &base), &base, recorded(engine, log))
+}
+
 /// The file of one migration without its record. In the second run, `7` is `8`.
 fn body(engine: Engine, log: &str) -> String {
-    let run = |log: &str| Run::of(engine, recorded(engine, &format!("{LOOK}|{log}|{RECORD}"))).unwrap();
+    let run = |log: &str| run_of(engine, &format!("{LOOK}|{log}|{RECORD}")).unwrap();
     let draft = Draft::of(engine, &run(log).migrations[0], &run(&log.replace('7', "8")).migrations[0]);
     let body = draft.body.strip_suffix(&format!("{RECORD};\n")).unwrap();
     body.replace(&format!("{UNDECIDED_ADVICE}\n"), "")
@@ -87,21 +104,62 @@ fn statements_that_may_depend_on_the_copy_are_not_run() {
 #[test]
 fn statements_outside_of_migrations_are_named() {
     let log = format!("SELECT 1 FROM a|DELETE FROM b|c|{LOOK}|d|{RECORD}|SELECT 1 FROM e|DELETE FROM f|g");
-    let run = Run::of(Postgres, recorded(Postgres, &log)).unwrap();
+    let run = run_of(Postgres, &log).unwrap();
     assert_eq!(Vec::from_iter(&run.tables_written_outside), ["b", "f"]);
     assert_eq!(
         Draft::of(Postgres, &run.migrations[0], &run.migrations[0]).body,
         format!("c;\nd;\ng;\n{RECORD};\n")
     );
+}
 
-    let unknown = Run::of(Postgres, recorded(Postgres, "CREATE TABLE a ()|INSERT INTO migrations VALUES (1)"));
-    assert!(matches!(unknown, Err(Error::UnknownTool(_))));
+#[test]
+fn a_change_without_a_known_history_table_fails() {
+    for (log, expected) in [
+        ("CREATE TABLE a ()", "that Lockstep knows"),
+        ("SELECT * FROM done|UPDATE a SET b = 1|INSERT INTO done VALUES (1)", "it wrote to a, done"),
+        ("SELECT nextval('s')", "that Lockstep knows"),
+        ("SELECT * FROM steps|INSERT INTO steps (other) VALUES (1)", "it wrote to steps"),
+    ] {
+        let message = run_of(Postgres, log).err().map(|error| error.to_string()).unwrap_or_default();
+        assert!(message.ends_with(expected), "{log}: {message}");
+    }
+    assert!(run_of(Postgres, "SELECT * FROM a|CREATE TABLE steps ()|UPDATE steps_lock SET a = 1").is_ok());
+}
+
+#[test]
+fn a_tool_without_hooks_loses_no_statement() {
+    const STEP: &str = "INSERT INTO steps (name) VALUES ('1')";
+    for (log, expected) in [
+        (
+            format!("DELETE FROM a|SELECT * FROM steps|b|{STEP}|DELETE FROM c"),
+            "DELETE FROM a;\nb;\nDELETE FROM c;",
+        ),
+        (
+            format!("CREATE TABLE IF NOT EXISTS steps ()|a|CREATE TABLE IF NOT EXISTS steps ()|{STEP}"),
+            "CREATE TABLE IF NOT EXISTS steps ();\na;",
+        ),
+        (
+            format!("CREATE EXTENSION IF NOT EXISTS \"uuid-ossp\"|CREATE EXTENSION IF NOT EXISTS citext|{STEP}"),
+            "CREATE EXTENSION IF NOT EXISTS citext;",
+        ),
+        (
+            format!(
+                "SELECT * FROM views|DELETE FROM views|INSERT INTO views (a, b, c) VALUES ('v', DEFAULT, 'SELECT 1')|{STEP}"
+            ),
+            "-- lockstep: compatible\nDELETE FROM views;\n-- lockstep: revert DELETE FROM views WHERE a = 'v'\n\
+             INSERT INTO views (a, b, c) VALUES ('v', DEFAULT, 'SELECT 1');",
+        ),
+    ] {
+        let migration = &run_of(Postgres, &log).unwrap().migrations[0];
+        let body = Draft::of(Postgres, migration, migration).body;
+        assert_eq!(body, format!("{expected}\n-- lockstep: history name\n{STEP};\n"));
+    }
 }
 
 #[test]
 fn a_post_deployment_migration_runs_its_long_work_after_the_deployment() {
     let log = "CREATE INDEX a|ALTER TABLE t ADD b int|UPDATE t SET b = 1|DELETE FROM t|CREATE UNIQUE INDEX c";
-    let mut run = Run::of(Postgres, recorded(Postgres, &format!("{LOOK}|{log}|{RECORD}"))).unwrap();
+    let mut run = run_of(Postgres, &format!("{LOOK}|{log}|{RECORD}")).unwrap();
     run.migrations[0].postpone(Postgres);
     let postponed =
         run.migrations[0].statements.iter().filter(|one| one.text.directives == ["lockstep: run after"]);

@@ -3,7 +3,7 @@
 //! Python, Ruby and Node.js load a file at their start, which refuses such a connection before it is opened. Each file leaves `installed`
 //! in its folder once it has patched a framework, and `refused` with the name of the other database.
 //!
-//! Deliberately absent: connections that code opens through a driver. A fence prevents accidents, and confines no program.
+//! Deliberately absent: connections that Python or Ruby code opens through a driver. A fence prevents accidents, and confines no program.
 
 use crate::Error;
 use crate::address::{Address, PYTHON_IMPORTS};

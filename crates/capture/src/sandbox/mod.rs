@@ -297,7 +297,8 @@ impl Sandbox {
         Ok(rows)
     }
 
-    async fn query(&self, sql: &str) -> Result<Vec<Vec<String>>, Error> {
+    /// The rows, as text.
+    pub(crate) async fn query(&self, sql: &str) -> Result<Vec<Vec<String>>, Error> {
         let rows = self.owner.query(sql, &[]).await?;
         Ok(rows.into_iter().map(|row| row.into_iter().map(text).collect()).collect())
     }

@@ -18,6 +18,18 @@ const FOREIGN_MARKS: [&str; 3] = ["pyvenv.cfg", "conda-meta", "lockstep.toml"];
 /// Files with these extensions count if they lie beside or below a migration, which may load them.
 const CODE_EXTENSIONS: [&str; 9] = ["py", "rb", "js", "cjs", "mjs", "ts", "cts", "mts", "sql"];
 
+/// A migration of Knex, TypeORM, Sequelize, Kysely or MikroORM has one of these.
+const NODE_MARKS: [&str; 8] = [
+    "knex",
+    "Knex",
+    "exports.up",
+    "queryRunner",
+    "queryInterface",
+    "Kysely",
+    "function up(",
+    "@mikro-orm/migrations",
+];
+
 const PACKAGE_LOCKS: [&str; 6] =
     ["uv.lock", "poetry.lock", "pdm.lock", "Pipfile.lock", "pylock.toml", "Gemfile.lock"];
 
@@ -101,8 +113,9 @@ fn is_migration(root: &Path, path: &Path) -> Result<bool, Error> {
         },
         "rb" if is_numbered => |line| line.contains("Migration"),
         "js" | "cjs" | "mjs" | "ts" | "cts" | "mts" if is_numbered || is_in_migrations => {
-            |line| line.contains("knex") || line.contains("Knex") || line.starts_with("exports.up")
+            |line| NODE_MARKS.iter().any(|mark| line.contains(mark))
         }
+        "php" | "exs" if is_numbered => |line| line.contains("Migration"),
         _ => return Ok(false),
     };
     Ok(String::from_utf8_lossy(&read(&root.join(path))?).lines().any(is_mark))

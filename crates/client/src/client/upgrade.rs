@@ -103,9 +103,19 @@ impl Client {
     ///
     /// [`crate::Kind::Unsupported`] from an agent that has no such call.
     pub async fn schema_dump(&self) -> Result<view::SchemaDump, Error> {
+        self.schema_dump_with(None).await
+    }
+
+    /// The same, also with the rows of a history table that Lockstep does not know. Naming one needs an administrator's token.
+    ///
+    /// # Errors
+    ///
+    /// As [`Self::schema_dump`].
+    pub async fn schema_dump_with(&self, history_table: Option<&str>) -> Result<view::SchemaDump, Error> {
         const OPERATION: &str = "get schema dump";
         let call = self.reading_slowly(OPERATION);
-        let answer = self.call(call, v1::GetSchemaDumpRequest {}, send!(upgrades, get_schema_dump)).await?;
+        let request = v1::GetSchemaDumpRequest { history_table: history_table.map(str::to_owned) };
+        let answer = self.call(call, request, send!(upgrades, get_schema_dump)).await?;
         answer.message.try_into().map_err(|error| Error::unreadable(OPERATION, &error))
     }
 

@@ -63,6 +63,9 @@ const JOURNALS_FORMAT: u32 = 19;
 /// The first format that has [`crate::Step::only_adds_columns`].
 const SHARED_TABLES_FORMAT: u32 = 19;
 
+/// The first format that has [`crate::Step::history`].
+const DECLARED_HISTORY_FORMAT: u32 = 19;
+
 /// The oldest format that a cluster can be raised from. Its agents do not report what they read.
 pub const OLDEST_FORMAT: u32 = 10;
 
@@ -110,6 +113,11 @@ impl Command {
                 if spec.steps.iter().any(|step| step.only_adds_columns) =>
             {
                 SHARED_TABLES_FORMAT
+            }
+            Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
+                if spec.steps.iter().any(|step| step.history.is_some()) =>
+            {
+                DECLARED_HISTORY_FORMAT
             }
             Self::SubmitChange { spec, .. } | Self::SubmitUpgrade { spec, .. }
                 if spec.steps.iter().any(|step| step.skips_retention) =>

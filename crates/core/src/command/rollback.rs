@@ -237,6 +237,7 @@ impl Step {
             drops_journals: false,
             writers: None,
             only_adds_columns: false,
+            history: None,
             can_follow_release: false,
             is_housekeeping: false,
             is_heavy,

@@ -103,6 +103,7 @@ pub(crate) fn step(text: &str) -> Step {
         drops_journals: false,
         writers: None,
         only_adds_columns: marks.contains('"'),
+        history: None,
         forward,
         revert: (!marks.contains(['!', '#', '/'])).then_some(revert),
         preconditions: Vec::new(),

@@ -129,6 +129,7 @@ pub(crate) fn step(name: &str, phase: Phase, forward: Action, revert: Option<Act
         drops_journals: false,
         writers: None,
         only_adds_columns: false,
+        history: None,
         part: None,
         job: None,
         can_follow_release: false,

@@ -6,7 +6,7 @@ mod tests;
 
 pub use compare::{Mismatch, droppable, mismatches};
 
-use crate::bookkeeping::{is_permission_insertion, record};
+use crate::bookkeeping::{is_permission_insertion, record_in_file};
 use crate::catalog::Catalog;
 use crate::name::{Words, backquote, quote};
 use crate::plan::{self, Error, Target};
@@ -96,7 +96,7 @@ pub fn examine(target: Target, files: &[SourceChange], found: &Schema) -> Result
 
 fn is_of_migration(engine: Engine, statement: &ScriptStatement) -> bool {
     let sql = &statement.sql;
-    record(engine, sql).is_none()
+    record_in_file(engine, statement).is_none()
         && !is_permission_insertion(engine, statement)
         && Control::of(engine, sql).is_none()
         && !is_setting(engine, sql)

@@ -9,7 +9,7 @@ use super::Entry;
 #[derive(Clone)]
 pub(super) struct Heads {
     pub(super) table: String,
-    pub(super) column: &'static str,
+    pub(super) column: String,
     pub(super) removed: Vec<String>,
     pub(super) added: Vec<String>,
 }

@@ -3,11 +3,14 @@
 //! Deliberately absent: checksums of ordinary migrations. An edited file is still applied, and must not run again.
 
 use super::fields::{Field, drizzle_time, folder_name};
-use super::record;
-use super::written::WRITTEN_TABLES;
+use super::history_table::{BUILT_IN, HistoryTable};
+use super::record_in_file;
+use crate::draft::add_missing;
+use crate::script::ScriptStatement;
 use crate::source::layout::{self, Position};
 use crate::source::{FolderTool, SourceChange, annotations};
 use crate::{name, script};
+use lockstep_core::schema::Table;
 use lockstep_core::tenant_schema::is_in;
 use lockstep_core::{Engine, Schema};
 use serde::{Deserialize, Serialize};
@@ -30,11 +33,12 @@ pub struct History {
 
 /// The query that reads one tool's table.
 pub struct Query {
-    reader: &'static Reader,
+    tool: String,
     table: String,
+    sql: String,
 }
 
-/// How one tool's table is read.
+/// How the table of a tool with SQL files is read.
 struct Reader {
     tool: &'static str,
     table: &'static str,
@@ -65,7 +69,7 @@ enum State {
     Reverted,
 }
 
-/// Each row is an applied migration, and the migrations are code.
+/// Each row is an applied migration.
 const PLAIN: Reader = Reader {
     tool: "",
     table: "",
@@ -78,7 +82,7 @@ const PLAIN: Reader = Reader {
 };
 
 /// Of two readers for one table, the first that fits is taken.
-static READERS: [Reader; 12] = [
+static READERS: [Reader; 9] = [
     Reader {
         tool: "prisma",
         table: "_prisma_migrations",
@@ -166,44 +170,89 @@ static READERS: [Reader; 12] = [
         },
         ..PLAIN
     },
-    Reader { tool: "django", table: "django_migrations", columns: &["app", "name"], id: "app, name", ..PLAIN },
-    Reader { tool: "alembic", table: "alembic_version", columns: &["version_num"], id: "version_num", ..PLAIN },
-    Reader { tool: "knex", table: "knex_migrations", columns: &["name"], id: "name", ..PLAIN },
 ];
 
-/// A query for each tool's table in the schema. Of several with one name on PostgreSQL, only the one in the template or else in `public` counts.
+/// A query for each tool's table in the schema, and for each of the `declared` ones.
 #[must_use]
-pub fn queries(engine: Engine, schema: &Schema) -> Vec<Query> {
+pub fn queries(engine: Engine, schema: &Schema, declared: &[HistoryTable]) -> Vec<Query> {
+    let of_code = |history: &HistoryTable| {
+        let (name, table) = counting(engine, schema, history.tables_in(schema).collect())?;
+        let sql = format!("SELECT 1, NULL, {} FROM {name}", history.key_in(engine, table).join(", "));
+        Some(Query { tool: history.tool.clone(), table: name.clone(), sql })
+    };
+    let of_files = |reader: &Reader| {
+        let Reader { tool, state, checksum, id, clauses, columns, .. } = reader;
+        let namesakes = schema.tables.iter().filter(|(name, _)| name::bare(name) == reader.table);
+        let (name, table) = counting(engine, schema, namesakes.collect())?;
+        let fits = columns.iter().all(|column| table.columns.iter().any(|own| own.name == *column));
+        let sql = format!("SELECT {state}, {checksum}, {id} FROM {name} {clauses}");
+        fits.then(|| Query { tool: (*tool).to_owned(), table: name.clone(), sql })
+    };
+
+    let (own, built_in) = (declared.iter().filter_map(of_code), BUILT_IN.iter().filter_map(of_code));
     let mut queries: Vec<Query> = Vec::new();
-    for reader in &READERS {
-        let mut tables = Vec::from_iter(schema.tables.iter().filter(|(name, _)| name::bare(name) == reader.table));
-        if engine == Engine::Postgres && tables.len() > 1 {
-            tables.retain(|(name, _)| is_in(name, schema.template().unwrap_or("public")));
-        }
-        let Some((name, table)) = tables.pop() else { continue };
-        let fits = reader.columns.iter().all(|column| table.columns.iter().any(|own| own.name == *column));
-        if fits && queries.iter().all(|query| query.table != *name) {
-            queries.push(Query { reader, table: name.clone() });
+    for query in own.chain(READERS.iter().filter_map(of_files)).chain(built_in) {
+        if queries.iter().all(|earlier| earlier.table != query.table) {
+            queries.push(query);
         }
     }
     queries
 }
 
+/// Of several tables with one name on PostgreSQL, only the one in the template or else in `public` counts.
+fn counting<'a>(
+    engine: Engine,
+    schema: &Schema,
+    mut namesakes: Vec<(&'a String, &'a Table)>,
+) -> Option<(&'a String, &'a Table)> {
+    if engine == Engine::Postgres && namesakes.len() > 1 {
+        namesakes.retain(|(name, _)| is_in(name, schema.template().unwrap_or("public")));
+    }
+    namesakes.pop()
+}
+
+/// False when the file has no directive `history`. It does not parse the file.
+#[must_use]
+pub fn may_declare(file: &SourceChange) -> bool {
+    name::has_word(&file.file.text, "history")
+}
+
+/// The tables that the directives `history` of these files name.
+#[must_use]
+pub fn declared_in(engine: Engine, files: &[SourceChange]) -> Vec<HistoryTable> {
+    let statements = files.iter().flat_map(|file| statements_of(engine, file));
+    let mut tables = Vec::new();
+    for table in statements.filter_map(|statement| HistoryTable::declared_by(engine, &statement)) {
+        add_missing(&mut tables, [table]);
+    }
+    tables
+}
+
+fn statements_of(engine: Engine, file: &SourceChange) -> Vec<ScriptStatement> {
+    script::parse_as_written(engine, &file.file.text).map(|script| script.statements).unwrap_or_default()
+}
+
 /// The same, with the queries for both parts where each tenant has a schema.
 #[must_use]
-pub fn queries_by_part(engine: Engine, schema: &Schema, template: Option<&str>) -> Vec<Query> {
+pub fn queries_by_part(
+    engine: Engine,
+    schema: &Schema,
+    template: Option<&str>,
+    declared: &[HistoryTable],
+) -> Vec<Query> {
     let of_part = |is_of_tenants: bool| {
         let mut part = schema.clone();
         part.retain(|name| template.is_some_and(|template| is_in(name, template)) == is_of_tenants);
-        queries(engine, &part)
+        queries(engine, &part, declared)
     };
     [false, true].into_iter().flat_map(of_part).collect()
 }
 
 /// True for a table whose name is that of a tool's table.
 #[must_use]
-pub fn is_read(table: &str) -> bool {
+pub fn is_read(table: &str, declared: &[HistoryTable]) -> bool {
     READERS.iter().any(|reader| reader.table == name::bare(table))
+        || BUILT_IN.iter().chain(declared).any(|history| history.is_named(table))
 }
 
 impl Query {
@@ -216,15 +265,13 @@ impl Query {
     /// Its text. It only reads.
     #[must_use]
     pub fn sql(&self) -> String {
-        let Reader { state, checksum, id, clauses, .. } = self.reader;
-        format!("SELECT {state}, {checksum}, {id} FROM {} {clauses}", self.table)
+        self.sql.clone()
     }
 
     /// The meaning of the rows that it has returned, with each value as text.
     #[must_use]
     pub fn history(&self, rows: &[Vec<Option<String>>]) -> History {
-        let mut history =
-            History { tool: self.reader.tool.to_owned(), table: self.table.clone(), ..History::default() };
+        let mut history = History { tool: self.tool.clone(), table: self.table.clone(), ..History::default() };
         let mut newest = BTreeMap::new();
         for row in rows {
             let [state, checksum, id @ ..] = &row[..] else { continue };
@@ -271,14 +318,19 @@ impl History {
         // A file that has come in late lies before the newest version, and has not run.
         let mut exact = self.clone();
         exact.applied.extend(exact.applied_up_to.take());
+        let mut has_only_heads = false;
         let of_file = |file: &SourceChange| {
-            let statements = script::parse_as_written(engine, &file.file.text).ok()?.statements;
+            let statements = statements_of(engine, file);
             let writes = statements.iter().rev().filter(|statement| name::has_word(&statement.sql, table));
-            let migration = writes.filter_map(|statement| record(engine, &statement.sql)?.migration).next();
+            let records = writes.filter_map(|statement| record_in_file(engine, statement));
+            let mut own = records.filter(|(history, _)| history.is_named(table));
+            let migration = own.find_map(|(history, record)| {
+                has_only_heads |= history.has_only_heads;
+                record.migration
+            });
             migration.map(|migration| self.applied.contains(&migration)).or_else(|| exact.lists(file))
         };
         let mut listed = Vec::from_iter(files.iter().map(of_file));
-        let has_only_heads = WRITTEN_TABLES.iter().any(|written| written.has_only_heads && written.name == table);
         if has_only_heads || (self.applied.is_empty() && self.applied_up_to.is_some()) {
             let head = listed.iter().rposition(|listed| *listed == Some(true)).unwrap_or_default();
             listed[..head].iter_mut().flatten().for_each(|earlier| *earlier = true);

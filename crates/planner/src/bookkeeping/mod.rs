@@ -6,29 +6,35 @@
 mod fields;
 mod heads;
 pub mod history;
+mod history_table;
 mod permissions;
 mod record;
 mod tools;
 pub(crate) mod written;
 
+pub use history_table::{BUILT_IN, Computed, HistoryTable};
 pub use permissions::{PERMISSION_TABLES, REVERT_NOTHING, is_permission_insertion};
-pub use record::{Record, TOOL_SETTINGS_TABLES, record, recording_tables, tables_named};
+pub(crate) use record::record_in_file;
+pub use record::{Record, tables_named};
 
 use crate::catalog::Catalog;
 use crate::draft::{Drafts, Impact, add_missing, assertion, together};
-use crate::name::bare;
-use crate::plan::{Explained, Note, Plan};
+use crate::name::{bare, is_of_word};
+use crate::plan::{Error, Explained, Note, Plan};
 use crate::script::{Line, ScriptStatement};
 use crate::source::{Selection, SourceChange};
 use crate::wording::hazard;
 use heads::Heads;
+use history_table::known_by_name;
 use lockstep_core::Engine;
-use lockstep_core::step::{Assertion, Phase, Step};
+use lockstep_core::step::{Assertion, HistoryKind, Phase, Step};
 use lockstep_core::tenant_schema::Part;
 use lockstep_core::upgrade::steps_before_deployment;
 use lockstep_sql::token::plain_words;
 use tools::TOOLS;
-use written::WRITTEN_TABLES;
+
+const NO_RECORD: &str = "the directive `history` must be the only one above an `INSERT INTO table (columns) VALUES (...)`, \
+    with a literal for each column that it names, and a table name of letters, digits and underscores";
 
 /// One write to a tool's table.
 struct Entry {
@@ -43,11 +49,13 @@ struct Entry {
     line: Line,
     /// True: the statement stands in a file.
     is_written: bool,
+    /// Set if only a directive says that the table is a tool's.
+    declared: Option<HistoryKind>,
 }
 
 /// True for a table in which a migration tool notes what has run. A plan writes its rows at times of its own.
 pub(crate) fn is_of_tool(table: &str) -> bool {
-    let written = WRITTEN_TABLES.iter().map(|written| written.name);
+    let written = known_by_name().map(|written| written.name.as_str());
     TOOLS.iter().map(|tool| tool.table).chain(written).any(|name| name == bare(table))
 }
 
@@ -60,7 +68,7 @@ pub(crate) fn is_of_framework(table: &str) -> bool {
 #[must_use]
 pub fn only_records(step: &Step) -> bool {
     let mut others = step.targets.iter().filter(|table| !PERMISSION_TABLES.contains(&bare(table))).peekable();
-    others.peek().is_some() && others.all(|table| is_of_tool(table))
+    step.history.is_some() || (others.peek().is_some() && others.all(|table| is_of_tool(table)))
 }
 
 /// The rows by which a tool's table shows that the tool has run the files of a change.
@@ -79,7 +87,8 @@ impl Recorded {
     #[must_use]
     pub fn by(steps: &[&Step]) -> Option<Self> {
         let records = Vec::from_iter(steps.iter().filter(|step| only_records(step)));
-        let tables = records.iter().flat_map(|step| &step.targets).filter(|table| is_of_tool(table));
+        let tables = records.iter().flat_map(|step| &step.targets);
+        let tables = tables.filter(|table| !PERMISSION_TABLES.contains(&bare(table)));
         let tables = Vec::from_iter(tables.cloned());
         let beginnings = Vec::from_iter(tables.iter().map(|table| rows_where(table)));
         let checks = steps.iter().flat_map(|step| &step.preconditions).map(|check| &check.violations_query);
@@ -121,27 +130,52 @@ pub(crate) struct Bookkeeping {
 }
 
 impl Bookkeeping {
-    /// Takes the writes to a tool's table out of the statements. They stay in place if another statement may depend on them.
-    pub(crate) fn take_from(&mut self, engine: Engine, statements: &mut Vec<ScriptStatement>, catalog: &Catalog) {
-        for table in &WRITTEN_TABLES {
-            let uses_rows = |statement: &ScriptStatement| uses_rows_of(engine, statement, table.name);
+    /// Takes the writes to a tool's table out of the statements. Without a directive, they stay in place if another statement may depend
+    /// on them.
+    pub(crate) fn take_from(
+        &mut self,
+        engine: Engine,
+        statements: &mut Vec<ScriptStatement>,
+        catalog: &Catalog,
+    ) -> Result<(), Error> {
+        let is_declared = |one: &mut ScriptStatement| one.directives.iter().any(|one| one.history().is_some());
+        for statement in statements.extract_if(.., is_declared) {
+            let table = HistoryTable::declared_by(engine, &statement);
+            let table = table.filter(|table| table.name.chars().all(is_of_word));
+            let Some((entry, table)) = table.and_then(|table| Some((table.read(engine, &statement)?, table)))
+            else {
+                let Line { number, file } = &statement.line;
+                return Err(Error::invalid(
+                    file.as_deref().unwrap_or_default(),
+                    format!("line {number}: {NO_RECORD}"),
+                ));
+            };
+            self.take(&table, entry, &statement, catalog);
+        }
+        for table in known_by_name() {
+            let uses_rows = |statement: &ScriptStatement| uses_rows_of(engine, statement, &table.name);
             let writes = statements
                 .iter()
                 .filter(|statement| uses_rows(statement))
                 .map(|statement| table.read(engine, statement));
             let Some(entries) = writes.collect::<Option<Vec<_>>>() else { continue };
-
-            entries.into_iter().for_each(|entry| self.add(entry, catalog));
-            for (number, statement) in statements.extract_if(.., |statement| uses_rows(statement)).enumerate() {
-                let hazard =
-                    (table.has_only_heads && number == 0).then(|| hazard!(VersionReplaced { table: table.name }));
-                self.explained.push(Explained::of(&statement, Drafts::default().with_hazards(hazard)));
+            for (statement, entry) in statements.extract_if(.., |statement| uses_rows(statement)).zip(entries) {
+                self.take(table, entry, &statement, catalog);
             }
         }
         for (entry, statement) in permissions::take_from(engine, statements) {
             self.add(entry, catalog);
             self.explained.push(Explained::of(&statement, Drafts::default()));
         }
+        Ok(())
+    }
+
+    fn take(&mut self, table: &HistoryTable, entry: Entry, statement: &ScriptStatement, catalog: &Catalog) {
+        let is_first = self.entries.iter().all(|earlier| !table.is_named(&earlier.table));
+        let hazard = (table.has_only_heads && is_first).then(|| hazard!(VersionReplaced { table: table.name }));
+        let drafts = Drafts::default().with_hazards(hazard).touching(entry.declared.map(|_| &entry.table));
+        self.explained.push(Explained::of(statement, drafts));
+        self.add(entry, catalog);
     }
 
     /// Adds the row that a tool would write for a file, unless the file's `statements` write that table themselves.
@@ -216,6 +250,7 @@ impl Bookkeeping {
         let at = steps_before_deployment(steps);
         let phase = steps[..at].last().map_or(Phase::Expand, |last| last.phase.min(Phase::Validate));
         let heads = Heads::replaced_by(&self.entries);
+        let history = self.entries.iter().filter_map(|entry| entry.declared).max();
         let forward = Vec::from_iter(self.entries.iter().map(|entry| entry.forward.clone()));
         let others = self
             .entries
@@ -229,7 +264,7 @@ impl Bookkeeping {
             together(forward),
             Some(together(revert)),
         );
-        steps.insert(at, Step { targets: tables, part: part.clone(), ..step });
+        steps.insert(at, Step { targets: tables, part: part.clone(), history, ..step });
         let first = steps.iter().position(|step| step.part == part).unwrap_or(at);
         steps[first].preconditions.extend(self.preconditions.into_iter().map(|(_, assertion)| assertion));
 
@@ -243,7 +278,10 @@ impl Bookkeeping {
         if let Some(heads) = heads {
             let name = format!("keep the version in {}", heads.table);
             let step = Step::new(name, phase, together(heads.forward()), Some(together(heads.revert())));
-            steps.insert(at + 1, Step { targets: vec![heads.table], can_follow_release: true, part, ..step });
+            steps.insert(
+                at + 1,
+                Step { targets: vec![heads.table], can_follow_release: true, part, history, ..step },
+            );
             let why =
                 "No-op; a rollback restores the old version here, before the old release returns.".to_owned();
             plan.notes.insert(at + 1, Note { why, ..plan.notes[at].clone() });
@@ -264,7 +302,9 @@ fn uses_rows_of(engine: Engine, statement: &ScriptStatement, table: &str) -> boo
 /// The table that holds only the newest version, if the step writes one.
 #[must_use]
 pub fn replaced_version_table(step: &Step) -> Option<&String> {
-    let has_only_heads =
-        |name: &&String| WRITTEN_TABLES.iter().any(|table| table.has_only_heads && table.name == bare(name));
+    let has_only_heads = |name: &&String| match step.history {
+        Some(kind) => kind == HistoryKind::Heads,
+        None => known_by_name().any(|table| table.has_only_heads && table.is_named(name)),
+    };
     step.targets.iter().find(has_only_heads)
 }

@@ -54,6 +54,7 @@ fn insertion(engine: Engine, statement: &ScriptStatement) -> Option<Entry> {
         heads: None,
         line: statement.line.clone(),
         is_written: true,
+        declared: None,
     })
 }
 

@@ -1,80 +1,100 @@
-//! For a capture: the tables of the tools whose migrations are code, and the write with which each tool ends a migration.
+//! For a capture: the write with which a tool ends a migration.
 
-use super::written::{WRITTEN_TABLES, WrittenTable, last_name, value_after};
+use super::history_table::{HistoryTable, known_by_name};
+use super::written::{key_value, last_name, value_after};
 use crate::name::{bare, joined};
+use crate::script::ScriptStatement;
 use lockstep_core::schema::Table;
 use lockstep_core::{Engine, Schema};
 use lockstep_sql::token::{Reader, tokens};
 use lockstep_sql::unquoted;
 
-/// Tables in which Rails and Knex keep a setting or a lock.
-pub const TOOL_SETTINGS_TABLES: [&str; 2] = ["ar_internal_metadata", "knex_migrations_lock"];
-
-/// The tables that list applied migrations, each with the columns that identify one.
-pub fn recording_tables() -> impl Iterator<Item = (&'static str, &'static [&'static str])> {
-    WRITTEN_TABLES.iter().map(|table| (table.name, table.key))
-}
-
 /// The tables with this name, in any namespace.
 pub fn tables_named<'a>(schema: &'a Schema, wanted: &'a str) -> impl Iterator<Item = (&'a String, &'a Table)> {
-    schema.tables.iter().filter(move |(name, _)| bare(name) == wanted)
+    schema.tables.iter().filter(move |(name, _)| bare(name).eq_ignore_ascii_case(wanted))
 }
 
-/// A tool's write to such a table.
+/// A tool's write to its history table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Record {
     /// The values of the identifying columns, with dots between them. `None` when Alembic removes one head of a merge.
     pub migration: Option<String>,
-    /// The statement in a form that suits any database and any time.
+    /// The statement in a form that suits any database and any time, below its directive.
     pub sql: String,
 }
 
-/// `None` unless the statement records a migration as its tool does.
-#[must_use]
-pub fn record(engine: Engine, sql: &str) -> Option<Record> {
-    let tokens = tokens(engine, sql);
-    let statement = Reader::new(&tokens).take_until(&["returning"]);
-    let mut rest = statement;
-    let verb = rest.one_of(&["insert into", "update", "delete from"])?;
-    let mut from_name = rest;
-    let name = last_name(&mut rest)?;
-    let table = WRITTEN_TABLES.iter().find(|table| table.name == name)?;
-    match verb {
-        "insert into" => insertion(table, &from_name.take(from_name.rest.len() - rest.rest.len()).text(), rest),
-        _ if !table.has_only_heads => None,
-        "update" => {
-            let version = value_after("set", table.key[0], &mut rest)?;
-            Some(Record { migration: Some(unquoted(&version)), sql: statement.text() })
-        }
-        _ => Some(Record { migration: None, sql: statement.text() }),
-    }
+/// The history table and the record, if the statement of a file is one.
+pub(crate) fn record_in_file(engine: Engine, statement: &ScriptStatement) -> Option<(HistoryTable, Record)> {
+    let mut tables = HistoryTable::declared_by(engine, statement).into_iter().chain(known_by_name().cloned());
+    tables.find_map(|table| table.record(engine, &statement.sql).map(|record| (table, record)))
 }
 
-/// Reads `(columns) VALUES (values)`. `name` is the table as written.
-fn insertion(table: &WrittenTable, name: &str, mut rest: Reader<'_>) -> Option<Record> {
-    let columns = rest.group()?;
-    rest = rest.after("values")?;
-    let values = rest.group().filter(|_| rest.is_empty())?.items();
-    let names = columns.items().into_iter().map(|mut column| column.name()).collect::<Option<Vec<_>>>()?;
-    let row = Vec::from_iter(names.into_iter().zip(values));
+impl HistoryTable {
+    /// `None` unless the statement records a migration in this table.
+    #[must_use]
+    pub fn record(&self, engine: Engine, sql: &str) -> Option<Record> {
+        let tokens = tokens(engine, sql);
+        let statement = Reader::new(&tokens).take_until(&["returning"]);
+        let mut rest = statement;
+        let verb = rest.one_of(&["insert into", "update", "delete from"])?;
+        let mut from_name = rest;
+        last_name(&mut rest).filter(|name| self.is_named(name))?;
+        let migration = match verb {
+            "insert into" => {
+                return self.insertion(
+                    engine,
+                    &from_name.take(from_name.rest.len() - rest.rest.len()).text(),
+                    rest,
+                );
+            }
+            _ if !self.has_only_heads => return None,
+            "update" => Some(unquoted(&value_after("set", self.key.first()?, &mut rest)?)),
+            _ => None,
+        };
+        Some(Record { migration, sql: self.directive(&self.key) + &statement.text() })
+    }
 
-    let literal =
-        |key: &&str| row.iter().find(|(column, _)| column == key).and_then(|&(_, mut value)| value.literal());
-    let key = table.key.iter().map(literal).collect::<Option<Vec<_>>>()?;
-    let values =
-        joined(&row, ", ", |(column, value)| match table.computed.iter().find(|(own, _)| own == column) {
-            Some((_, expression)) => expression.replace("{table}", name),
-            None => value.text(),
+    /// Reads `(columns) VALUES (values)`. `name` is the table as written.
+    fn insertion(&self, engine: Engine, name: &str, mut rest: Reader<'_>) -> Option<Record> {
+        let columns = rest.group()?;
+        rest = rest.after("values")?;
+        let values = rest.group().filter(|_| rest.is_empty())?.items();
+        let names = columns.items().into_iter().map(|mut column| column.name()).collect::<Option<Vec<_>>>()?;
+        let row = Vec::from_iter(names.into_iter().zip(values));
+        // Quotes stand only where they are needed.
+        let spelled = |column: &String| {
+            let is_plain = column.chars().all(|letter| letter.is_ascii_lowercase() || letter == '_');
+            if is_plain { column.clone() } else { lockstep_sql::quote(engine, column) }
+        };
+
+        let of_key = |key: &String| {
+            let (column, value) = row.iter().find(|(column, _)| column.eq_ignore_ascii_case(key))?;
+            Some((spelled(column), unquoted(&key_value(*value)?)))
+        };
+        let (key, migration): (Vec<_>, Vec<_>) = self.key.iter().map(of_key).collect::<Option<_>>()?;
+        let values = joined(&row, ", ", |(column, value)| {
+            let computed = self.computed.iter().find(|(own, _)| own.eq_ignore_ascii_case(column));
+            computed.map_or_else(|| value.text(), |(_, computed)| computed.sql(engine, name, &spelled(column)))
         });
-    Some(Record {
-        migration: Some(joined(&key, ".", |value| unquoted(value))),
-        sql: format!("INSERT INTO {name} ({}) VALUES ({values})", columns.text()),
-    })
+        Some(Record {
+            migration: Some(migration.join(".")),
+            sql: format!("{}INSERT INTO {name} ({}) VALUES ({values})", self.directive(&key), columns.text()),
+        })
+    }
+
+    /// With its line feed.
+    fn directive(&self, key: &[String]) -> String {
+        match (self.is_known_by_name, self.has_only_heads) {
+            (true, _) => String::new(),
+            (false, true) => format!("-- lockstep: history heads {}\n", key.join(", ")),
+            (false, false) => format!("-- lockstep: history {}\n", key.join(", ")),
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::record;
+    use crate::bookkeeping::BUILT_IN;
     use lockstep_core::Engine::Postgres;
 
     #[test]
@@ -96,12 +116,28 @@ mod tests {
                 "DELETE FROM alembic_version WHERE version_num = 'a'",
                 ": DELETE FROM alembic_version WHERE version_num = 'a'",
             ),
+            (
+                "INSERT INTO schema_migrations (version,inserted_at) VALUES (20260101,CURRENT_TIMESTAMP)",
+                "20260101: INSERT INTO schema_migrations (version,inserted_at) VALUES (20260101, CURRENT_TIMESTAMP)",
+            ),
+            (
+                "insert into \"migrations\" (\"migration\", \"batch\") values ('2026_a', '7')",
+                "2026_a: -- lockstep: history migration\nINSERT INTO \"migrations\" (\"migration\", \"batch\") VALUES ('2026_a', (SELECT batch FROM (SELECT coalesce(max(batch), 0) + 1 AS batch FROM \"migrations\") AS next_batch))",
+            ),
+            (
+                "INSERT INTO \"__EFMigrationsHistory\" (\"MigrationId\", \"ProductVersion\")\nVALUES ('2026_A', '10.0.0')",
+                "2026_A: -- lockstep: history \"MigrationId\"\nINSERT INTO \"__EFMigrationsHistory\" (\"MigrationId\", \"ProductVersion\") VALUES ('2026_A', '10.0.0')",
+            ),
+            (
+                "INSERT INTO public.databasechangelog (ID, AUTHOR, FILENAME, DEPLOYMENT_ID) VALUES ('1', 'ann', 'a.xml', '937')",
+                "1.ann.a.xml: -- lockstep: history id, author, filename\nINSERT INTO public.databasechangelog (ID, AUTHOR, FILENAME, DEPLOYMENT_ID) VALUES ('1', 'ann', 'a.xml', 'lockstep')",
+            ),
             ("DELETE FROM django_migrations WHERE name = 'a'", ""),
             ("INSERT INTO schema_migrations (version) VALUES ('1'), ('2')", ""),
             ("INSERT INTO versions (version) VALUES ('1')", ""),
         ] {
-            let found = record(Postgres, sql)
-                .map(|record| format!("{}: {}", record.migration.unwrap_or_default(), record.sql));
+            let found = BUILT_IN.iter().find_map(|table| table.record(Postgres, sql));
+            let found = found.map(|record| format!("{}: {}", record.migration.unwrap_or_default(), record.sql));
             assert_eq!(found.unwrap_or_default(), expected);
         }
     }

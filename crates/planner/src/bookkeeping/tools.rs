@@ -185,6 +185,7 @@ impl Tool {
             heads: None,
             line: line.clone(),
             is_written: false,
+            declared: None,
         })
     }
 

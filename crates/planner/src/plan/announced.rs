@@ -44,7 +44,12 @@ impl Plan {
         let is_migrated = difference.effect == Effect::WriteLost && difference.after_step.is_some();
         let is_named =
             |one: &Difference| self.statements.iter().any(|statement| statement.announces(one, is_migrated));
-        (is_of_rows && bookkeeping::is_of_tool(&difference.object))
+        let records_there = |statement: &Explained| {
+            statement.tables.contains(&difference.object)
+                && statement.directives.iter().any(|directive| directive.history().is_some())
+        };
+        let is_of_tool = bookkeeping::is_of_tool(&difference.object) || self.statements.iter().any(records_there);
+        (is_of_rows && is_of_tool)
             || is_named(difference)
             || (difference.effect == Effect::WriteLost && causes(difference).any(|cause| is_named(&cause)))
     }

@@ -5,6 +5,8 @@
 use super::{Error, executable};
 use crate::wording::is_code_of_decision;
 use lockstep_core::Engine;
+use lockstep_core::step::HistoryKind;
+use lockstep_sql::token::Reader;
 use lockstep_sql::{Kind, Piece};
 
 /// The directive that stands at the top of a file.
@@ -24,6 +26,7 @@ const FORMS: &str = "
     opaque                                 run the statement unchanged, though the planner does not understand it
     as-written                             at the top of a file: run the whole file unchanged, without a rollback
     touches NAME, NAME                     tables and other objects that such a statement or file uses
+    history COLUMN, COLUMN                 the INSERT records a migration in its tool's table, which has this key
     job NAME                               wait here until `lockstep change job NAME` has run on every database
     job NAME touches TABLE, TABLE          the same, for a job that uses only these tables
     skip REASON                            the code of a captured migration is left out here, on purpose";
@@ -127,6 +130,13 @@ pub enum Directive {
         /// As the catalog names them.
         names: Vec<String>,
     },
+    /// `history [heads] COLUMN, COLUMN`: the statement records a migration in its tool's table.
+    History {
+        /// The columns that identify a migration, as the catalog names them.
+        key: Vec<String>,
+        /// What the table holds.
+        kind: HistoryKind,
+    },
     /// `job NAME [touches TABLE, TABLE]`: an operator's command runs here.
     Job {
         /// Name of the job.
@@ -156,6 +166,11 @@ impl Directive {
             _ => format!("`{text}` is not a directive. The directives are:{FORMS}"),
         };
         Some(parse(engine, text).ok_or_else(|| Error { line, problem: problem() }))
+    }
+
+    /// The key and the kind of the table, if it is `history`.
+    pub(crate) fn history(&self) -> Option<(&[String], HistoryKind)> {
+        if let Self::History { key, kind } = self { Some((key, *kind)) } else { None }
     }
 
     /// The expressions that it has evaluated for each row.
@@ -195,6 +210,14 @@ fn parse(engine: Engine, text: &str) -> Option<Directive> {
         "touches" => {
             let names = names(engine, rest)?;
             (!names.is_empty()).then_some(Directive::Touches { names })
+        }
+        "history" => {
+            let (kind, list) =
+                rest.strip_prefix("heads ").map_or((HistoryKind::List, rest), |list| (HistoryKind::Heads, list));
+            let tokens = lockstep_sql::token::tokens(engine, list);
+            let column = |mut item: Reader<'_>| item.name().filter(|_| item.is_empty());
+            let key: Vec<String> = Reader::new(&tokens).items().into_iter().map(column).collect::<Option<_>>()?;
+            (!key.is_empty()).then_some(Directive::History { key, kind })
         }
         "job" => {
             let (name, tables) = match rest.split_once(char::is_whitespace) {

@@ -286,6 +286,9 @@ fn setting(sql: &str) -> (String, Option<String>) {
     if reader.word("time zone") {
         return ("timezone".to_owned(), Some(reader.text()));
     }
+    if reader.word("names") {
+        return ("client_encoding".to_owned(), Some(unquoted(reader.text())));
+    }
     // A name with a dot is the application's own.
     let name = reader.name().filter(|_| !reader.is_symbol(".")).unwrap_or_default();
     let has_value = (reader.symbol("=") || reader.word("to")) && !reader.is_word("default");

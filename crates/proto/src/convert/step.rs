@@ -9,13 +9,14 @@ use lockstep_core::ahead::Ahead;
 use lockstep_core::late_rows::{Answer, Question, Writers};
 use lockstep_core::node::Fingerprint;
 use lockstep_core::step::{
-    Action, Assertion, Backfill, BatchScript, ClientRequirement, Phase, Prediction, RowWrite, Step,
+    Action, Assertion, Backfill, BatchScript, ClientRequirement, HistoryKind, Phase, Prediction, RowWrite, Step,
 };
 use lockstep_core::substep::Substep;
 use lockstep_core::tenant_schema::Part;
 
 same_variants!(v1::Engine, Engine, Sqlite, Postgres, Mariadb, Mysql);
 same_variants!(v1::LateRowsAnswer, Answer, Repeat, Keep);
+same_variants!(v1::HistoryKind, HistoryKind, List, Heads);
 same_variants!(v1::Phase, Phase, Expand, Backfill, Validate, SwitchWrites, SwitchReads, Contract);
 
 impl From<ClientRequirement> for v1::ClientRequirement {
@@ -71,6 +72,7 @@ impl From<Step> for v1::Step {
             drops_journals: step.drops_journals,
             writers: step.writers.map(|writers| (*writers).into()),
             only_adds_columns: step.only_adds_columns,
+            history: step.history.map(|kind| v1::HistoryKind::from(kind).into()),
         }
     }
 }
@@ -191,6 +193,7 @@ impl TryFrom<v1::Step> for Step {
             drops_journals: step.drops_journals,
             writers: step.writers.map(|writers| Box::new(writers.into())),
             only_adds_columns: step.only_adds_columns,
+            history: step.history.map(|kind| enumeration::<v1::HistoryKind, _>("history", kind)).transpose()?,
         })
     }
 }

@@ -19,7 +19,8 @@ use lockstep_core::Schema;
 use lockstep_core::objects::{Delta, listed};
 use lockstep_core::tenant_schema::Part;
 use lockstep_planner::Target;
-use lockstep_planner::bookkeeping::history::History;
+use lockstep_planner::bookkeeping::HistoryTable;
+use lockstep_planner::bookkeeping::history::{self, History};
 use lockstep_planner::name::Words;
 use lockstep_planner::source::SourceChange;
 use lockstep_presentation::{sentence, wording};
@@ -74,7 +75,7 @@ pub(crate) struct Survey {
 impl Survey {
     /// `None` if no node has any of the files.
     pub(crate) async fn of<H: Host>(host: &H, pending: &[SourceChange]) -> Result<Option<Self>, H::Error> {
-        let groups = host.survey(None).await;
+        let groups = host.survey(&declared_tables(host, pending).await?, None).await;
         if groups.is_empty() {
             return Ok(None);
         }
@@ -164,8 +165,18 @@ fn names<'a>(holders: impl IntoIterator<Item = &'a Holder>) -> BTreeSet<String> 
     holders.into_iter().map(|holder| holder.node.clone()).collect()
 }
 
+async fn declared_tables<H: Host>(host: &H, files: &[SourceChange]) -> Result<Vec<HistoryTable>, H::Error> {
+    let files = Vec::from_iter(files.iter().filter(|file| history::may_declare(file)).cloned());
+    if files.is_empty() {
+        return Ok(Vec::new());
+    }
+    let engine = host.cluster().await?.engine;
+    host.compute(move || history::declared_in(engine, &files)).await
+}
+
 async fn findings<H: Host>(host: &H, files: Vec<SourceChange>, holders: Holders) -> Result<Findings, H::Error> {
-    let groups = host.survey(Some(&Words::of(files.iter().map(|change| change.file.text.as_str())))).await;
+    let words = Words::of(files.iter().map(|change| change.file.text.as_str()));
+    let groups = host.survey(&declared_tables(host, &files).await?, Some(&words)).await;
     let (cluster, catalog) = (host.cluster().await?, host.catalog().await?);
     let target = Target { engine: catalog.engine, version: catalog.engine_version };
     let examine = move || Findings::of(target, files, holders, groups, (cluster, catalog));

@@ -28,7 +28,23 @@ const PYTHON_FRAMEWORKS: [&str; 7] = [
     "PyMySQL==1.2.4",
     "SQLAlchemy==2.1.11",
 ];
-const NODE_FRAMEWORKS: [&str; 2] = ["knex@3.3.0", "pg@8.23.1"];
+
+/// MikroORM's packages must all have one version.
+const NODE_FRAMEWORKS: [&str; 13] = [
+    "@mikro-orm/cli@7.2.5",
+    "@mikro-orm/core@7.2.5",
+    "@mikro-orm/migrations@7.2.5",
+    "@mikro-orm/mysql@7.2.5",
+    "@mikro-orm/postgresql@7.2.5",
+    "knex@3.3.0",
+    "kysely-ctl@0.21.0",
+    "kysely@0.29.10",
+    "mysql2@3.27.0",
+    "pg@8.23.1",
+    "sequelize-cli@6.6.5",
+    "sequelize@6.37.8",
+    "typeorm@1.1.4",
+];
 
 pub(crate) enum Selection {
     /// Those that every submission must pass.

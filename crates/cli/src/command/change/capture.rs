@@ -66,7 +66,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         _ => None,
     };
     let (mut captured, uncaptured) =
-        tokio::join!(capture(&base), uncaptured(own_base.as_ref(), command, &existing));
+        tokio::join!(capture(&base), uncaptured(own_base.as_ref().zip(project), &existing));
     if let Some(own_base) = own_base.filter(|_| hides_migration(&captured, &uncaptured)) {
         context
             .output
@@ -133,9 +133,10 @@ fn check_record(project: &Project, sources: &Sources) -> Result<(), Failure> {
 }
 
 /// The migrations that neither the base nor a file has, as far as the framework says.
-async fn uncaptured(base: Option<&Base>, command: Command<'_>, files: &[SourceChange]) -> Vec<String> {
-    let Some((base, question)) = base.zip(Question::for_command(command.words)) else { return Vec::new() };
-    question.uncaptured(base, command.directory, files).await.unwrap_or_default()
+async fn uncaptured(own: Option<(&Base, &Project)>, files: &[SourceChange]) -> Vec<String> {
+    let Some((base, project)) = own else { return Vec::new() };
+    let Some(question) = Question::for_command(&project.migrate, &project.list) else { return Vec::new() };
+    question.uncaptured(base, &project.root, files).await.unwrap_or_default()
 }
 
 /// True when somebody may have run `migrate` on the database that the capture has copied.
@@ -206,22 +207,28 @@ fn probe(command: Command<'_>, arguments: &Arguments, context: &Context) -> Resu
 }
 
 async fn base(arguments: &Arguments, context: &Context) -> Result<Base, Failure> {
+    let project = context.project()?;
+    let history = project.and_then(|project| project.history.clone());
     if let Some(engine) = arguments.engine {
         let version =
             arguments.engine_version.as_deref().map(|text| engine_version::read(engine, text)).transpose()?;
         let scripts = Vec::from_iter(arguments.schema.as_deref().map(files::text).transpose()?);
-        return Ok(Base { engine, version, scripts, may_be_incomplete: false, template_schema: None });
+        return Ok(Base { engine, version, scripts, may_be_incomplete: false, template_schema: None, history });
     }
+    let own = || project.map(capture_base::of_project).transpose().map(Option::flatten);
     if !context.has_token()?
-        && let Some(base) = context.project()?.map(capture_base::of_project).transpose()?.flatten()
+        && let Some(base) = own()?
     {
         return Ok(base);
     }
-    let base = async { capture_base::of_cluster(&context.client().await?).await }.await;
-    base.map_err(|failure| match failure.exit {
-        Exit::NoQuorum | Exit::Denied => failure.hint(wording::CAPTURE_WITHOUT_CLUSTER),
-        _ => failure,
-    })
+    match async { capture_base::of_cluster(&context.client().await?, project).await }.await {
+        // Only an administrator gets the rows of a described table.
+        Err(failure) if failure.exit == Exit::Denied && history.is_some() => own()?.ok_or(failure),
+        Err(failure) if matches!(failure.exit, Exit::NoQuorum | Exit::Denied) => {
+            Err(failure.hint(wording::CAPTURE_WITHOUT_CLUSTER))
+        }
+        outcome => outcome,
+    }
 }
 
 fn renumber(folder: &Path, old: &str, new: &str) -> Result<(), Failure> {
@@ -261,7 +268,7 @@ fn failure(error: &Error, arguments: &Arguments) -> Failure {
         ),
         Error::CommandFailed { .. } => failure.hint(
             "the throwaway database has none of your rows; if a migration needs some, add them to a dump, and pass --engine and --schema",
-        ),
+        ).hint("if it repeats applied migrations, describe its history table under [history] in lockstep.toml; then delete lockstep-schema.sql, and run `lockstep init` again"),
         Error::NotConnected(engine) | Error::ProbeNotConnected { engine, .. } => {
             let failure = failure.hint(PASS_ADDRESS);
             if *engine == Engine::Sqlite {
@@ -270,6 +277,12 @@ fn failure(error: &Error, arguments: &Arguments) -> Failure {
                 failure
             }
         }
+        Error::UnknownTool(_) => failure
+            .hint("describe the tool's history table in lockstep.toml: `[history]`, with `table = \"NAME\"` and `key = [\"COLUMN\"]`")
+            .hint("then delete lockstep-schema.sql and run `lockstep init` again, so that the file has that table's rows"),
+        Error::RecordDiffers { .. } => failure.hint(
+            "give each such column a value under [history] in lockstep.toml, e.g. `computed = { duration = \"0\" }`",
+        ),
         Error::Diverged { header, .. } => failure
             .hint("move the file away, capture again, and repeat your edit")
             .hint(format!("if the file is still right, make this its first line: {header}")),

@@ -25,15 +25,17 @@ struct Header {
     template_schema: Option<String>,
 }
 
-/// Needs an operator's token.
-pub(crate) async fn of_cluster(client: &Client) -> Result<Base, Failure> {
-    let dump = client.schema_dump().await?;
+/// Needs an operator's token, and for a project that describes its history table an administrator's.
+pub(crate) async fn of_cluster(client: &Client, project: Option<&Project>) -> Result<Base, Failure> {
+    let history = project.and_then(|project| project.history.clone());
+    let dump = client.schema_dump_with(history.as_ref().map(|table| table.name.as_str())).await?;
     Ok(Base {
         engine: dump.engine,
         version: Some(dump.engine_version),
         scripts: dump.scripts,
         may_be_incomplete: true,
         template_schema: dump.template_schema,
+        history,
     })
 }
 
@@ -53,7 +55,8 @@ pub(crate) fn of_project(project: &Project) -> Result<Option<Base>, Failure> {
         Failure::usage(format!("{} has no valid line that begins with `{HEADER_START}`", path.display()))
             .hint("delete the file, and run `lockstep init` again")
     })?;
-    Ok(Some(Base { engine, version, scripts: vec![text], may_be_incomplete: true, template_schema }))
+    let history = project.history.clone();
+    Ok(Some(Base { engine, version, scripts: vec![text], may_be_incomplete: true, template_schema, history }))
 }
 
 /// The text of the project's file.

@@ -151,7 +151,7 @@ fn check_named(path: &Path) -> Result<(), Failure> {
 }
 
 /// The text of a file that the command line names.
-pub(super) fn text(path: &Path) -> Result<String, Failure> {
+pub(crate) fn text(path: &Path) -> Result<String, Failure> {
     check_named(path)?;
     content(path)
 }

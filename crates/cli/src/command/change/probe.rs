@@ -4,7 +4,7 @@
 #[derive(clap::Args, Debug)]
 pub(crate) struct ProbeFlags {
     /// A shell command that connects as the migrate command does, and only reads. A capture runs it first. Lockstep has its own for
-    /// Django, Alembic, Rails and Knex
+    /// the frameworks that `init` detects
     #[arg(long, value_name = "COMMAND")]
     probe: Option<String>,
     /// State that the migrate command uses no database but the one that Lockstep gives it, so that it needs no probe

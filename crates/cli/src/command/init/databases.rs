@@ -9,6 +9,7 @@ use crate::output::Output;
 use lockstep_core::drift::Ignored;
 use lockstep_core::{Drift, Engine, Schema};
 use lockstep_database::{DataSource, Database, Error, Options, plain, provider_schemas_query};
+use lockstep_planner::bookkeeping::HistoryTable;
 use lockstep_planner::bookkeeping::history::{self, History};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -147,14 +148,19 @@ pub(super) async fn ignored(nodes: &[Node], given: &[String], output: Output) ->
 }
 
 /// Fails unless all have the same schema, and their migration tool has applied the same migrations.
-pub(super) async fn compare(nodes: &[Node], ignored: &Ignored, output: Output) -> Result<(), Failure> {
+pub(super) async fn compare(
+    nodes: &[Node],
+    ignored: &Ignored,
+    described: &[HistoryTable],
+    output: Output,
+) -> Result<(), Failure> {
     let mut schemas = Vec::new();
     for node in nodes {
         schemas.push(ignored.strip(node.database.schema().await.map_err(|error| node.failure(&error))?));
     }
     compare_schemas(nodes, &schemas)?;
 
-    for query in history::queries(nodes[0].database.engine(), &schemas[0]) {
+    for query in history::queries(nodes[0].database.engine(), &schemas[0], described) {
         let mut histories = Vec::new();
         for node in nodes {
             let rows = node.database.text_rows(&query.sql()).await.map_err(|error| node.failure(&error))?;

@@ -1,6 +1,6 @@
 //! Recognises a project's migration tool and its folder, by the files that the tool needs.
 
-use crate::command::change::files::has_no_files;
+use crate::command::change::files::{self, has_no_files};
 use crate::failure::Failure;
 use crate::prisma;
 use lockstep_proto::view::Driver;
@@ -17,6 +17,9 @@ struct Framework {
     name: &'static str,
     /// One of these files shows it.
     files: &'static [&'static str],
+    /// The package that `package.json` must list too.
+    package: Option<&'static str>,
+    /// `{file}` stands for the file.
     migrate: &'static [&'static str],
     driver: Driver,
 }
@@ -28,25 +31,64 @@ const PRISMA: Driver = Driver { names_columns: None, prepares_statements: Some(t
 
 const UNKNOWN: Driver = Driver { names_columns: None, prepares_statements: None };
 
-const FRAMEWORKS: [Framework; 4] = [
+const PLAIN: Framework = Framework { name: "", files: &[], package: None, migrate: &[], driver: UNKNOWN };
+
+const FRAMEWORKS: [Framework; 8] = [
+    Framework { name: "Django", files: &["manage.py"], migrate: &["python", "manage.py", "migrate"], ..PLAIN },
+    Framework { name: "Alembic", files: &["alembic.ini"], migrate: &["alembic", "upgrade", "head"], ..PLAIN },
     Framework {
-        name: "Django",
-        files: &["manage.py"],
-        migrate: &["python", "manage.py", "migrate"],
-        driver: UNKNOWN,
+        name: "Rails",
+        files: &["bin/rails"],
+        migrate: &["bin/rails", "db:migrate"],
+        driver: RAILS,
+        ..PLAIN
     },
-    Framework {
-        name: "Alembic",
-        files: &["alembic.ini"],
-        migrate: &["alembic", "upgrade", "head"],
-        driver: UNKNOWN,
-    },
-    Framework { name: "Rails", files: &["bin/rails"], migrate: &["bin/rails", "db:migrate"], driver: RAILS },
     Framework {
         name: "Knex",
         files: &["knexfile.js", "knexfile.ts", "knexfile.cjs", "knexfile.mjs"],
         migrate: &["npx", "knex", "migrate:latest"],
-        driver: UNKNOWN,
+        ..PLAIN
+    },
+    Framework {
+        name: "TypeORM",
+        files: &[
+            "data-source.ts",
+            "data-source.js",
+            "src/data-source.ts",
+            "src/data-source.js",
+            "src/database/data-source.ts",
+            "src/db/data-source.ts",
+            "typeorm.config.ts",
+        ],
+        package: Some("typeorm"),
+        migrate: &["npx", "typeorm", "migration:run", "-d", "{file}"],
+        ..PLAIN
+    },
+    Framework {
+        name: "Sequelize",
+        files: &[".sequelizerc", "config/config.json", "config/config.js"],
+        package: Some("sequelize-cli"),
+        migrate: &["npx", "sequelize-cli", "db:migrate"],
+        ..PLAIN
+    },
+    Framework {
+        name: "Kysely",
+        files: &["kysely.config.ts", "kysely.config.js", ".config/kysely.config.ts", ".config/kysely.config.js"],
+        package: Some("kysely-ctl"),
+        migrate: &["npx", "kysely", "migrate:latest", "--no-outdated-check"],
+        ..PLAIN
+    },
+    Framework {
+        name: "MikroORM",
+        files: &[
+            "mikro-orm.config.ts",
+            "mikro-orm.config.js",
+            "src/mikro-orm.config.ts",
+            "src/mikro-orm.config.js",
+        ],
+        package: Some("@mikro-orm/migrations"),
+        migrate: &["npx", "mikro-orm", "migration:up"],
+        ..PLAIN
     },
 ];
 
@@ -93,14 +135,16 @@ pub(super) fn find(root: &Path, folder: Option<&Path>, migrate: &[String]) -> Re
 
     match frameworks(root)[..] {
         [] => Ok(Migrations { framework: None, folder: sql_folder(root, folder)?, migrate: Vec::new() }),
-        [framework] => {
-            Ok(Migrations { framework: Some(framework.name), folder: captured(), migrate: command(framework) })
-        }
+        [framework] => Ok(Migrations {
+            framework: Some(framework.name),
+            folder: captured(),
+            migrate: command(root, framework),
+        }),
         [one, other, ..] => {
             Err(Failure::usage(format!("the project has files of both {} and {}", one.name, other.name)).hint(
                 format!(
                     "end the command with the one that migrates these databases, e.g. -- {}",
-                    command(one).join(" ")
+                    command(root, one).join(" ")
                 ),
             ))
         }
@@ -108,7 +152,27 @@ pub(super) fn find(root: &Path, folder: Option<&Path>, migrate: &[String]) -> Re
 }
 
 fn frameworks(root: &Path) -> Vec<&'static Framework> {
-    FRAMEWORKS.iter().filter(|framework| framework.files.iter().any(|file| root.join(file).is_file())).collect()
+    let is_used = |framework: &&Framework| {
+        framework.file_in(root).is_some() && framework.package.is_none_or(|name| lists_package(root, name))
+    };
+    FRAMEWORKS.iter().filter(is_used).collect()
+}
+
+impl Framework {
+    fn file_in(&self, root: &Path) -> Option<&'static str> {
+        self.files.iter().copied().find(|file| root.join(file).is_file())
+    }
+}
+
+/// Null if the project has no valid one.
+fn package_json(root: &Path) -> serde_json::Value {
+    let text = files::text(&root.join("package.json")).unwrap_or_default();
+    serde_json::from_str(text.trim_start_matches('\u{feff}')).unwrap_or_default()
+}
+
+fn lists_package(root: &Path, name: &str) -> bool {
+    let package = package_json(root);
+    ["dependencies", "devDependencies"].iter().any(|list| package[list].get(name).is_some())
 }
 
 /// The risks that the project's framework brings. It rules none out: other programs, such as loaders, may use the same databases.
@@ -129,7 +193,17 @@ fn sql_folder(root: &Path, named: Option<&Path>) -> Result<PathBuf, Failure> {
         };
     }
     prisma::refuse_version_8(root, None)?;
+    let installed = FRAMEWORKS.iter().find(|one| one.package.is_some_and(|name| lists_package(root, name)));
     match Vec::from_iter(SQL_FOLDERS.into_iter().filter(|folder| !has_no_files(&root.join(folder))))[..] {
+        // Its migrations would be taken for none.
+        [] if let Some(Framework { name, migrate, .. }) = installed => {
+            Err(Failure::usage(format!("the project uses {name}, but its settings are not in a usual place"))
+                .hint(format!(
+                    "end the command with the one that migrates, e.g. -- {}",
+                    migrate.join(" ").replace("{file}", "FILE")
+                ))
+                .hint("if the migrations are SQL files, name their folder with --migrations FOLDER"))
+        }
         [] => Ok(NEW_FOLDER.into()),
         [folder] => Ok(folder.into()),
         [one, other, ..] => Err(Failure::usage(format!("both {one} and {other} may hold the migrations"))
@@ -137,15 +211,19 @@ fn sql_folder(root: &Path, named: Option<&Path>) -> Result<PathBuf, Failure> {
     }
 }
 
-/// Outside a virtual environment, many systems have no `python`.
-fn command(framework: &Framework) -> Vec<String> {
+fn command(root: &Path, framework: &Framework) -> Vec<String> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let has_python = std::env::split_paths(&path).any(|directory| directory.join("python").is_file());
-    framework
-        .migrate
-        .iter()
-        .map(|word| if *word == "python" && !has_python { "python3" } else { word }.to_owned())
-        .collect()
+    let file = framework.file_in(root).unwrap_or_default();
+    let is_typescript = Path::new(file).extension().is_some_and(|extension| extension == "ts");
+    let word = |word: &&str| match *word {
+        // Outside a virtual environment, many systems have no `python`.
+        "python" if !has_python => "python3".to_owned(),
+        "typeorm" if is_typescript && package_json(root)["type"] == "module" => "typeorm-ts-node-esm".to_owned(),
+        "typeorm" if is_typescript => "typeorm-ts-node-commonjs".to_owned(),
+        word => word.replace("{file}", file),
+    };
+    framework.migrate.iter().map(word).collect()
 }
 
 #[cfg(test)]
@@ -163,6 +241,13 @@ mod tests {
             ("knexfile.ts migrations/1_a.ts", None, "`npx knex migrate:latest`; its SQL goes into sql-migrations"),
             ("prisma/migrations/1_a/migration.sql migrations/.gitkeep", None, "are in prisma/migrations"),
             ("prisma/migrations/1_a/migration.sql migrations/app/2_b/ops.json", None, "migration of Prisma 8"),
+            (
+                "package.json src/data-source.ts",
+                None,
+                "`npx typeorm-ts-node-commonjs migration:run -d src/data-source.ts`",
+            ),
+            ("package.json lib/database.ts", None, "uses TypeORM, but its settings are not in a usual place"),
+            ("package.json db/migrations/1_a.sql config/config.json", None, "are in db/migrations"),
             ("manage.py alembic.ini", None, "has files of both Django and Alembic"),
             ("supabase/migrations/1_a.sql", None, "are in supabase/migrations"),
             ("drizzle/0_a.sql migrations/1_a.sql", None, "both drizzle and migrations may hold"),
@@ -172,7 +257,7 @@ mod tests {
             let root = tempfile::tempdir().unwrap();
             for file in files.split_whitespace().map(|file| root.path().join(file)) {
                 std::fs::create_dir_all(file.parent().unwrap()).unwrap();
-                std::fs::write(file, "").unwrap();
+                std::fs::write(file, r#"{ "dependencies": { "typeorm": "1" } }"#).unwrap();
             }
             let found = find(root.path(), folder.map(Path::new), &[]);
             let text = found.map_or_else(|failure| failure.message, |found| found.text());

@@ -65,7 +65,7 @@ pub(crate) struct Arguments {
     yes: bool,
     #[command(flatten)]
     probe: ProbeFlags,
-    /// The framework's migrate command, if its migrations are code [default: that of Django, Alembic, Rails or Knex]
+    /// The framework's migrate command, if its migrations are code [default: that of the framework that it detects]
     #[arg(value_name = "COMMAND", last = true)]
     migrate: Vec<String>,
 }
@@ -88,7 +88,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         }
         config
     } else {
-        set_up(&local, arguments, context).await?
+        set_up(&local, &project, arguments, context).await?
     };
     let (endpoint, engine) = (agent::endpoint(&config), config.database[0].engine);
     if is_new_project {
@@ -131,7 +131,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
 /// A cluster is usable without the file, so a schema that cannot be read is only a warning.
 async fn write_capture_base(client: &Client, project: &Project, context: &Context) -> Result<(), Failure> {
     let path = capture_base::path(project);
-    match capture_base::of_cluster(client).await.and_then(|base| capture_base::text(&base)) {
+    match capture_base::of_cluster(client, Some(project)).await.and_then(|base| capture_base::text(&base)) {
         Ok(text) => {
             std::fs::write(&path, text).map_err(|error| settings::unwritable(&path, &error))?;
             context
@@ -146,7 +146,12 @@ async fn write_capture_base(client: &Client, project: &Project, context: &Contex
 }
 
 /// Checks the databases, and writes the settings of their agent.
-async fn set_up(local: &LocalAgent, arguments: &Arguments, context: &Context) -> Result<Config, Failure> {
+async fn set_up(
+    local: &LocalAgent,
+    project: &Project,
+    arguments: &Arguments,
+    context: &Context,
+) -> Result<Config, Failure> {
     if arguments.urls.is_empty() {
         return Err(Failure::usage(wording::NAME_DATABASES));
     }
@@ -156,7 +161,7 @@ async fn set_up(local: &LocalAgent, arguments: &Arguments, context: &Context) ->
     let ignored = databases::ignored(&nodes, &arguments.ignore, context.output).await?;
     grants::ensure(&nodes, &ignored, &arguments.admin_url, arguments.yes, context.output).await?;
     databases::refuse_members(&nodes, true).await?;
-    databases::compare(&nodes, &ignored, context.output).await?;
+    databases::compare(&nodes, &ignored, project.history.as_slice(), context.output).await?;
     let copies_by_log = copies::choose(&nodes, context.output).await?;
     images::exclude_agent(context.output)?;
     let config = settings::write(local, &nodes, Chosen { listen, ignored, copies_by_log }, arguments)?;

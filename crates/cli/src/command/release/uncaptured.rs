@@ -110,12 +110,12 @@ fn refuse_unless_recorded(present: &Sources, record: Option<&Sources>, reason: &
 
 /// The migrations without a file, or why the framework cannot be asked.
 async fn ask_framework(client: &Client, project: &Project, files: &[SourceChange]) -> Result<Vec<String>, String> {
-    let question = Question::for_command(&project.migrate)
+    let question = Question::for_command(&project.migrate, &project.list)
         .ok_or_else(|| format!("Lockstep cannot list migrations with `{}`", project.migrate.join(" ")))?;
     // The cluster's database would hide a migration that somebody has run on it.
     let base = match capture_base::of_project(project).transpose() {
         Some(base) => base,
-        None => capture_base::of_cluster(client).await,
+        None => capture_base::of_cluster(client, Some(project)).await,
     };
     let base = base.map_err(|failure| failure.message)?;
     question.uncaptured(&base, &project.root, files).await.map_err(|error| error.to_string())

@@ -1,0 +1,1 @@
+exports.up = (queryInterface) => queryInterface.renameColumn("customers", "mail", "email");
