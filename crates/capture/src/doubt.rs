@@ -2,6 +2,7 @@
 
 use crate::effect::{Effect, Verb};
 use crate::recording::Statement;
+use crate::syntax::Tokens;
 use lockstep_core::Engine;
 use lockstep_planner::bookkeeping::PERMISSION_TABLES;
 use lockstep_sql::{Kind, pieces, tokens};
@@ -31,6 +32,9 @@ pub(crate) enum Cause {
     PermissionId,
     #[error("writes rows after an undecided part")]
     FollowsDoubt,
+    /// On an empty table, a loop that ends when no row is affected sends its statement once.
+    #[error("writes a limited number of rows, and may repeat that in a loop")]
+    Batch,
     #[error("sends binary data as text")]
     BinaryData,
     /// SQLite's row ids cannot be shifted for the second run.
@@ -79,11 +83,22 @@ fn cause(engine: Engine, earlier: &[Statement], statement: &Statement, twin: Opt
             Some(Cause::PermissionId)
         }
         _ if twin != Some(statement) => Some(Cause::Differs),
+        Effect::Write { .. } if has_limit(engine, sql) => Some(Cause::Batch),
         _ if has_binary_data(engine, sql) => Some(Cause::BinaryData),
         Effect::Write { .. } if is_sqlite && has_number() && has_inserted() => Some(Cause::RowId),
         Effect::Write { .. } if is_sqlite && earlier.last() == Some(statement) => Some(Cause::Repeated),
         _ => None,
     }
+}
+
+/// True for a `LIMIT` or `FETCH FIRST`, other than the `LIMIT 1` by which a subquery gives one value.
+fn has_limit(engine: Engine, sql: &str) -> bool {
+    let tokens = Tokens::of(engine, sql);
+    let is_of_one_value = |at: usize| tokens.is(at + 1, &["1"]) && tokens.is(at + 2, &[")"]);
+    tokens.positions().any(|at| {
+        (tokens.is(at, &["limit"]) && !is_of_one_value(at))
+            || (tokens.is(at, &["fetch"]) && tokens.is(at + 1, &["first", "next"]))
+    })
 }
 
 /// Bytes that are no UTF-8 do not survive the log. MariaDB writes them there as `\xFF`, which its parser does not read back.

@@ -45,12 +45,10 @@ impl Run {
         base: &Schema,
         mut statements: Vec<Statement>,
     ) -> Result<Self, Error> {
+        tools.skip_repeated_creations(engine, base, &mut statements);
         // A tool reads or creates its table before it runs a migration.
         let first = statements.iter().enumerate().find_map(|(at, one)| Some((at, tools.named_by(engine, one)?)));
         let end_of_hooks = first.filter(|(_, table)| table.has_hooks).map(|(at, _)| at);
-        if end_of_hooks.is_none() {
-            tools.skip_repeated_creations(engine, base, &mut statements);
-        }
         let inside = statements.split_off(end_of_hooks.unwrap_or(0));
         let mut run = Self::default();
         let mut current = Migration { statements: run.definitions_of(tools, statements), ..Migration::default() };

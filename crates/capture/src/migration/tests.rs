@@ -48,6 +48,11 @@ fn statements_that_hold_for_every_database_are_kept() {
             "CREATE INDEX c;\nCREATE UNIQUE INDEX b;\na;\nCREATE INDEX a;",
         ),
         ("SELECT 1 FROM django_content_type|a", "a;"),
+        ("UPDATE a SET b = (SELECT c FROM d LIMIT 1)", "UPDATE a SET b = (SELECT c FROM d LIMIT 1);"),
+        (
+            "CREATE TABLE IF NOT EXISTS schema_migrations ()|CREATE TABLE IF NOT EXISTS schema_migrations ()",
+            "CREATE TABLE IF NOT EXISTS schema_migrations ();",
+        ),
         ("UPDATE knex_migrations_lock SET is_locked = 1|SELECT 1 FROM ar_internal_metadata|a", "a;"),
     ] {
         assert_eq!(body(Postgres, log), expected);
@@ -84,6 +89,16 @@ fn statements_that_may_depend_on_the_copy_are_not_run() {
             Postgres,
             "DELETE FROM auth_permission WHERE id = 3",
             "?? may use the id of a content type or permission\n--   | DELETE FROM auth_permission WHERE id = 3",
+        ),
+        (
+            Postgres,
+            "WITH r AS (SELECT id FROM a LIMIT 1000) UPDATE a SET b = 1 FROM r",
+            "?? writes a limited number of rows, and may repeat that in a loop\n--   | WITH r AS (SELECT id FROM a LIMIT 1000) UPDATE a SET b = 1 FROM r",
+        ),
+        (
+            Mariadb,
+            "DELETE FROM a LIMIT 1",
+            "?? writes a limited number of rows, and may repeat that in a loop\n--   | DELETE FROM a LIMIT 1",
         ),
         (Postgres, "SELECT nextval('s')", "?? calls nextval, and may use its result\n--   | SELECT nextval('s')"),
         (
