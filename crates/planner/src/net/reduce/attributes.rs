@@ -84,9 +84,13 @@ fn depends_on(engine: Engine, change: &Change, earlier: &Change, identities: &Id
 fn partner(earlier: &[Operation], later: &Operation, identities: &Identities) -> Option<usize> {
     let column = only_column(later, identities)?;
     let names_no_column = later.changes.iter().all(|change| change.sets.is_some());
+    let leaves_its_rows = |between: &Operation| {
+        between.written.is_empty()
+            || (between.is_plain_update() && !between.written.contains(&identities.table_of(column)))
+    };
     let is_passed = |between: &Operation| match between.rename() {
         Some(_) if names_no_column => true,
-        _ => !between.may_use(column, identities) && between.written.is_empty() && between.rename().is_none(),
+        _ => !between.may_use(column, identities) && leaves_its_rows(between) && between.rename().is_none(),
     };
     let at = earlier.iter().rposition(|between| !is_passed(between))?;
     let (first, between) = (&earlier[at], &earlier[at + 1..]);

@@ -62,7 +62,7 @@ impl<'a> Fill<'a> {
 
     /// A query could read what an earlier UPDATE has written into other rows.
     fn is_of_own_row(&self) -> bool {
-        self.alias.is_none() && !self.has_token(|token| token.is_word("select"))
+        !self.has_token(|token| token.is_word("select"))
     }
 
     /// The position of an earlier UPDATE of the same column, and the statement that does both.
@@ -78,7 +78,11 @@ impl<'a> Fill<'a> {
         let at = earlier.iter().rposition(|statement| !self.can_precede(statement, table))?;
         let first = Fill::of(&earlier[at], catalog)
             .filter(|first| first.table == self.table && first.column == self.column)?;
-        if first.alias.is_some() && self.has_token(|token| token.names(&self.table.name)) {
+        let needs_other_name = match self.alias {
+            Some(_) => self.alias != first.alias,
+            None => first.alias.is_some() && self.has_token(|token| token.names(&self.table.name)),
+        };
+        if needs_other_name {
             return None;
         }
         let (data_type, column) = (self.type_of_new_column(&earlier[..at], catalog)?, quote(self.column));
