@@ -14,6 +14,7 @@ use super::{Repetition, UNKNOWN, Upgrade, Witness, WriterNotes, answers, earlier
 use crate::draft::Drafts;
 use crate::name::joined;
 use crate::rules::copied_rows::constant_default;
+use crate::rules::mysql::column::blob_placeholder;
 use crate::rules::{placeholder, usage};
 use crate::wording::Hazard;
 use lockstep_core::Engine;
@@ -322,6 +323,12 @@ impl Search<'_, '_> {
                 Some(default) if !default.eq_ignore_ascii_case("null") => {
                     Some(constant_default(column)?.to_owned())
                 }
+                _ if self.engine() == Engine::Mysql
+                    && !column.nullable
+                    && let Some(text) = blob_placeholder(&column.data_type) =>
+                {
+                    Some(text.to_owned())
+                }
                 _ => placeholder(self.engine(), column),
             });
         }
@@ -329,6 +336,8 @@ impl Search<'_, '_> {
         let value = field.of_row(ROW);
         let is_default = |default: &String| match self.engine() {
             Engine::Postgres => is_same(self.engine(), &value, &field.assigned(default)),
+            // With `=`, the text would be a string of JSON.
+            Engine::Mysql if field.column.data_type == "json" => is_same(self.engine(), &value, default),
             _ => format!("{value} = {default}"),
         };
         let mut ways =

@@ -2,7 +2,7 @@
 
 use crate::draft::{Draft, Drafts};
 use crate::fold::mysql::clause;
-use crate::fold::mysql::column::put_column;
+use crate::fold::mysql::column::{in_catalog, put_column};
 use crate::rules::mysql::column::{self, fill, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE};
@@ -81,11 +81,11 @@ fn added(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Draft {
 /// NOT NULL and no default: rows that are there get what the server itself would put in; so do those that clients of an older
 /// release write, until there are none.
 fn with_implicit(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Planned {
-    let shown = found.display_name(&new.name);
-    let (value, drafts) = match types::implicit(rule.target.engine, &new.data_type) {
+    let (engine, shown) = (rule.target.engine, found.display_name(&new.name));
+    // MariaDB's own value for JSON is '', which the column's check rejects in every later write.
+    let (value, drafts) = match column::placeholder(engine, &in_catalog(new, engine, None)) {
         Some(value) => (value.clone(), by_default(rule, found, new, &value)),
-        None if column::is_blob(&new.data_type) => {
-            let value = if new.data_type == "json" { "'null'" } else { "''" };
+        None if let Some(value) = column::blob_placeholder(&new.data_type) => {
             (value.to_owned(), by_triggers(rule, found, new, value)?)
         }
         None => return Err(refusal!(NeedsBackfill { column: shown, quoted: quote(&new.name) })),

@@ -96,6 +96,11 @@ pub(crate) fn placeholder(engine: Engine, column: &Column) -> Option<String> {
     if is_json(column) { Some("'null'".to_owned()) } else { types::implicit(engine, &column.data_type) }
 }
 
+/// What a trigger puts into a required text, blob or JSON column, to which MySQL adds no default without a copy of the table.
+pub(crate) fn blob_placeholder(data_type: &str) -> Option<&'static str> {
+    is_blob(data_type).then_some(if data_type == "json" { "'null'" } else { "''" })
+}
+
 /// The present time as MySQL prints it.
 pub(crate) const MYSQL_NOW: &str = "CURRENT_TIMESTAMP";
 
