@@ -84,12 +84,18 @@ fn depends_on(engine: Engine, change: &Change, earlier: &Change, identities: &Id
 fn partner(earlier: &[Operation], later: &Operation, identities: &Identities) -> Option<usize> {
     let column = only_column(later, identities)?;
     let names_no_column = later.changes.iter().all(|change| change.sets.is_some());
+    // The joined statement has the table's name of the first one.
+    let needs_name_of = |id: Id| {
+        !later.is_plain()
+            || later.needs_name_of(id, identities)
+            || (identities[id].table.is_some() && later.may_use(id, identities))
+    };
     let leaves_its_rows = |between: &Operation| {
         between.written.is_empty()
             || (between.is_plain_update() && !between.written.contains(&identities.table_of(column)))
     };
     let is_passed = |between: &Operation| match between.rename() {
-        Some(_) if names_no_column => true,
+        Some((id, _)) if names_no_column || !needs_name_of(id) => true,
         _ => !between.may_use(column, identities) && leaves_its_rows(between) && between.rename().is_none(),
     };
     let at = earlier.iter().rposition(|between| !is_passed(between))?;
