@@ -108,7 +108,11 @@ pub(crate) enum Swap {
     /// A second column takes the name over.
     Names,
     /// It takes the primary key over, too. The first statement of the revert gives both back, unless this condition holds.
-    WithKey { is_reverted: String },
+    WithKey {
+        is_reverted: String,
+        /// The names of that key, and of the foreign keys that point at it.
+        keys: Vec<String>,
+    },
 }
 
 /// Stands for every table, when it is unknown which ones a statement touches.
@@ -238,6 +242,8 @@ pub(crate) struct Draft {
     pub(crate) drops: Option<String>,
     /// What it does to an object that holds no rows.
     pub(crate) effect: Option<Effect>,
+    /// The `CREATE` statement of the view that it makes.
+    pub(crate) view_definition: Option<String>,
     /// Positions of the statements that it is for, among those that are planned. Rules leave it empty.
     pub(crate) statements: BTreeSet<usize>,
     /// Set on the first step of each later part of a statement, such as a second clause of ALTER TABLE.
@@ -475,6 +481,7 @@ impl Draft {
             creates: None,
             drops: None,
             effect: None,
+            view_definition: None,
             statements: BTreeSet::new(),
             begins: None,
             parent: None,
@@ -686,6 +693,11 @@ impl Draft {
         Self { effect: Some(Effect::Makes(object)), ..self }
     }
 
+    /// Sets [`Self::view_definition`].
+    pub(crate) fn defining_view(self, definition: impl Into<Option<String>>) -> Self {
+        Self { view_definition: definition.into(), ..self }
+    }
+
     /// Says which object it drops.
     pub(crate) fn drops_object(self, kind: &'static str, name: &str, table: Option<&str>) -> Self {
         let object = Object { kind, name: name.to_owned(), table: table.map(str::to_owned) };
@@ -841,6 +853,9 @@ impl Drafts {
     }
 
     /// True when a statement has the word, in whatever case.
+    ///
+    /// It reads the SQL on purpose. A word too many only keeps two statements in their written order, but a list of columns that one
+    /// rule left incomplete would let a step overtake the trigger, check or revert that it breaks.
     pub(crate) fn mentions(&self, word: &str) -> bool {
         // Lockstep's own blocks and queries of the server's catalog are full of words that are no columns.
         let says =

@@ -2,7 +2,7 @@
 
 use super::insert_runs;
 use crate::draft::{Begins, Draft, Drafts, EVERYTHING, Effect, Role, add_missing, statements_of};
-use crate::name::{has_word, is_helper};
+use crate::name::is_helper;
 use lockstep_core::step::{Action, ClientRequirement, Phase, RowWrite, Step};
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::discriminant;
@@ -68,8 +68,8 @@ pub(super) fn by_phase(mut segment: Vec<Placed>) -> impl Iterator<Item = Draft> 
     let tail = segment.iter().rposition(stays).map_or(0, |last| last + 1);
     segment[tail..].sort_by_key(|placed| placed.draft.step.is_housekeeping);
     let mut merged: Vec<Placed> = Vec::new();
-    // The objects that the last step in `merged` drops.
-    let mut dropped = Vec::new();
+    // True when the last step in `merged` drops an object of the application.
+    let mut has_drop = false;
     for placed in segment {
         // A fill joins an earlier pass through its table, also past the indexes that are built after that pass.
         let is_its_pass =
@@ -81,32 +81,28 @@ pub(super) fn by_phase(mut segment: Vec<Placed>) -> impl Iterator<Item = Draft> 
             merge(&mut pass.draft, placed.draft);
             continue;
         }
-        let (drops, needs_drops) = (dropped_name(&placed.draft), checks_for(&placed.draft, &dropped));
+        // A merged step checks all its preconditions first, when that object is still there.
+        let needs_drops = has_drop && placed.draft.step.preconditions.iter().any(|check| check.names_remedies);
+        let drops = dropped_name(&placed.draft).is_some_and(|name| !is_helper(name));
         match merged.last_mut().filter(|_| !needs_drops) {
             Some(before) if before.reached == placed.reached && fit_together(&before.draft, &placed.draft) => {
                 merge(&mut before.draft, placed.draft);
             }
             _ => {
                 merged.push(placed);
-                dropped.clear();
+                has_drop = false;
             }
         }
-        dropped.extend(drops);
+        has_drop |= drops;
     }
     merged.into_iter().map(|placed| placed.draft)
 }
 
-fn dropped_name(draft: &Draft) -> Option<String> {
+fn dropped_name(draft: &Draft) -> Option<&String> {
     match (&draft.effect, &draft.index) {
-        (Some(Effect::Drops(object)), _) => Some(object.name.clone()),
-        (_, index) => index.as_ref().filter(|work| work.is_drop).map(|work| work.name.clone()),
+        (Some(Effect::Drops(object)), _) => Some(&object.name),
+        (_, index) => index.as_ref().filter(|work| work.is_drop).map(|work| &work.name),
     }
-}
-
-/// True when a precondition may take one of these objects for unknown. A merged step checks it before it has dropped them.
-fn checks_for(draft: &Draft, dropped: &[String]) -> bool {
-    let mut checks = draft.step.preconditions.iter().filter(|check| check.names_remedies);
-    checks.any(|check| dropped.iter().any(|name| !is_helper(name) && !has_word(&check.violations_query, name)))
 }
 
 /// True when two steps can be one transaction without locking a second table in use while the first is locked, or when both only

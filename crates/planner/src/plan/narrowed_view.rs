@@ -1,7 +1,7 @@
 //! A view whose new definition lacks a column that the old release may read. It is replaced only after that release has left.
 
 use crate::catalog::Catalog;
-use crate::draft::{Draft, Role, statements_of};
+use crate::draft::{Draft, Role};
 use crate::name;
 use lockstep_core::Engine;
 use lockstep_core::step::{ClientRequirement, Phase};
@@ -31,8 +31,7 @@ impl OldViews {
     pub(super) fn narrowing(&self, draft: &Draft, after: &Catalog) -> Option<Narrowing> {
         let view = draft.made().filter(|made| made.kind == "view")?;
         let (_, old) = self.definitions.iter().find(|(known, _)| name::is_same(self.engine, known, &view.name))?;
-        let creates = |sql: &&String| name::first_word(sql) == "create" && name::has_word(sql, "view");
-        let new = statements_of(&draft.step.forward).iter().find(creates)?;
+        let new = draft.view_definition.as_ref()?;
         let reads = |definition: &str, table: &str| name::has_word(definition, name::bare(table));
         let has_other_source = after.schema.tables.keys().any(|table| reads(new, table) && !reads(old, table));
         let (old, new) = (columns(self.engine, old, after)?, columns(self.engine, new, after)?);

@@ -5,8 +5,7 @@
 
 use super::access::{Access, ColumnEdit, Edit};
 use super::arrange::{self, Placed};
-use crate::draft::{Begins, Draft, Drafted, Drafts, Effect, Finish, Role, Swap, statements_of};
-use crate::name::has_word;
+use crate::draft::{Begins, Draft, Drafted, Drafts, Effect, Finish, Role, Swap};
 use crate::rules::outline::Rights;
 use crate::wording::Hazard;
 use lockstep_core::footprint::{Claim, Footprint, Object};
@@ -223,9 +222,9 @@ impl<'a> Operation<'a> {
     fn takes_key_from_swap_of(&self, earlier: &Self) -> bool {
         let mut removed =
             self.access.claims().iter().filter(|claim| claim.removes && claim.object.kind == "constraint");
-        let swaps = || earlier.late.iter().map(|placed| &placed.draft).filter(|draft| draft.swap.is_some());
+        let swaps = || earlier.late.iter().filter_map(|placed| placed.draft.swap.as_ref());
         removed.any(|key| {
-            swaps().flat_map(|draft| statements_of(&draft.step.forward)).any(|sql| has_word(sql, &key.object.name))
+            swaps().any(|swap| matches!(swap, Swap::WithKey { keys, .. } if keys.contains(&key.object.name)))
         })
     }
 

@@ -50,7 +50,7 @@ pub(super) fn fused(name: String, phase: Phase, parts: &[Draft]) -> Option<Draft
     for part in parts {
         let (own, own_revert) = (&part.step.forward, part.step.revert.as_ref()?);
         let back = match &part.swap {
-            Some(Swap::WithKey { is_reverted: condition }) => {
+            Some(Swap::WithKey { is_reverted: condition, .. }) => {
                 is_reverted.get_or_insert(condition);
                 let (back, rebuild) = statements_of(own_revert).split_at_checked(1)?;
                 rebuilds.extend_from_slice(rebuild);

@@ -26,10 +26,11 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, object: &CreateObject) -> Plann
         None => Some(vec![dropping(kind, name)]),
     };
     fold::object::create(rule.catalog, object)?;
-    let draft =
-        step(format!("create {kind} {name}"), Phase::Expand, format!("{verb} {}", object.definition), revert)
-            .makes(kind, name, None)
-            .why("No client uses a new object yet. An existing object is replaced in one statement.");
+    let forward = format!("{verb} {}", object.definition);
+    let draft = step(format!("create {kind} {name}"), Phase::Expand, forward.clone(), revert)
+        .makes(kind, name, None)
+        .defining_view((object.kind == ObjectKind::View).then_some(forward))
+        .why("No client uses a new object yet. An existing object is replaced in one statement.");
     let had_definer = object.names_definer || old.is_some();
     let hazards = [
         had_definer.then(|| hazard!(AgentIsDefiner { kind, name })),

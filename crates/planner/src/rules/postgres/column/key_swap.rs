@@ -185,7 +185,9 @@ pub(crate) fn steps(
     let back =
         [note, dropped, revert, taken_over(found, key, &going, [&old.name; 2]), added.collect(), restore].concat();
     let mut revert = vec![sync::unless(&is_reverted, &back)];
-    also.swap = also.swap.map(|_| Swap::WithKey { is_reverted });
+    let pointing = key.pointing.iter().map(|pointing| pointing.name.clone());
+    also.swap =
+        also.swap.map(|_| Swap::WithKey { is_reverted, keys: pointing.chain([key.name.clone()]).collect() });
     let or_there =
         |index: &KeyIndex| index.build.replacen("INDEX CONCURRENTLY ", "INDEX CONCURRENTLY IF NOT EXISTS ", 1);
     let builds = coming.iter().chain(&going).map(or_there);

@@ -32,7 +32,8 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, new: &Object, create: &CreateOb
         if old.is_some() { directed.unwrap_or(Some(revert)) } else { new.unmade(rule, create.or_replace)? };
     forward.push(create.sql.clone());
     let why = "A view holds no rows. The server ensures that a replaced view keeps its existing columns.";
-    let mut made = new.made_by(expand(format!("create {new}"), forward, revert, why));
+    let mut made =
+        new.made_by(expand(format!("create {new}"), forward, revert, why)).defining_view(create.sql.clone());
     made.require(recreated.iter().skip(1).map(may_recreate));
     Ok(anywhere(vec![made])
         .with_hazards(recreated.first().map(|view| hazard!(RollbackRecreatesView { name: view }))))
@@ -51,7 +52,9 @@ fn may_recreate(view: &Name) -> Assertion {
 
 pub(crate) fn materialized(rule: &mut RuleContext<'_>, new: &Object, create: &CreateObject) -> Planned {
     let why = "The view is populated in one transaction; its query blocks neither reads nor writes.";
-    let made = new.made_by(expand(format!("create {new}"), create.sql.clone(), new.drop(), why));
+    let made = new
+        .made_by(expand(format!("create {new}"), create.sql.clone(), new.drop(), why))
+        .defining_view(create.sql.clone());
     let waiting = rule.catalog.dropped.contains(&new.drop()).then(|| hazard!(ReadersWait { view: new.name }));
     Ok(anywhere(vec![made]).with_hazard(waiting.unwrap_or(Hazard::LongTransaction)))
 }

@@ -22,7 +22,10 @@ pub(crate) fn create_view(rule: &mut RuleContext<'_>, view: &CreateView) -> Plan
         return Ok(nothing_at_all(notice));
     }
     let create = step(format!("create view {name}"), Phase::Expand, sql.clone(), object.drop_sql());
-    let create = create.makes("view", name, None).why("A view holds no rows, and no client uses it yet.");
+    let create = create
+        .makes("view", name, None)
+        .defining_view(sql.clone())
+        .why("A view holds no rows, and no client uses it yet.");
     Ok(on_all(touches, vec![create]).touching([name]))
 }
 
