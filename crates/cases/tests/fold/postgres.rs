@@ -3,7 +3,6 @@
 use super::{check_cases, differing_lines};
 use lockstep_core::{Engine, Schema};
 use lockstep_planner::catalog::Known;
-use lockstep_planner::plan::Error;
 use lockstep_planner::script::{self, Directive};
 use lockstep_planner::{Catalog, Target, replay};
 use std::collections::{BTreeMap, BTreeSet};
@@ -17,8 +16,6 @@ enum Exclusion {
     OpaqueDirective,
     /// The rules have a server's recording of what a block executes.
     RecordedCode,
-    /// A statement still has the old name of a column that an `as` directive renames. Only their net effect can be folded.
-    OldNameAfterConversion,
     /// Only partitions and heirs differ: the rules note most changes on the parent alone.
     Descendants,
 }
@@ -79,13 +76,7 @@ fn a_folded_change_has_the_structure_that_its_plan_leaves() {
         let mut planned = folded.clone();
         case.plan_with(target, &mut planned).map_err(|_| Exclusion::Refused)?;
         if let Err(error) = replay(target, "change.sql", &case.files.join("\n;\n"), &mut folded) {
-            let lacks_converted_column = case.files.concat().contains("lockstep: as ")
-                && matches!(&error, Error::Refused { refusal, .. } if refusal.code == "no_column");
-            return if lacks_converted_column {
-                Err(Exclusion::OldNameAfterConversion)
-            } else {
-                Ok(vec![error.to_string()])
-            };
+            return Ok(vec![error.to_string()]);
         }
 
         let is_root =

@@ -90,6 +90,8 @@ pub struct Catalog {
     pub(crate) reordered: BTreeSet<String>,
     /// The columns of PostgreSQL's NOT NULL constraints, by table and name, as far as statements have named them. A schema has no such names.
     pub(crate) not_null_names: BTreeMap<(String, String), String>,
+    /// The names that `as` directives have given to columns, by table and written name.
+    pub(crate) converted: BTreeMap<(String, String), String>,
     /// While the type of a column is planned: the views that stay until its swap, although their statement has dropped them.
     pub(crate) exchanged_views: Vec<String>,
     /// While a column is renamed: true if triggers go on using its old name, although their statement has replaced them.
@@ -372,6 +374,7 @@ impl Catalog {
         self.created_objects.clear();
         self.names_in_use.clear();
         self.dropped.clear();
+        self.converted.clear();
         self.outgoing.clear();
         self.log_copies.clear();
         self.legacy_alter_table = false;

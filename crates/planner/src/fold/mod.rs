@@ -10,8 +10,11 @@ pub(crate) mod sqlite;
 use crate::catalog::Catalog;
 use crate::script::{Directive, ScriptStatement};
 use crate::target::Target;
-use crate::wording::Refused;
+use crate::wording::{Notice, Refused};
 use lockstep_core::Engine;
+
+/// The notice says why `IF EXISTS` or `IF NOT EXISTS` skips the statement.
+pub(crate) type Folded = Result<Option<Notice>, Refused>;
 
 /// Moves the catalog on by one statement.
 pub(crate) fn apply(target: Target, statement: &ScriptStatement, catalog: &mut Catalog) -> Result<(), Refused> {

@@ -2,8 +2,8 @@
 
 use crate::catalog::table::Options;
 use crate::fold::mysql::schema;
-use crate::wording::{Refused, refusal};
-use lockstep_core::schema::Table;
+use crate::wording::{Notice, Refused, notice, refusal};
+use lockstep_core::schema::{ConstraintKind, Table};
 use lockstep_sql::mysql::clause::{Clause, adds};
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::key::{ForeignKey, Key, KeyKind, PRIMARY};
@@ -12,7 +12,45 @@ use lockstep_sql::mysql::text::{same, same_list};
 /// `table` is the one before the statement.
 pub(super) fn check(name: &str, table: &Table, clauses: &[Clause]) -> Result<(), Refused> {
     let names = Names { name, table, clauses };
-    clauses.iter().try_for_each(|clause| names.check_clause(clause))
+    clauses.iter().try_for_each(|clause| names.check_columns(clause).and_then(|()| names.check_keys(clause)))
+}
+
+/// The same for the columns of a clause that runs by itself.
+pub(crate) fn check_columns(name: &str, table: &Table, clause: &Clause) -> Result<(), Refused> {
+    Names { name, table, clauses: std::slice::from_ref(clause) }.check_columns(clause)
+}
+
+/// Why `IF EXISTS` or `IF NOT EXISTS` skips a clause that runs by itself.
+pub(crate) fn skipped(table_name: &str, table: &Table, clause: &Clause) -> Option<Notice> {
+    let has_column = |name| schema::column(table, name).is_some();
+    let has_index = |name| schema::index(table, name).is_some();
+    let kind_of = |name| schema::constraint(table, name).map(|(_, known)| known.kind);
+    let (column, of_table) = (|name| format!("{table_name}.{name}"), |name| format!("{name} of {table_name}"));
+    Some(match clause {
+        Clause::AddColumn { new, if_not_exists: true } if has_column(&new.name) => {
+            notice!(Exists { kind: "column", name: column(&new.name) })
+        }
+        Clause::DropColumn { name, if_exists: true } | Clause::Change { from: name, if_exists: true, .. }
+            if !has_column(name) =>
+        {
+            notice!(Absent { kind: "column", name: column(name) })
+        }
+        Clause::AddForeignKey(ForeignKey { name, if_not_exists: true, .. })
+            if kind_of(name) == Some(ConstraintKind::ForeignKey) =>
+        {
+            notice!(Exists { kind: "constraint", name: of_table(name) })
+        }
+        Clause::DropIndex { name, if_exists: true } if !has_index(name) => {
+            notice!(Absent { kind: "index", name: of_table(name) })
+        }
+        Clause::DropForeignKey { name, if_exists: true } if kind_of(name) != Some(ConstraintKind::ForeignKey) => {
+            notice!(Absent { kind: "constraint", name: of_table(name) })
+        }
+        Clause::DropConstraint { name, if_exists: true } if kind_of(name).is_none() && !has_index(name) => {
+            notice!(Absent { kind: "constraint", name: of_table(name) })
+        }
+        _ => return None,
+    })
 }
 
 struct Names<'a> {
@@ -22,9 +60,7 @@ struct Names<'a> {
 }
 
 impl Names<'_> {
-    fn check_clause(&self, clause: &Clause) -> Result<(), Refused> {
-        let has_index = |name| schema::index(self.table, name).is_some();
-        let has_constraint = |name| schema::constraint(self.table, name).is_some();
+    fn check_columns(&self, clause: &Clause) -> Result<(), Refused> {
         match clause {
             Clause::AddColumn { new, if_not_exists: false } => self.require_free_column(&new.name),
             Clause::Change { from, if_exists: true, .. } if schema::column(self.table, from).is_none() => Ok(()),
@@ -35,7 +71,14 @@ impl Names<'_> {
             Clause::DropColumn { name: column, if_exists: false }
             | Clause::Default { column, .. }
             | Clause::Visibility { column, .. } => self.require_column(column),
+            _ => Ok(()),
+        }
+    }
 
+    fn check_keys(&self, clause: &Clause) -> Result<(), Refused> {
+        let has_index = |name| schema::index(self.table, name).is_some();
+        let has_constraint = |name| schema::constraint(self.table, name).is_some();
+        match clause {
             Clause::AddKey(key) if !key.if_not_exists && self.is_index_taken(key) => Err(match key.kind {
                 KeyKind::Primary => refusal!(HasPrimaryKey { table: self.name }),
                 _ => self.taken("index", &key.name),

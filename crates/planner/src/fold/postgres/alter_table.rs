@@ -2,12 +2,13 @@
 
 use crate::catalog::Catalog;
 use crate::catalog::table::Options;
+use crate::fold::Folded;
 use crate::fold::postgres::lookup::{Reach, column_of, constraint_of, display_name, find, table_of_index};
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::{alter_column, column, constraint, drop, new_column, not_null, table, trigger};
 use crate::script::ScriptStatement;
 use crate::target::Target;
-use crate::wording::{Refused, refusal};
+use crate::wording::{Refused, notice, refusal};
 use lockstep_sql::postgres::{self as sql, AlterTable, ColumnChange, TableAction};
 
 /// Returns the first failure, and applies the other actions anyway: a history that begins in the middle knows only some columns.
@@ -27,10 +28,8 @@ pub(super) fn apply(
         Ok(Some(known)) if Options::of(known).is_foreign => return Err(refusal!(ForeignTable { name })),
         known => known?.is_some(),
     };
-    if let Some(to) = alter.actions.iter().find_map(|action| new_name(&name, action)) {
-        if catalog.schema.tables.contains_key(&to.key()) {
-            return Err(refusal!(TableExists { name: to }));
-        }
+    if let Some((action, to)) = alter.actions.iter().find_map(|action| Some((action, new_name(&name, action)?))) {
+        check_names(target, catalog, &name, action)?;
         let rename = if is_known { table::rename } else { table::rename_unknown };
         rename(catalog, &name, &to);
         return Ok(());
@@ -76,8 +75,15 @@ fn rename_converted(catalog: &mut Catalog, statement: &ScriptStatement, table: &
             && !catalog.is_created_here(&table.key())
         {
             column::rename(catalog, table, Reach::Descendants, from, &to);
+            catalog.converted.insert((table.key(), from.clone()), to);
         }
     }
+}
+
+/// To the server, an `as` directive is a comment. So a later statement may call the column by its written name.
+fn present_name(catalog: &Catalog, table: &Name, written: &str) -> String {
+    let converted = catalog.converted.get(&(table.key(), written.to_owned()));
+    converted.filter(|_| column_of(catalog, table, written).is_err()).map_or(written, String::as_str).to_owned()
 }
 
 /// The server does not go through the actions in their order, but in passes.
@@ -117,6 +123,41 @@ impl Pass {
     }
 }
 
+/// Fails if the action needs a name that is missing, or takes one that is not free.
+pub(crate) fn check_names(target: Target, catalog: &Catalog, table: &Name, action: &TableAction) -> Folded {
+    let has_column = |column: &str| column_of(catalog, table, column).is_ok();
+    match action {
+        TableAction::AddColumn { column, if_not_exists, .. } if has_column(&column.name) => {
+            let shown = display_name(table, &column.name);
+            match if_not_exists {
+                true => Ok(Some(notice!(Exists { kind: "column", name: shown }))),
+                false => Err(refusal!(ColumnExists { column: shown, name: column.name })),
+            }
+        }
+        TableAction::DropColumn { column, if_exists: true, .. } if !has_column(column) => {
+            Ok(Some(notice!(Absent { kind: "column", name: display_name(table, column) })))
+        }
+        TableAction::RenameColumn { from, to } if has_column(from) && has_column(to) => {
+            Err(refusal!(NewNameExists { shown: display_name(table, to), name: to }))
+        }
+        TableAction::DropColumn { column, .. } | TableAction::RenameColumn { from: column, .. } => {
+            column_of(catalog, table, column).map(|_| None)
+        }
+        TableAction::DropConstraint { name, if_exists, .. } if !not_null::may_be(target, catalog, table, name) => {
+            match constraint_of(catalog, table, name) {
+                Err(_) if *if_exists => {
+                    Ok(Some(notice!(Absent { kind: "constraint", name: format!("{name} of {table}") })))
+                }
+                known => known.map(|_| None),
+            }
+        }
+        _ => match new_name(table, action) {
+            Some(name) if catalog.schema.tables.contains_key(&name.key()) => Err(refusal!(TableExists { name })),
+            _ => Ok(None),
+        },
+    }
+}
+
 fn apply_action(
     target: Target,
     catalog: &mut Catalog,
@@ -124,30 +165,21 @@ fn apply_action(
     reach: Reach,
     action: &TableAction,
 ) -> Result<(), Refused> {
-    let has_column = |column: &str| column_of(catalog, table, column).is_ok();
+    if check_names(target, catalog, table, action)?.is_some() {
+        return Ok(());
+    }
     let may_be_not_null = |name: &str| not_null::may_be(target, catalog, table, name);
     match action {
-        TableAction::AddColumn { column, if_not_exists: true, .. } if has_column(&column.name) => {}
-        TableAction::AddColumn { column, .. } if has_column(&column.name) => {
-            return Err(refusal!(ColumnExists { column: display_name(table, &column.name), name: column.name }));
-        }
         TableAction::AddColumn { column, .. } => {
             let new = new_column::read(target, catalog, column)?;
             column::add(catalog, table, reach, &new)?;
         }
-        TableAction::AlterColumn { column, change } => alter_column::apply(catalog, table, reach, column, change)?,
-        TableAction::DropColumn { column, if_exists: true, .. } if !has_column(column) => {}
-        TableAction::DropColumn { column, cascade, .. } => {
-            column_of(catalog, table, column)?;
-            drop::column(catalog, table, reach, column, *cascade);
+        TableAction::AlterColumn { column, change } => {
+            let column = present_name(catalog, table, column);
+            alter_column::apply(catalog, table, reach, &column, change)?;
         }
-        TableAction::RenameColumn { from, to } => {
-            column_of(catalog, table, from)?;
-            if has_column(to) {
-                return Err(refusal!(NewNameExists { shown: display_name(table, to), name: to }));
-            }
-            column::rename(catalog, table, reach, from, to);
-        }
+        TableAction::DropColumn { column, cascade, .. } => drop::column(catalog, table, reach, column, *cascade),
+        TableAction::RenameColumn { from, to } => column::rename(catalog, table, reach, from, to),
 
         TableAction::AddConstraint(written) => constraint::add(catalog, table, reach, written)?,
         TableAction::AlterConstraint { name, deferral, is_enforced } => {
@@ -161,8 +193,6 @@ fn apply_action(
         TableAction::DropConstraint { name, .. } if may_be_not_null(name) => {
             not_null::drop(catalog, table, reach, name)
         }
-        TableAction::DropConstraint { name, if_exists: true, .. }
-            if constraint_of(catalog, table, name).is_err() => {}
         TableAction::DropConstraint { name, cascade, .. } => {
             constraint::drop(catalog, table, reach, name, *cascade)?
         }

@@ -34,7 +34,7 @@ pub(super) fn from_query(catalog: &mut Catalog, create: &CreateTableAs) -> Resul
 }
 
 /// False when IF NOT EXISTS skips the statement.
-fn is_created(
+pub(crate) fn is_created(
     catalog: &Catalog,
     name: &Name,
     if_not_exists: bool,

@@ -2,13 +2,14 @@
 
 use crate::catalog::Catalog;
 use crate::catalog::postgres::{IndexDefinition, typed_index};
+use crate::fold::Folded;
 use crate::fold::postgres::inheritance;
 use crate::fold::postgres::lookup::{Reach, find, table_mut, table_of_index};
 use crate::fold::postgres::name::{Name, has_own_index};
 use crate::fold::postgres::new_constraint::including;
 use crate::fold::postgres::syntax::{clause, literal};
 use crate::name::joined;
-use crate::wording::{Refused, refusal};
+use crate::wording::{Refused, notice, refusal};
 use lockstep_core::schema::{Index, Table};
 use lockstep_sql::postgres::{
     self as sql, CreateIndex, Expression, ExpressionKind, IndexKey, IndexStorage, StorageParameter,
@@ -29,19 +30,30 @@ pub(crate) fn in_catalog(table: &Name, existing: &Table, name: &str, create: &Cr
     Index { unique, valid: true, definition: definition.to_string() }
 }
 
+/// Fails if the name of the new `index` is taken.
+pub(crate) fn check_name(
+    catalog: &Catalog,
+    table: &Name,
+    existing: &Table,
+    index: &Name,
+    create: &CreateIndex,
+) -> Folded {
+    let is_taken = existing.indexes.contains_key(&index.name)
+        || existing.constraints.get(&index.name).is_some_and(has_own_index)
+        || table.has_neighbour(catalog, &index.name);
+    match is_taken {
+        true if create.if_not_exists => Ok(Some(notice!(Exists { kind: "index", name: index }))),
+        true => Err(refusal!(NewNameExists { shown: index, name: index.name })),
+        false => Ok(None),
+    }
+}
+
 pub(super) fn create(catalog: &mut Catalog, create: &CreateIndex) -> Result<(), Refused> {
     let table = Name::of(&create.table);
     let Some(existing) = find(catalog, &table)? else { return Ok(()) };
     let index = name_of(catalog, &table, existing, create);
-    let is_taken = existing.indexes.contains_key(&index.name)
-        || existing.constraints.get(&index.name).is_some_and(has_own_index)
-        || table.has_neighbour(catalog, &index.name);
-    if is_taken {
-        return if create.if_not_exists {
-            Ok(())
-        } else {
-            Err(refusal!(NewNameExists { shown: index, name: index.name }))
-        };
+    if check_name(catalog, &table, existing, &index, create)?.is_some() {
+        return Ok(());
     }
 
     let made = in_catalog(&table, existing, &index.name, create);

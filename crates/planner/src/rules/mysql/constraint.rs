@@ -5,8 +5,8 @@ use crate::fold::mysql::{keys, schema};
 use crate::name::joined;
 use crate::rules::mysql::dialect::{RuleContext, TableInfo, step};
 use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE, ONLINE};
-use crate::rules::rule::{Planned, nothing, on};
-use crate::wording::{hazard, notice, refusal};
+use crate::rules::rule::{Planned, on};
+use crate::wording::{hazard, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind, Index, Table};
 use lockstep_core::step::{Assertion, Phase};
@@ -94,10 +94,7 @@ pub(crate) fn add_foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, key
     if let Some((name, _)) =
         schema::constraint(&found.table, &key.name).filter(|(_, known)| known.kind == ConstraintKind::ForeignKey)
     {
-        return match key.if_not_exists {
-            true => Ok(nothing(found, notice!(Exists { kind: "constraint", name: format!("{name} of {found}") }))),
-            false => Err(refusal!(NewNameExists { shown: format!("constraint {name} of {found}"), name })),
-        };
+        return Err(refusal!(NewNameExists { shown: format!("constraint {name} of {found}"), name }));
     }
     key.columns.iter().try_for_each(|column| found.column(column).map(drop))?;
     if rule.lacks_table(&key.target) {

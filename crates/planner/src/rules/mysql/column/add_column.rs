@@ -7,23 +7,14 @@ use crate::rules::mysql::column::{self, fill, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::{Algorithm, COPY, EXCLUSIVE};
 use crate::rules::mysql::{constraint, index};
-use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::{backfill, unknown_objects};
-use crate::wording::{Hazard, Refused, hazard, notice, refusal};
+use crate::wording::{Hazard, Refused, hazard, refusal};
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::text::quote;
 
-pub(crate) fn plan(
-    rule: &mut RuleContext<'_>,
-    found: &TableInfo,
-    new: &NewColumn,
-    if_not_exists: bool,
-) -> Planned {
-    if if_not_exists && found.column(&new.name).is_ok() {
-        return Ok(nothing(found, notice!(Exists { kind: "column", name: found.display_name(&new.name) })));
-    }
-    found.refuse_taken(&new.name)?;
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Planned {
     refuse_copies(rule, found, new)?;
     let plain = new.without_keys();
     let mut drafts = base(rule, found, &plain)?.of_columns(&[&new.name]).with_hazards(rule.versions_hazard(found));

@@ -24,9 +24,6 @@ use lockstep_sql::mysql::text::{quote, same};
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, new: &NewColumn) -> Planned {
     let there = found.column(from)?;
-    if !same(from, &new.name) {
-        found.refuse_taken(&new.name)?;
-    }
     let mut drafts = without_keys(rule, found, there, &new.without_keys())?;
     if Attributes::of(there).on_update.is_some() != new.on_update.is_some() {
         drafts.changes_on_update.push(found.name.clone());

@@ -10,19 +10,16 @@ use crate::rules::mysql::column::{self, as_restored, fill, shadow, types};
 use crate::rules::mysql::dialect::{RuleContext, TableInfo};
 use crate::rules::mysql::lock::Algorithm;
 use crate::rules::mysql::{index, revert_clause};
-use crate::rules::rule::{Planned, nothing};
+use crate::rules::rule::Planned;
 use crate::rules::strategy::removal;
-use crate::wording::{Refused, hazard, notice, refusal};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
 use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::key::{Key, KeyKind};
 use lockstep_sql::mysql::text::{includes, quote};
 
-pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if_exists: bool) -> Planned {
-    if if_exists && found.column(name).is_err() {
-        return Ok(nothing(found, notice!(Absent { kind: "column", name: found.display_name(name) })));
-    }
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str) -> Planned {
     let known = found.column(name)?;
     let shown = found.display_name(&known.name);
     refuse_dependents(rule, found, known)?;

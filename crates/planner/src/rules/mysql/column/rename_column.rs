@@ -36,7 +36,6 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, to
         rename_column(rule.table_mut(found), from, to);
         return Ok(on(found, vec![step.why("Column names are case-insensitive, so no client notices.")]));
     }
-    found.refuse_taken(to)?;
     beside(rule, found, there, &under_name(rule, found, there, to), [quote(&there.name), quote(to)])
 }
 

@@ -113,12 +113,9 @@ pub(crate) fn undone(table: &str, given_up: &[(ForeignKey, &str)], key: &Key, tw
     [first, second].into_iter().filter(|clauses| !clauses.is_empty()).map(|clauses| clauses.join(", ")).collect()
 }
 
-pub(crate) fn drop_of(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, if_exists: bool) -> Planned {
+pub(crate) fn drop_of(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str) -> Planned {
     let (name, index) = match schema::index(&found.table, name) {
         Some(known) => known,
-        None if if_exists => {
-            return Ok(nothing(found, notice!(Absent { kind: "index", name: format!("{name} of {found}") })));
-        }
         None if same(name, PRIMARY) => return Err(refusal!(DropPrimaryKeyAlone { table: found })),
         None => return Err(refusal!(NoIndexOfTable { table: found, name })),
     };

@@ -4,7 +4,7 @@ use crate::catalog::Known;
 use crate::catalog::table::Options;
 use crate::draft::{Begins, Draft, Drafts, assertion, one_by_one};
 use crate::fold::mysql::column::in_catalog;
-use crate::fold::mysql::{alter_table, clause, refused, schema};
+use crate::fold::mysql::{alter_table, clause, names, refused, schema};
 use crate::rules::mysql::column::redefinition::{Redefinition, forbid_null_in_primary_key};
 use crate::rules::mysql::column::{
     add_column, change_column, conversion, defaults, drop_column, rename_column, types,
@@ -48,12 +48,12 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: AlterTable) -> Planned {
     }
 
     let mut notices = Vec::new();
-    clauses.retain(|clause| match clause {
-        Clause::Change { from, if_exists: true, .. } if found.is_known && found.column(from).is_err() => {
-            notices.push(notice!(Absent { kind: "column", name: found.display_name(from) }));
-            false
-        }
-        _ => true,
+    clauses.retain(|clause| {
+        let is_change = found.is_known && matches!(clause, Clause::Change { .. });
+        names::skipped(name, &found.table, clause)
+            .filter(|_| is_change)
+            .map(|notice| notices.push(notice))
+            .is_none()
     });
     if clauses.is_empty() && !notices.is_empty() {
         return Ok(Drafts { notices, ..on(name, Vec::new()) });
@@ -214,13 +214,7 @@ fn at_once(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Clause]) ->
     let (engine, mut now, mut undone) = (rule.target.engine, found.clone(), Vec::new());
     for clause in clauses {
         // Each clause is reverted by itself, so each must fit the table that the earlier ones have left.
-        match clause {
-            Clause::Change { from, .. } | Clause::RenameColumn { from, .. } => _ = now.column(from)?,
-            Clause::DropColumn { name, if_exists: false } => _ = now.column(name)?,
-            Clause::Default { column, .. } | Clause::Visibility { column, .. } => _ = now.column(column)?,
-            Clause::AddColumn { new, if_not_exists: false } => now.refuse_taken(&new.name)?,
-            _ => {}
-        }
+        names::check_columns(&found.name, &now.table, clause)?;
         let reverts = revert_clause::clause(engine, &found.name, &now.table, clause).into_iter().flatten();
         undone.splice(0..0, reverts.map(|clause| format!("ALTER TABLE {} {clause}", found.sql())));
         clause::apply(engine, &found.name, &mut now.table, clause);
@@ -380,8 +374,12 @@ fn take_redefined(clauses: &mut Vec<Clause>) -> Option<Key> {
 }
 
 fn one(rule: &mut RuleContext<'_>, found: &TableInfo, clause: &Clause, is_key_replaced: bool) -> Planned {
+    if let Some(skipped) = names::skipped(&found.name, &found.table, clause) {
+        return Ok(nothing(found, skipped));
+    }
+    names::check_columns(&found.name, &found.table, clause)?;
     match clause {
-        Clause::AddColumn { new, if_not_exists } => add_column::plan(rule, found, new, *if_not_exists),
+        Clause::AddColumn { new, .. } => add_column::plan(rule, found, new),
         Clause::AddKey(key) if key.kind == KeyKind::Primary => {
             index::add_primary(rule, found, key, is_key_replaced)
         }
@@ -389,21 +387,16 @@ fn one(rule: &mut RuleContext<'_>, found: &TableInfo, clause: &Clause, is_key_re
         Clause::AddForeignKey(key) => constraint::add_foreign_key(rule, found, key),
         Clause::AddCheck { .. } if rule.is_mysql() => Err(refusal!(CheckCopies { table: found })),
         Clause::AddCheck { .. } => Err(refusal!(TableCheckCopies { table: found })),
-        Clause::DropColumn { name, if_exists } => drop_column::plan(rule, found, name, *if_exists),
-        Clause::DropIndex { name, if_exists } => index::drop_of(rule, found, name, *if_exists),
+        Clause::DropColumn { name, .. } => drop_column::plan(rule, found, name),
+        Clause::DropIndex { name, .. } => index::drop_of(rule, found, name),
         Clause::DropPrimaryKey => Err(refusal!(DropPrimaryKeyAlone { table: found })),
-        Clause::DropForeignKey { name, if_exists } | Clause::DropConstraint { name, if_exists } => {
+        Clause::DropForeignKey { name, .. } | Clause::DropConstraint { name, .. } => {
             let is_any = matches!(clause, Clause::DropConstraint { .. });
             match schema::constraint(&found.table, name) {
                 Some(known) if is_any || known.1.kind == ConstraintKind::ForeignKey => {
                     constraint::drop_known(rule, found, known)
                 }
-                None if is_any && schema::index(&found.table, name).is_some() => {
-                    index::drop_of(rule, found, name, false)
-                }
-                _ if *if_exists => {
-                    Ok(nothing(found, notice!(Absent { kind: "constraint", name: format!("{name} of {found}") })))
-                }
+                None if is_any && schema::index(&found.table, name).is_some() => index::drop_of(rule, found, name),
                 _ => Err(refusal!(NoConstraint { table: found, name })),
             }
         }

@@ -11,9 +11,9 @@ use crate::rules::postgres::column::{Numbering, fill, move_sequence, not_null, t
 use crate::rules::postgres::constraint::{add_constraint, not_null_constraint};
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, TableInfo};
 use crate::rules::postgres::{dependents, volatility};
-use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::{backfill, unknown_objects};
-use crate::wording::{Refused, hazard, notice, refusal};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::step::{Action, Phase};
 use lockstep_sql::postgres::{ColumnDefinition, Expression, ExpressionKind, Literal, quote_if_needed};
 
@@ -21,15 +21,10 @@ pub(crate) fn plan(
     rule: &mut RuleContext<'_>,
     found: &TableInfo,
     written: &ColumnDefinition,
-    if_not_exists: bool,
     definition_sql: &str,
 ) -> Planned {
     let new = new_column::read(rule.target, rule.catalog, written)?;
     let shown = found.display_name(&new.name);
-    if found.column(&new.name).is_ok() {
-        let skipped = if_not_exists.then(|| nothing(found, notice!(Exists { kind: "column", name: shown })));
-        return skipped.ok_or_else(|| refusal!(ColumnExists { column: shown, name: new.name }));
-    }
     if found.is_new {
         return at_once(rule, found, &new, definition_sql);
     }

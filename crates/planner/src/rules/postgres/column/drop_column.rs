@@ -13,23 +13,14 @@ use crate::rules::postgres::constraint::{drop_constraint, foreign_key};
 use crate::rules::postgres::dialect::{NOTED_REACH, RuleContext, TableInfo};
 use crate::rules::postgres::volatility::has_stable_value;
 use crate::rules::postgres::{dependents, users};
-use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::removal;
-use crate::wording::{Refused, hazard, notice, refusal};
+use crate::wording::{Refused, hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::{Assertion, Phase};
 
-pub(crate) fn plan(
-    rule: &mut RuleContext<'_>,
-    found: &TableInfo,
-    column: &str,
-    if_exists: bool,
-    cascade: bool,
-) -> Planned {
+pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str, cascade: bool) -> Planned {
     let name = column.to_owned();
-    if if_exists && found.column(&name).is_err() {
-        return Ok(nothing(found, notice!(Absent { kind: "column", name: found.display_name(&name) })));
-    }
     let known = found.column(&name)?.clone();
     if found.is_new {
         fold::column::drop(rule.catalog, &found.name, NOTED_REACH, &name);

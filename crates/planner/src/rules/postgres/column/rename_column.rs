@@ -60,10 +60,6 @@ pub(crate) fn together(rest: &[ScriptStatement], catalog: &Catalog) -> Option<(u
 }
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, renames: &[Rename<'_>]) -> Planned {
-    for Rename { from, to } in renames {
-        found.column(from)?;
-        found.refuse_taken(to)?;
-    }
     let drafts = match *renames {
         [Rename { from, to }] if found.is_new || rule.catalog.is_column_created_here(&found.name.key(), from) => {
             of_new_column(found, Rename { from, to })

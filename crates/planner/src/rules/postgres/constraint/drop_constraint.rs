@@ -14,9 +14,9 @@ use crate::rules::postgres::dialect::{
 };
 use crate::rules::postgres::index::build::concurrently;
 use crate::rules::postgres::node_partitions::Parts;
-use crate::rules::rule::{Planned, nothing, on};
+use crate::rules::rule::{Planned, on};
 use crate::rules::strategy::removal;
-use crate::wording::{Hazard, hazard, notice, refusal};
+use crate::wording::{Hazard, hazard, refusal};
 use lockstep_core::schema::{Constraint, ConstraintKind};
 use lockstep_core::step::Phase;
 
@@ -29,9 +29,6 @@ pub(crate) fn plan(
 ) -> Planned {
     if fold::not_null::may_be(rule.target, rule.catalog, &found.name, name) {
         return Ok(not_null_constraint::drop(rule, found, name, if_exists));
-    }
-    if if_exists && found.constraint(name).is_err() {
-        return Ok(nothing(found, notice!(Absent { kind: "constraint", name: format!("{name} of {found}") })));
     }
     let known = found.constraint(name)?.clone();
     // No step says CASCADE. Nothing can depend on a check or a foreign key.

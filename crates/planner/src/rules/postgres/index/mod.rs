@@ -11,7 +11,7 @@ use crate::draft::{Draft, Drafts, IndexWork, Role, assertion, one_by_one, step};
 use crate::fold::postgres as fold;
 use crate::fold::postgres::index::columns_of;
 use crate::fold::postgres::lookup::{Reach, is_key};
-use crate::fold::postgres::name::{Name, has_own_index};
+use crate::fold::postgres::name::Name;
 use crate::fold::postgres::syntax::clause;
 use crate::rules::postgres::constraint::foreign_key;
 use crate::rules::postgres::dependents;
@@ -19,7 +19,7 @@ use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext, SHARE, SHAR
 use crate::rules::postgres::index::build::{Manner, concurrently, duplicates_of};
 use crate::rules::postgres::table::unknown_columns;
 use crate::rules::rule::{Planned, anywhere, nothing, on};
-use crate::wording::{Refused, hazard, notice, refusal};
+use crate::wording::{Refused, hazard, notice};
 use lockstep_core::schema::Index;
 use lockstep_core::step::{ClientRequirement, Phase};
 use lockstep_sql::postgres::{CreateIndex, ExpressionKind};
@@ -41,21 +41,9 @@ pub(crate) fn create(rule: &mut RuleContext<'_>, create: &CreateIndex) -> Planne
 
 fn create_on(rule: &mut RuleContext<'_>, found: &TableInfo, create: &CreateIndex) -> Planned {
     let index = fold::index::name_of(rule.catalog, &found.name, &found.table, create);
-    let known = found.table.indexes.get(&index.name);
-    if create.if_not_exists
-        && (known.is_some() || found.table.constraints.get(&index.name).is_some_and(has_own_index))
-    {
-        return Ok(match known.filter(|known| !known.valid) {
-            Some(known) => rebuilt(rule, found, &index, known),
-            None => nothing(found, notice!(Exists { kind: "index", name: index })),
-        });
-    }
-
-    if found.name.has_neighbour(rule.catalog, &index.name) {
-        return match create.if_not_exists {
-            true => Ok(nothing(found, notice!(Exists { kind: "index", name: index }))),
-            false => Err(refusal!(NewNameExists { shown: index, name: index.name })),
-        };
+    if let Some(skipped) = fold::index::check_name(rule.catalog, &found.name, &found.table, &index, create)? {
+        let invalid = found.table.indexes.get(&index.name).filter(|known| !known.valid);
+        return Ok(invalid.map_or_else(|| nothing(found, skipped), |known| rebuilt(rule, found, &index, known)));
     }
 
     let is_only = found.table.is_partitioned() && create.is_only;

@@ -3,7 +3,7 @@
 use crate::catalog::Known;
 use crate::catalog::postgres::is_temporal_key;
 use crate::fold::postgres as fold;
-use crate::fold::postgres::alter_table::Pass;
+use crate::fold::postgres::alter_table::{Pass, check_names};
 use crate::fold::postgres::name::Name;
 use crate::rules::postgres::column::rename_column::Rename;
 use crate::rules::postgres::column::{add_column, alter_column, alter_type, drop_column, rename_column};
@@ -34,6 +34,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: &AlterTable) -> Planned {
         let found = rule.found(found.name)?;
         for action in &alter.actions {
             refuse_beforehand(rule, alter, &found, action)?;
+            check_names(rule.target, rule.catalog, &found.name, action)?;
         }
         return rename_column::plan(rule, &found, renames);
     }
@@ -105,16 +106,15 @@ pub(crate) fn refuse_temporal_key(found: &TableInfo, action: &TableAction) -> Re
 }
 
 fn dispatch(rule: &mut RuleContext<'_>, alter: &AlterTable, found: &TableInfo, action: &TableAction) -> Planned {
+    if let Some(skipped) = check_names(rule.target, rule.catalog, &found.name, action)? {
+        return Ok(nothing(found, skipped));
+    }
     match action {
-        TableAction::AddColumn { column, if_not_exists, sql } => {
-            add_column::plan(rule, found, column, *if_not_exists, sql)
-        }
+        TableAction::AddColumn { column, sql, .. } => add_column::plan(rule, found, column, sql),
         TableAction::AlterColumn { column, change } => {
             alter_column::plan(rule, found, column, change, &alter.actions, only::reach(rule, alter, found))
         }
-        TableAction::DropColumn { column, if_exists, cascade } => {
-            drop_column::plan(rule, found, column, *if_exists, *cascade)
-        }
+        TableAction::DropColumn { column, cascade, .. } => drop_column::plan(rule, found, column, *cascade),
         TableAction::RenameColumn { from, to } => rename_column::plan(rule, found, &[Rename { from, to }]),
 
         TableAction::AddConstraint(constraint) => add_constraint::plan(rule, found, constraint),

@@ -77,20 +77,16 @@ fn check_name(
     if_not_exists: bool,
     persistence: Persistence,
 ) -> Result<ControlFlow<Drafts, Drafts>, Refused> {
-    let drafts = on(name, Vec::new());
-    match rule.catalog.table(&name.key()) {
-        _ if persistence == Persistence::Temporary || name.schema == "pg_temp" => {
-            Err(refusal!(Temporary { kind: "table" }))
-        }
-        Known::Table(_) if if_not_exists => {
-            Ok(ControlFlow::Break(nothing(name, notice!(Exists { kind: "table", name }))))
-        }
-        Known::Table(_) => Err(refusal!(TableExists { name })),
-        Known::Unknown if if_not_exists => {
-            Ok(ControlFlow::Continue(drafts.with_hazard(hazard!(IfNotExistsIgnored { name }))))
-        }
-        Known::Absent | Known::Unknown => Ok(ControlFlow::Continue(drafts)),
+    if persistence == Persistence::Temporary {
+        return Err(refusal!(Temporary { kind: "table" }));
     }
+    if !fold::create_table::is_created(rule.catalog, name, if_not_exists, persistence)? {
+        return Ok(ControlFlow::Break(nothing(name, notice!(Exists { kind: "table", name }))));
+    }
+    let may_exist = if_not_exists && rule.catalog.table(&name.key()) == Known::Unknown;
+    Ok(ControlFlow::Continue(
+        on(name, Vec::new()).with_hazards(may_exist.then(|| hazard!(IfNotExistsIgnored { name }))),
+    ))
 }
 
 /// Clients of every release write to a new partition through its parent, so a revert drops it only while it is empty.

@@ -17,9 +17,6 @@ use lockstep_core::step::{Assertion, Phase};
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, to: &Name) -> Planned {
     let from = &found.name;
-    if rule.has_table(to) {
-        return Err(refusal!(TableExists { name: to }));
-    }
     let (forward, back) = (moves(from, to), moves(to, from));
     let drafts = if found.is_new {
         removal::rename_new(found, from, forward, back)
