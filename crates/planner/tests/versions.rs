@@ -88,7 +88,7 @@ fn no_index_changes_in_place_beside_a_vector_index() {
 #[test]
 fn an_object_in_pg_temp_is_temporary() {
     for change in [
-        "CREATE FUNCTION pg_temp.one() RETURNS int LANGUAGE sql AS 'SELECT 1';",
+        "CREATE FUNCTION pg_temp.one() RETURNS int LANGUAGE sql SECURITY DEFINER AS 'SELECT 1';",
         "CREATE TABLE pg_temp.ids (id int);",
     ] {
         let mut catalog = Catalog::of(Default::default(), Default::default());

@@ -39,8 +39,6 @@ fn structure(schema: &Schema) -> BTreeSet<String> {
 enum Exclusion {
     /// There is no plan.
     Refused,
-    /// The fold of one statement does not know its effect.
-    TemporaryTable,
 }
 
 #[test]
@@ -57,14 +55,11 @@ fn the_folded_change_has_the_structure_of_the_planned_one() {
         let mut planned = Catalog::of(reading.schema.clone(), case.sizes.clone());
         let mut folded = planned.clone();
         case.plan_with(target, &mut planned).map_err(|_| Exclusion::Refused)?;
-        if case.text.contains("CREATE TEMP") {
-            return Err(Exclusion::TemporaryTable);
-        }
         for file in &case.files {
             replay(target, "change.sql", file, &mut folded)
                 .unwrap_or_else(|error| panic!("{}: {error}", case.name));
         }
-        Ok(differing_lines(&structure(&folded.schema), &structure(&planned.schema)))
+        Ok::<_, Exclusion>(differing_lines(&structure(&folded.schema), &structure(&planned.schema)))
     });
 }
 

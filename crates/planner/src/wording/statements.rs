@@ -137,7 +137,7 @@ pub(crate) const SQLITE: &[Entry] = &[
     (&["ATTACH", "DETACH"], "it lasts for one connection only", "remove it"),
     (
         &["CREATE TEMP", "CREATE TEMPORARY"],
-        "it lasts for one connection only",
+        "a temporary view or trigger lasts for one connection only",
         "remove TEMP or TEMPORARY, and drop the object later",
     ),
     (&["SELECT", "VALUES", "EXPLAIN", "WITH"], "a query changes nothing", "remove it"),

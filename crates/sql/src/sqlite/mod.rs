@@ -6,6 +6,7 @@
 //!
 //! Deliberately absent: the catalog, and any decision on what is safe.
 
+pub mod affinity;
 pub mod clauses;
 pub mod column;
 pub mod dml;
@@ -22,6 +23,8 @@ use crate::token::{Reader, Token, verbatim};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Statement {
     CreateTable(CreateTable),
+    /// Its `sql` lacks `TEMPORARY`.
+    CreateTemporaryTable(CreateTable),
     CreateIndex(CreateIndex),
     CreateView(CreateView),
     CreateTrigger(CreateTrigger),
@@ -69,6 +72,10 @@ pub fn parse(sql: &str) -> Option<Statement> {
         "analyze",
     ]) {
         Some("create") => read_create(sql, &tokens, &mut reader)?,
+        Some("create temp" | "create temporary") if reader.is_word("table") => {
+            let Statement::CreateTable(create) = parse(&format!("CREATE {}", reader.text()))? else { return None };
+            return Some(Statement::CreateTemporaryTable(create));
+        }
         Some("alter table") => Statement::AlterTable(AlterTable::read(&mut reader)?),
         Some("drop") => Statement::Drop(read_drop(&mut reader)?),
         Some("pragma") => Statement::Pragma(read_pragma(&mut reader)?),

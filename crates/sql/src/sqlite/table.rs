@@ -22,8 +22,8 @@ pub enum TableBody {
     Columns(Definition),
     /// `USING module (...)`, and where a full-text index reads its texts.
     Virtual(Option<ExternalContent>),
-    /// `AS SELECT ...`
-    Query,
+    /// What follows `AS`.
+    Query(String),
 }
 
 /// The columns, constraints and options of a table.
@@ -47,9 +47,9 @@ impl CreateTable {
     /// Reads what follows the name.
     pub(super) fn read(reader: &mut Reader<'_>, object: Object, sql: String) -> Option<Self> {
         let rest = reader.take(usize::MAX);
-        let body = match rest.is_word("as") {
-            true => TableBody::Query,
-            false => TableBody::Columns(Definition { table: read_table(rest)?, text: rest.text() }),
+        let body = match rest.after("as") {
+            Some(query) => TableBody::Query(query.text()),
+            None => TableBody::Columns(Definition { table: read_table(rest)?, text: rest.text() }),
         };
         Some(Self { object, body, sql })
     }

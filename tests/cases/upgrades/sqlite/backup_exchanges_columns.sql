@@ -1,5 +1,5 @@
 -- A backup that gives the values other names is no plain copy.
--- refused: CREATE TEMP
+-- gap: name_still_in_use
 CREATE TABLE a (id integer PRIMARY KEY, first text, last text);
 -- file
 CREATE TEMPORARY TABLE a_backup (id, last, first);

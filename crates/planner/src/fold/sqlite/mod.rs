@@ -3,17 +3,16 @@
 pub(crate) mod column;
 pub(crate) mod lookup;
 pub(crate) mod object;
+pub(crate) mod query;
 pub(crate) mod rename;
 
 use crate::catalog::Catalog;
+use crate::fold::Folded;
 use crate::script::{Directive, ScriptStatement};
-use crate::wording::{Notice, Refused, refusal, statements};
+use crate::wording::{Refused, refusal, statements};
 use lockstep_sql::sqlite::Statement;
 use lockstep_sql::sqlite::table::{AlterTable, Alteration};
 use lockstep_sql::token::{Reader, Token, beginning};
-
-/// The notice says why `IF EXISTS` or `IF NOT EXISTS` has skipped the statement.
-pub(crate) type Folded = Result<Option<Notice>, Refused>;
 
 /// Moves the catalog on by one statement. The catalog does not follow an opaque one.
 pub(crate) fn statement(catalog: &mut Catalog, statement: &ScriptStatement) -> Folded {
@@ -22,6 +21,7 @@ pub(crate) fn statement(catalog: &mut Catalog, statement: &ScriptStatement) -> F
     }
     match statement.sqlite().ok_or_else(|| not_understood(&statement.sql))? {
         Statement::CreateTable(create) => object::create_table(catalog, create),
+        Statement::CreateTemporaryTable(create) => object::create_temporary_table(catalog, create),
         Statement::CreateIndex(create) => object::create_index(catalog, create),
         Statement::CreateView(create) => object::create_view(catalog, create),
         Statement::CreateTrigger(create) => object::create_trigger(catalog, create),

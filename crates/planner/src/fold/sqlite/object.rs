@@ -1,25 +1,35 @@
 //! CREATE and DROP of tables, indexes, views and triggers.
 
-use super::Folded;
 use super::lookup::{find_index, find_trigger, is_taken, table_name, view};
+use super::query;
 use crate::catalog::Catalog;
+use crate::fold::Folded;
 use crate::wording::{Refused, notice, refusal};
 use lockstep_core::schema::{Index, Table};
 use lockstep_sql::sqlite::object::{CreateIndex, CreateTrigger, CreateView, Object, ObjectKind};
 use lockstep_sql::sqlite::table::{CreateTable, TableBody};
 
 pub(crate) fn create_table(catalog: &mut Catalog, CreateTable { object, body, sql }: &CreateTable) -> Folded {
+    if is_taken(catalog, &object.name) {
+        return name_taken(object, view(catalog, &object.name).is_none());
+    }
     let table = match body {
         TableBody::Columns(definition) => definition.table.clone(),
         TableBody::Virtual(_) => {
             Table { options: [("virtual".to_owned(), sql.clone())].into(), ..Table::default() }
         }
-        TableBody::Query => return Err(Refused::CreateTableSelect),
+        TableBody::Query(sql) => query::table(catalog, sql).ok_or(Refused::CreateTableSelect)?,
     };
-    if is_taken(catalog, &object.name) {
-        return name_taken(object, view(catalog, &object.name).is_none());
-    }
     catalog.create_table(&object.name, table);
+    Ok(None)
+}
+
+/// It is in no schema. Later statements may name it, but the catalog cannot hide another table behind it.
+pub(super) fn create_temporary_table(catalog: &mut Catalog, create: &CreateTable) -> Folded {
+    if is_taken(catalog, &create.object.name) {
+        return Err(refusal!(Temporary { kind: "table" }));
+    }
+    catalog.create_formless_table(&create.object.name);
     Ok(None)
 }
 

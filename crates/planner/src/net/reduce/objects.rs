@@ -7,6 +7,7 @@ use crate::net::clause::Action;
 use crate::net::identity::Identities;
 use crate::net::object::{ObjectChange, ObjectKind, Verb};
 use crate::net::operation::{Kind, Operation};
+use crate::rules::sqlite::table_rename;
 
 pub(in crate::net) fn reduce(operations: &mut Vec<Operation>, identities: &Identities) {
     let mut at = 0;
@@ -47,7 +48,10 @@ fn is_never_used(operations: &[Operation], creation: usize) -> bool {
 fn exchange(operations: &mut [Operation], [drop, creation]: [usize; 2], identities: &Identities) {
     let (Some(old), Some(new)) = (&operations[drop].object, &operations[creation].object) else { return };
     let between = &operations[drop + 1..creation];
-    let spared = between.iter().take_while(|one| can_stay_beside(old, one, identities)).count();
+    let spared = match makes_way_for_rebuild(old, between) {
+        true => between.len(),
+        false => between.iter().take_while(|one| can_stay_beside(old, one, identities)).count(),
+    };
     let needed = between.iter().rposition(|one| !can_precede(new, one, identities)).map_or(0, |last| last + 1);
     // Its rights and comments must come in the same step.
     let has_attributes = operations.get(creation + 1).is_some_and(|next| {
@@ -56,6 +60,13 @@ fn exchange(operations: &mut [Operation], [drop, creation]: [usize; 2], identiti
     if spared == between.len() || (needed <= spared && !has_attributes) {
         bring_together(operations, [drop, creation], drop + spared);
     }
+}
+
+/// A file of SQLite must drop a view before it rebuilds the view's table. The swap of a copy leaves views alone.
+fn makes_way_for_rebuild(old: &ObjectChange, between: &[Operation]) -> bool {
+    old.kind == ObjectKind::View
+        && between.iter().any(|one| one.statement.sqlite().and_then(table_rename).is_some())
+        && !between.iter().any(|one| one.mentions.words.contains(&old.name))
 }
 
 fn can_stay_beside(old: &ObjectChange, operation: &Operation, identities: &Identities) -> bool {

@@ -2,6 +2,7 @@
 
 pub(crate) mod edit;
 pub(crate) mod table_name;
+mod temporary;
 mod truncate;
 
 use crate::catalog::Catalog;
@@ -16,11 +17,11 @@ pub(crate) fn apart(target: Target, statements: &[ScriptStatement], catalog: &Ca
     let delete = |statement: &ScriptStatement| {
         truncate::as_delete(engine, statement, catalog).unwrap_or_else(|| statement.clone())
     };
-    let statements = Vec::from_iter(statements.iter().map(delete));
+    let statements = Vec::from_iter(temporary::made_ordinary(engine, statements, catalog).iter().map(delete));
     match engine {
         Engine::Postgres => postgres::rewrite::apart(&statements, catalog),
         Engine::Mariadb | Engine::Mysql => mysql::rewrite::apart(target, &statements, catalog),
-        Engine::Sqlite => sqlite::rewrite::rearranged(target, &statements, catalog),
+        Engine::Sqlite => sqlite::rewrite::rearranged(target, statements, catalog),
     }
 }
 

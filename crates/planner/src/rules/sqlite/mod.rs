@@ -19,7 +19,7 @@ mod touched;
 
 pub(crate) use table::definition::collation;
 pub(super) use table::definition::placeholder;
-pub(crate) use table::rebuild_script::new_table;
+pub(crate) use table::rebuild_script::{new_table, table_rename};
 
 use crate::catalog::Catalog;
 use crate::draft::Drafts;
@@ -32,6 +32,7 @@ use crate::rules::sqlite::touched::touched;
 use crate::rules::strategy::opaque;
 use crate::script::{Directive, ScriptStatement};
 use crate::target::Target;
+use crate::wording::refusal;
 use lockstep_sql::sqlite::Statement;
 use lockstep_sql::sqlite::object::ObjectKind;
 use lockstep_sql::sqlite::table::{AlterTable, Alteration};
@@ -54,6 +55,7 @@ fn of_statements(rule: &mut RuleContext<'_>) -> (usize, Planned) {
 fn dispatch(rule: &mut RuleContext<'_>, statement: Statement) -> (usize, Planned) {
     let planned = match statement {
         Statement::CreateTable(create) => create_table::plan(rule, &create),
+        Statement::CreateTemporaryTable(_) => Err(refusal!(Temporary { kind: "table" })),
         Statement::CreateIndex(create) => index::create(rule, &create),
         Statement::CreateView(create) => object::create_view(rule, &create),
         Statement::CreateTrigger(create) => object::create_trigger(rule, &create),

@@ -5,7 +5,7 @@ mod as_rebuild;
 mod column_swap;
 mod computed_columns;
 mod early_drop;
-mod kept_view;
+mod from_query;
 mod plain_form;
 mod recreated_table;
 mod rename;
@@ -129,11 +129,11 @@ fn normalize(statements: &mut Vec<ScriptStatement>, at: usize, catalog: &Catalog
 /// See [`crate::rules::rewrite::apart`].
 pub(crate) fn rearranged(
     target: Target,
-    statements: &[ScriptStatement],
+    statements: Vec<ScriptStatement>,
     catalog: &Catalog,
 ) -> Vec<ScriptStatement> {
-    let mut statements = recreated_table::as_rebuilds(with_other_inserts_first(statements), catalog);
-    kept_view::until_replaced(&mut statements);
+    let statements = from_query::apart(statements, catalog);
+    let mut statements = recreated_table::as_rebuilds(with_other_inserts_first(&statements), catalog);
     super::cascade::mark(&mut statements);
     renames_last::of(target, statements.clone(), catalog).unwrap_or(statements)
 }

@@ -1,5 +1,8 @@
 //! While a table or column has two names, the table cannot change in any other way. So each rename moves behind the statements that
 //! the new release needs of that table, and these use the old name.
+//!
+//! The [shared order](crate::net) does the same for single statements, but nothing passes a rebuild there. Only here is a rebuild read
+//! as a whole, and written again with the old name.
 
 use super::rename::{ColumnRename, Rename};
 use super::{catalog_after, computed_columns, normalize};

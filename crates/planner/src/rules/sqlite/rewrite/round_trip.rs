@@ -12,7 +12,9 @@ use lockstep_core::schema::{Column, Table};
 use lockstep_sql::sqlite;
 use lockstep_sql::sqlite::dml::{Insert, Source, Write, WriteRows};
 use lockstep_sql::sqlite::text::{self, is_column, renaming, uses};
-use lockstep_sql::token::Reader;
+
+/// Two for the backup, the drop, two for the new table, and the drop of the backup.
+const STATEMENTS: usize = 6;
 
 /// The plain rebuild for a round trip that begins with the first statement, and how many statements it replaces.
 pub(super) fn as_rebuild(
@@ -20,9 +22,8 @@ pub(super) fn as_rebuild(
     catalog: &Catalog,
 ) -> Option<(usize, Vec<ScriptStatement>)> {
     let backup = Backup::read(statements, catalog)?;
-    let count = backup.count + 4;
-    let written = statements.get(..count).filter(|all| all.iter().all(|one| one.directives.is_empty()))?;
-    let [drop, create, restore, drop_backup] = &written[backup.count..] else { return None };
+    let written = statements.get(..STATEMENTS).filter(|all| all.iter().all(|one| one.directives.is_empty()))?;
+    let [_, _, drop, create, restore, drop_backup] = written else { return None };
 
     let (created, definition) = new_table(create.sqlite()?)?;
     let restored = RowCopy::of(restore)?;
@@ -52,7 +53,7 @@ pub(super) fn as_rebuild(
         (drop, drop.sql.clone()),
         (drop_backup, renaming(&interim, table)),
     ];
-    Some((count, texts.map(|(origin, sql)| origin.with_sql(Engine::Sqlite, &sql)).into()))
+    Some((STATEMENTS, texts.map(|(origin, sql)| origin.with_sql(Engine::Sqlite, &sql)).into()))
 }
 
 /// A new table that holds some columns of every row of another, under their names and unchanged.
@@ -60,39 +61,20 @@ struct Backup {
     name: String,
     table: String,
     columns: Vec<String>,
-    /// The number of statements that make it.
-    count: usize,
 }
 
 impl Backup {
     fn read(statements: &[ScriptStatement], catalog: &Catalog) -> Option<Self> {
-        let first = statements.first()?;
-        let tokens = text::tokens(&first.sql);
-        let mut reader = Reader::new(&tokens);
-        reader.one_of(&["create table", "create temp table", "create temporary table"])?;
-        let name = reader.name().filter(|name| named(&catalog.schema.tables, name).is_none())?;
-        let with_sql = |sql: String| first.with_sql(Engine::Sqlite, &sql);
-
-        let (declared, copy) = if reader.word("as") {
-            // An alias would give the backup's column another name.
-            reader.find(&["as"]).is_none().then_some(())?;
-            (None, RowCopy::of(&with_sql(format!("INSERT INTO {} {}", quote(&name), reader.text())))?)
-        } else {
-            // ON CONFLICT can leave rows out, or replace a NULL.
-            (!uses(&first.sql, "conflict")).then_some(())?;
-            let create = with_sql(format!("CREATE TABLE {} {}", quote(&name), reader.text()));
-            (Some(new_table(create.sqlite()?)?.1.table), RowCopy::of(statements.get(1)?)?)
-        };
+        // ON CONFLICT can leave rows out, or replace a NULL.
+        let create = statements.first().filter(|create| !uses(&create.sql, "conflict"))?;
+        let (name, backup) =
+            new_table(create.sqlite()?).filter(|(name, _)| named(&catalog.schema.tables, name).is_none())?;
+        let copy = RowCopy::of(statements.get(1)?)?;
         let copied = copy.plain_columns(named(&catalog.schema.tables, &copy.from)?.1)?;
         let is_faithful = copy.to.eq_ignore_ascii_case(&name)
-            && declared.as_ref().is_none_or(|backup| holds_unchanged(backup, copy.columns.as_deref(), &copied));
-        let columns = declared.as_ref().map_or(copied, |backup| Vec::from_iter(&backup.columns));
-        is_faithful.then(|| Self {
-            columns: columns.iter().map(|column| column.name.clone()).collect(),
-            count: 1 + usize::from(declared.is_some()),
-            name,
-            table: copy.from,
-        })
+            && holds_unchanged(&backup.table, copy.columns.as_deref(), &copied);
+        let columns = backup.table.columns.into_iter().map(|column| column.name).collect();
+        is_faithful.then_some(Self { name, table: copy.from, columns })
     }
 }
 

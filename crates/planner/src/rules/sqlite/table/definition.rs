@@ -1,5 +1,6 @@
 //! A table's definition in the catalog: what it says, and the statement that creates it.
 
+pub(crate) use lockstep_sql::sqlite::affinity::Affinity;
 pub(crate) use lockstep_sql::sqlite::column::primary_key;
 
 use crate::catalog::Catalog;
@@ -195,30 +196,6 @@ fn write_references(constraint: &Constraint) -> Result<String, Refused> {
     let columns = if key.columns.is_empty() { String::new() } else { format!(" ({})", quoted_list(&key.columns)) };
     let (on_update, on_delete) = (key.on_update.to_uppercase(), key.on_delete.to_uppercase());
     Ok(format!("REFERENCES {}{columns} ON UPDATE {on_update} ON DELETE {on_delete}", quote(&key.parent)))
-}
-
-/// What a column converts values to. SQLite's manual has the rules under "type affinity".
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Affinity {
-    Integer,
-    Text,
-    Blob,
-    Real,
-    Numeric,
-}
-
-impl Affinity {
-    pub(crate) fn of(column: &Column) -> Self {
-        let name = column.data_type.to_lowercase();
-        let has = |words: &[&str]| words.iter().any(|word| name.contains(word));
-        match () {
-            () if has(&["int"]) => Self::Integer,
-            () if has(&["char", "clob", "text"]) => Self::Text,
-            () if has(&["blob"]) || name.is_empty() => Self::Blob,
-            () if has(&["real", "floa", "doub"]) => Self::Real,
-            () => Self::Numeric,
-        }
-    }
 }
 
 /// True when the old column stores the values of the new one unchanged. INTEGER and NUMERIC differ only in a CAST, and TEXT converts
