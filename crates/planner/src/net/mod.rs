@@ -4,12 +4,13 @@
 //! cancel each other [are reduced](reduce). Those that wait for the old release [go last](order). In the end, each statement is spelled
 //! with the names that are in force at its place.
 //!
-//! Deliberately absent: any other reordering. Additions and data statements keep their written order.
+//! Deliberately absent: any other reordering. Additions and data statements keep their written order, apart from [fills].
 
 mod change;
 mod clause;
 mod conflict;
 mod derived_name;
+mod fills;
 mod identity;
 mod key;
 mod mention;
@@ -28,6 +29,7 @@ use crate::fold;
 use crate::rules::rewrite;
 use crate::script::ScriptStatement;
 use crate::target::Target;
+use lockstep_core::Engine;
 use operation::Operation;
 
 /// Statements with the same effect as the written ones.
@@ -50,6 +52,7 @@ fn reduced(target: Target, statements: Vec<ScriptStatement>, catalog: &Catalog) 
     reduce::objects::reduce(&mut operations, &identities);
     reduce::attributes::reduce(target.engine, &mut operations, &identities, &after);
     reduce::keys::reduce(target.engine, &mut operations, &identities);
+    reduce::checks::reduce(&mut operations, &identities);
     spelling::statements(target.engine, operations, &identities, None)
 }
 
@@ -60,6 +63,9 @@ fn in_order(target: Target, statements: Vec<ScriptStatement>, catalog: &Catalog)
     let (mut operations, mut identities, after) = Operation::all(target, statements, catalog, fold::apply);
     reduce::names::reduce(&mut operations, &mut identities);
     let mut ordered = order::sorted(target.engine, operations, &identities, &after);
+    if target.engine == Engine::Postgres {
+        fills::gather(&mut ordered, &identities);
+    }
     order::mark_early_types(&mut ordered, &identities);
     spelling::statements(target.engine, ordered, &identities, Some(&after))
 }

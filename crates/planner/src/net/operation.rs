@@ -206,6 +206,7 @@ impl Operation {
     /// Becomes the statement `sql`, which also does what `later` does.
     pub(super) fn absorb(&mut self, engine: Engine, later: Self, sql: &str) {
         self.statement = self.statement.with_sql(engine, sql);
+        self.statement.absorbed = Some(later.statement.position);
         self.statement.directives.extend(later.statement.directives);
         self.statement.allowed.extend(later.statement.allowed);
         self.tokens = tokens(engine, sql);

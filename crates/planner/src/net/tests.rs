@@ -23,8 +23,13 @@ fn catalog(target: Target) -> Catalog {
     catalog
 }
 
+/// Each `;` also ends a file.
 fn parsed(target: Target, sql: &str) -> Vec<ScriptStatement> {
-    read(target, "change.sql", sql).unwrap().statements
+    let mut statements = read(target, "change.sql", sql).unwrap().statements;
+    for (number, statement) in statements.iter_mut().enumerate() {
+        statement.line.file = Some(number.to_string().into());
+    }
+    statements
 }
 
 /// `expected` has no quotes and no `ALTER TABLE`.
@@ -120,15 +125,12 @@ fn operations_on_one_column_are_reduced() {
     );
 }
 
-/// As [`check`], for the reductions that leave the names alone. Each `;` of `written` also ends a file.
+/// As [`check`], for the reductions that leave the names alone.
 #[track_caller]
 fn check_reduced(target: Target, before: &str, written: &str, expected: &str) {
     let mut catalog = catalog(target);
     crate::replay(target, "before.sql", before, &mut catalog).unwrap();
-    let mut statements = parsed(target, written);
-    for (number, statement) in statements.iter_mut().enumerate() {
-        statement.line.file = Some(number.to_string().into());
-    }
+    let statements = parsed(target, written);
     let plain = |sql: &str| sql.replace(['"', '`', '\n'], "").replace("ALTER TABLE ", "").replace("public.", "");
     let texts = Vec::from_iter(reduced(target, statements, &catalog).iter().map(|one| plain(&one.sql)));
     assert_eq!(texts.join("; "), plain(expected));

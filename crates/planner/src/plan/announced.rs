@@ -156,7 +156,7 @@ fn of_hazard(hazard: &Hazard, difference: &Difference) -> Reach {
         H::AsWritten { .. } => reach(of(Release::New, &[ReadsDiffer, WriteLost]), Own),
         H::UniqueGap { .. } => reach(either(&[Accepts]) || of(Release::Both, &[Definition]), Own),
         H::KeyGap { .. } => reach(either(&[Accepts, WritesDiffer]) || of(Release::Both, &[Definition]), Own),
-        H::KeyComesLate { .. } => reach(new(&[WritesDiffer]), Own),
+        H::CheckComesLate { .. } | H::KeyComesLate { .. } => reach(new(&[WritesDiffer]), Own),
         H::BackfillFiresTrigger { .. } | H::CopyFiresTrigger { .. } | H::WriteFiresTrigger { .. } => {
             reach(either(&[ReadsDiffer]), Anywhere)
         }

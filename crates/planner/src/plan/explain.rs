@@ -7,8 +7,9 @@ use crate::draft::{Draft, Drafted, Drafts, Effect, add_missing};
 use crate::script::ScriptStatement;
 use crate::wording::{Hazard, Notice, hazard, notice};
 use lockstep_core::step::Phase;
-use lockstep_sql::sqlite;
+use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::token::beginning;
+use lockstep_sql::{mysql, sqlite};
 
 /// Explains the `written` statements by those that were planned in their place.
 ///
@@ -17,12 +18,14 @@ use lockstep_sql::token::beginning;
 pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: &[Draft]) -> Vec<Explained> {
     let first_switch = steps.iter().position(arrange::is_switch).unwrap_or(steps.len());
     let is_late = |at: usize| steps.iter().position(|draft| draft.statements.contains(&at)) > Some(first_switch);
-    let waiting = &steps[steps.iter().position(waits_for_clients).unwrap_or(steps.len())..];
+    let (early, waiting) = steps.split_at(steps.iter().position(waits_for_clients).unwrap_or(steps.len()));
     let lines = Vec::from_iter(drafted.iter().map(|(statement, _)| &statement.line));
+    let unchecked = Vec::from_iter(drafted.iter().filter_map(|(_, drafts)| table_without_check(drafts).cloned()));
 
     let mut parts: Vec<Option<Drafts>> = vec![None; written.len()];
     // A statement that has absorbed another also has its `allow` directives.
     let mut allowed = Vec::from_iter(written.iter().map(|statement| statement.allowed.clone()));
+    let mut follow_ups = vec![Vec::new(); written.len()];
     for (at, (statement, mut drafts)) in drafted.into_iter().enumerate() {
         if drafts.makes_names && is_late(at) {
             drafts.warn(Hazard::AnnouncedTooEarly);
@@ -37,6 +40,14 @@ pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: 
         {
             drafts.warn(hazard!(KeyComesLate { name: key.name }));
         }
+        let is_own = |draft: &Draft| draft.statements.contains(&at);
+        let is_in_finish = !early.iter().any(is_own) && waiting.iter().any(is_own);
+        if statement.is_of_upgrade()
+            && is_in_finish
+            && drafts.subject().is_none_or(|table| !unchecked.contains(table))
+        {
+            add_missing(&mut drafts.hazards, new_checks(statement).map(|name| hazard!(CheckComesLate { name })));
+        }
         let is_named = drafts.hazards.iter().any(|hazard| matches!(hazard, Hazard::AbsentMeanwhile { .. }));
         if statement.is_of_upgrade() && !is_named {
             let own = (0..steps.len()).filter(|position| steps[*position].statements.contains(&at));
@@ -46,10 +57,10 @@ pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: 
         if drafts.steps.iter().any(drops_unique_index_late) {
             drafts.warn(Hazard::UniqueUntilDropped);
         }
-        if waiting.iter().any(|draft| draft.statements.contains(&at)) {
+        if waiting.iter().any(is_own) {
             add_missing(&mut drafts.hazards, ended_access::until_finish(&drafts.steps));
         }
-        if waiting.iter().any(|draft| draft.statements.contains(&at) && draft.widens.is_some()) {
+        if waiting.iter().any(|draft| is_own(draft) && draft.widens.is_some()) {
             precision::until_finish(&drafts.steps).for_each(|hazard| add_missing(&mut drafts.hazards, [hazard]));
         }
         drafts.hazards.retain(|hazard| match hazard {
@@ -60,6 +71,7 @@ pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: 
             _ => true,
         });
         drafts.steps.clear();
+        follow_ups[statement.absorbed.unwrap_or(statement.position)].append(&mut drafts.follow_ups);
         add_missing(&mut allowed[statement.position], statement.allowed.clone());
         match &mut parts[statement.position] {
             Some(earlier) => earlier.append(drafts),
@@ -72,8 +84,10 @@ pub(super) fn explain(written: &[ScriptStatement], drafted: Drafted<'_>, steps: 
         .iter()
         .zip(parts)
         .zip(allowed)
-        .map(|((statement, drafts), allowed)| Explained {
+        .zip(follow_ups)
+        .map(|(((statement, drafts), allowed), follow_ups)| Explained {
             allowed,
+            follow_ups,
             ..Explained::of(statement, drafts.unwrap_or_else(superseded))
         })
         .collect()
@@ -107,6 +121,30 @@ impl Explained {
             part: statement.part.clone(),
         }
     }
+}
+
+/// The table, if the statement drops one of its checks, and a hazard already says that it is missing for a while.
+fn table_without_check(drafts: &Drafts) -> Option<&String> {
+    let is_named = drafts.hazards.iter().any(|hazard| matches!(hazard, Hazard::AbsentMeanwhile { .. }));
+    let drops_check = |draft: &Draft| {
+        draft.key_rules.is_none()
+            && matches!(&draft.effect, Some(Effect::Drops(object)) if object.kind == "constraint")
+    };
+    drafts.subject().filter(|_| is_named && drafts.steps.iter().any(drops_check))
+}
+
+/// The checks that a statement of MariaDB or MySQL adds, for messages.
+fn new_checks(statement: &ScriptStatement) -> impl Iterator<Item = &str> {
+    let clauses = match statement.mysql() {
+        Some(mysql::Statement::AlterTable(alter)) => &alter.clauses[..],
+        _ => &[],
+    };
+    clauses.iter().filter_map(|clause| match clause {
+        Clause::AddCheck { name, is_enforced: true, .. } => {
+            Some(if name.is_empty() { "the new check" } else { name })
+        }
+        _ => None,
+    })
 }
 
 fn drops(statement: &ScriptStatement, name: &str) -> bool {

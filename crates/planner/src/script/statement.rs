@@ -24,6 +24,8 @@ pub struct ScriptStatement {
     pub line: Line,
     /// Among all statements that are planned together. A statement that is rewritten passes it on.
     pub(crate) position: usize,
+    /// The position of the last later statement that has become a part of it.
+    pub(crate) absorbed: Option<usize>,
     /// Those right above it.
     pub directives: Vec<Directive>,
     /// The codes that `-- lockstep: allow` accepts right above it.
@@ -87,6 +89,7 @@ impl ScriptStatement {
             sql: piece.sql.to_string(),
             line: piece.line.into(),
             position: 0,
+            absorbed: None,
             directives,
             allowed,
             code: None,

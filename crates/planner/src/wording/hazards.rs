@@ -31,6 +31,8 @@ messages! {
     BreaksClients { name }: "as written, the statement immediately breaks every client that uses {name}";
     CallMayWrite { function }: "the statement calls function {function}, which may write to any table, and a rollback does \
          not revert those writes: check the function before you approve";
+    CheckComesLate { name }: "{name} is enforced only from the finish: until then both releases can write rows that violate it, and \
+         the finish waits until you fix those rows";
     CopyFiresTrigger { trigger, remedy }: "{trigger} would fire for every row that Lockstep copies or fills, also in a \
          rollback, although your statement does not fire it. {remedy}Allow this only if the trigger does no harm then: it \
          sets no timestamp, and writes no audit row. Otherwise run the plain statement in a pause: write `-- lockstep: \

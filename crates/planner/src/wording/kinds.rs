@@ -56,6 +56,7 @@ impl Hazard {
             | Self::AsWritten { .. }
             | Self::BatchesMissWrites
             | Self::CallMayWrite { .. }
+            | Self::CheckComesLate { .. }
             | Self::CheckedAtOtherTime { .. }
             | Self::ConflictClausesDiffer { .. }
             | Self::ConversionFailsWrites
@@ -241,6 +242,7 @@ impl Hazard {
             Self::AccessStays { .. }
             | Self::ActsWhileHidden { .. }
             | Self::BothTypes { .. }
+            | Self::CheckComesLate { .. }
             | Self::CopyHasOtherType { .. }
             | Self::DeclaredTypeStays { .. }
             | Self::DefaultChanges { .. }
@@ -360,6 +362,10 @@ impl Hazard {
             Self::KeyActionsStop { name } => {
                 of("without the foreign key, its ON DELETE and ON UPDATE actions no longer run:", name)
             }
+            Self::CheckComesLate { name } => of(
+                "the check is only enforced by `release finish`, which waits if it finds rows that violate it:",
+                name,
+            ),
             Self::KeyComesLate { name } => of(
                 "the foreign key is only enforced by `release finish`, which waits if it finds orphan rows:",
                 name,

@@ -12,7 +12,7 @@ mod vocabulary;
 use lockstep_cases::{Case, Kind};
 use lockstep_core::step::Action;
 use lockstep_core::{Engine, Step};
-use lockstep_planner::plan::{Explained, Message};
+use lockstep_planner::plan::Message;
 use lockstep_planner::script::{self, LeftOut, ScriptStatement};
 use lockstep_planner::{Catalog, Plan, Target, plan};
 use mutation::Mutation;
@@ -99,14 +99,9 @@ fn steps_of(plan: &Plan, line: usize) -> impl Iterator<Item = &Step> {
         .map(|(step, _)| step)
 }
 
-/// True for a statement that does nothing because of its `IF EXISTS` or `IF NOT EXISTS`, or adds a column that the file drops unused:
-/// its other clauses do not matter.
+/// True for a statement that does nothing because of its `IF EXISTS` or `IF NOT EXISTS`: its other clauses do not matter.
 fn is_skipped(plan: &Plan, statement: &ScriptStatement) -> bool {
-    let sql = statement.sql.to_uppercase();
-    let is_superseded = |one: &Explained| {
-        one.line == statement.line && one.messages.iter().any(|message| message.code == "superseded")
-    };
-    (sql.contains(" EXISTS ") || (sql.contains(" ADD COLUMN ") && plan.statements.iter().any(is_superseded)))
+    statement.sql.to_uppercase().contains(" EXISTS ")
         && steps_of(plan, statement.line.number).all(|step| step.forward == Action::Nothing)
 }
 

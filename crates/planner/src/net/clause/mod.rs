@@ -4,6 +4,8 @@ mod mysql;
 mod postgres;
 mod sqlite;
 
+pub(super) use postgres::plain_types;
+
 use crate::catalog::Catalog;
 use crate::name::has_word;
 use crate::script::{Directive, ScriptStatement};
@@ -151,10 +153,10 @@ pub(super) fn read(engine: Engine, statements: &[ScriptStatement], catalog: &Cat
     }
 }
 
-/// False when the statement cannot be a rename, a drop or a type change. Most upgrades have none, and need no further look.
+/// False when the statement cannot be a rename, a drop, a type change or a fill. Most upgrades have none, and need no further look.
 pub(super) fn may_move(engine: Engine, statement: &ScriptStatement) -> bool {
     let verbs: &[&str] = match engine {
-        Engine::Postgres => &["rename", "drop", "type"],
+        Engine::Postgres => &["rename", "drop", "type", "update"],
         Engine::Mariadb | Engine::Mysql => &["rename", "drop", "modify", "change"],
         Engine::Sqlite => &["rename", "drop"],
     };

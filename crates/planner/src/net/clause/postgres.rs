@@ -70,6 +70,20 @@ pub(super) fn read(statement: &ScriptStatement, catalog: &Catalog) -> Form {
     }
 }
 
+/// The names of the types, in lower case, if the statement only creates an enum or drops types that nothing uses.
+pub(in crate::net) fn plain_types(statement: &ScriptStatement) -> Option<Vec<String>> {
+    let objects = match statement.parsed()? {
+        Statement::CreateObject(create)
+            if matches!(create.definition, Definition::Enum(_)) && !create.or_replace =>
+        {
+            std::slice::from_ref(&create.object)
+        }
+        Statement::DropObjects(drop) if drop.kind == ObjectKind::Type && !drop.cascade => &drop.objects,
+        _ => return None,
+    };
+    Some(objects.iter().map(|object| object.name.name.to_lowercase()).collect())
+}
+
 fn moves_table(action: &TableAction) -> bool {
     matches!(
         action,

@@ -103,8 +103,9 @@ fn partner(earlier: &[Operation], later: &Operation, identities: &Identities) ->
 
     let is_added = first.changes.iter().any(|change| change.action == Action::Create);
     // Its expressions may need what a statement in between creates.
-    let can_be_early =
-        is_added || between.iter().all(|one| later.binds == Binds::Nothing && one.kind == Kind::Definition);
+    let is_unneeded =
+        |one: &Operation| later.binds == Binds::Nothing && matches!(one.kind, Kind::Definition | Kind::View);
+    let can_be_early = is_added || between.iter().all(is_unneeded);
     let has = |one: &Operation, action: Action| one.changes.iter().any(|change| change.action == action);
     // These can take effect before the deployment by themselves.
     let is_better_apart = (has(first, Action::Widen) && has(later, Action::Loosen))

@@ -3,6 +3,7 @@
 //! Each module looks for a pair of operations on one identity. It then leaves out one or both, joins them, or brings them together.
 
 pub(super) mod attributes;
+pub(super) mod checks;
 pub(super) mod copies;
 pub(super) mod keys;
 pub(super) mod names;

@@ -73,7 +73,7 @@ fn never_rename(earlier: &mut Vec<Operation>, column: Id, identities: &Identitie
     (!is_needed).then(|| earlier.remove(at))
 }
 
-/// Leaves out a column that is dropped before anything has used it. False if that cannot be done.
+/// Leaves out a column that an upgrade drops before anything has used it. False if that cannot be done.
 fn never_add(earlier: &mut Vec<Operation>, column: Id, identities: &Identities) -> bool {
     let is_own = |operation: &Operation| {
         operation.kind == Kind::Definition
@@ -81,7 +81,8 @@ fn never_add(earlier: &mut Vec<Operation>, column: Id, identities: &Identities) 
             && operation.statement.directives.is_empty()
     };
     let adds_it = |operation: &Operation| operation.actions_on(column).eq([&Action::Create]);
-    let Some(at) = earlier.iter().position(adds_it) else {
+    // The files of an upgrade add up to it by chance. In a single change, it is there for what its definition checks or computes.
+    let Some(at) = earlier.iter().position(adds_it).filter(|at| earlier[*at].statement.is_of_upgrade()) else {
         return false;
     };
     // Later statements may name its keys and its sequence. A data statement may fire a trigger that takes whole rows.

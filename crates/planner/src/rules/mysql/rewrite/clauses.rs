@@ -13,12 +13,13 @@ use crate::target::Target;
 use lockstep_core::Engine;
 use lockstep_core::schema::Column;
 use lockstep_sql::mysql::clause::Clause;
+use lockstep_sql::mysql::column::NewColumn;
 use lockstep_sql::mysql::key::KeyKind;
-use lockstep_sql::mysql::text::{self, quote, same};
+use lockstep_sql::mysql::text::{self, includes, quote, same};
 use lockstep_sql::token::Reader;
 use std::collections::BTreeSet;
 
-/// Splits each ALTER TABLE that renames something beside other clauses, or that adds a unique key beside a MODIFY.
+/// Splits each ALTER TABLE that renames something beside other clauses, or that adds a unique key beside a MODIFY or a required column.
 pub(super) fn split(engine: Engine, statements: Vec<ScriptStatement>) -> Vec<ScriptStatement> {
     statements.into_iter().flat_map(|one| parts(engine, &one).unwrap_or_else(|| vec![one])).collect()
 }
@@ -29,26 +30,44 @@ fn parts(engine: Engine, statement: &ScriptStatement) -> Option<Vec<ScriptStatem
     let is_rename = |clause: &Clause| renamed(clause).is_some() || matches!(clause, Clause::RenameTable { .. });
     let adds_unique_key = clauses.iter().any(|clause| matches!(clause, Clause::AddKey(key) if key.is_unique()));
     let modifies = clauses.iter().any(|clause| matches!(clause, Clause::Change { .. }));
-    let has_reason = clauses.iter().any(is_rename) || (adds_unique_key && modifies);
+    let has_reason = (clauses.iter().any(is_rename) || (adds_unique_key && modifies)) && are_independent(clauses);
+    let is_for_keys = adds_required_column_to_key(clauses);
 
     let tokens = text::tokens(&statement.sql);
     let mut rest = Reader::new(&tokens).after("alter table")?;
     rest.name().filter(|name| name == table)?;
     let texts = rest.items();
-    if !has_reason || texts.len() != clauses.len() || !statement.directives.is_empty() || !are_independent(clauses)
-    {
+    if !(has_reason || is_for_keys) || texts.len() != clauses.len() || !statement.directives.is_empty() {
         return None;
     }
     let mut sorted = Vec::from_iter(clauses.iter().zip(texts));
-    sorted.sort_by_key(|(clause, _)| pass(clause, clauses));
-    let are_alike = |one: &Clause, next: &Clause| {
-        pass(one, clauses) == pass(next, clauses) && !is_rename(one) && !is_rename(next)
-    };
+    // Keys that replace each other stay together.
+    let pass = |clause: &Clause| if is_for_keys { u8::from(is_of_key(clause)) } else { pass(clause, clauses) };
+    sorted.sort_by_key(|(clause, _)| pass(clause));
+    let are_alike = |one: &Clause, next: &Clause| pass(one) == pass(next) && !is_rename(one) && !is_rename(next);
     let part = |alike: &[(&Clause, Reader<'_>)]| {
         let texts = joined(alike, ", ", |(_, text)| text.text());
         statement.with_sql(engine, &format!("ALTER TABLE {} {texts}", quote(table)))
     };
     Some(sorted.chunk_by(|one, next| are_alike(one.0, next.0)).map(part).collect())
+}
+
+/// True for new columns and changes of keys, if a unique key has a column whose placeholder lasts until the finish.
+fn adds_required_column_to_key(clauses: &[Clause]) -> bool {
+    let is_in_key = |new: &NewColumn| {
+        clauses.iter().any(|clause| matches!(clause, Clause::AddKey(key) if matches!(key.kind, KeyKind::Unique | KeyKind::Primary) && includes(&key.columns(), &new.name)))
+    };
+    // A primary key makes its columns NOT NULL, and AUTO_INCREMENT needs its key at once.
+    let can_be_apart = |clause: &Clause| match clause {
+        Clause::AddColumn { new, .. } => !new.auto_increment && !new.primary && (new.not_null || !is_in_key(new)),
+        _ => is_of_key(clause),
+    };
+    let is_required = |clause: &Clause| matches!(clause, Clause::AddColumn { new, .. } if new.not_null && new.default.is_none() && is_in_key(new));
+    clauses.iter().any(is_required) && clauses.iter().all(can_be_apart)
+}
+
+fn is_of_key(clause: &Clause) -> bool {
+    matches!(clause, Clause::AddKey(_) | Clause::DropIndex { .. } | Clause::DropPrimaryKey)
 }
 
 /// True when the clauses mean the same one after the other: no two are about one name, and none needs another at the same moment.

@@ -1,4 +1,4 @@
-//! Merges the UPDATEs of one new column, so that a trigger can repeat them for the old release's rows.
+//! Merges neighbouring statements that fill one new column, so that a trigger can repeat them for the old release's rows.
 
 use super::{alter_table, replaced};
 use crate::catalog::Catalog;
@@ -8,9 +8,8 @@ use crate::fold::postgres::syntax::{clause, lex, tests_for_null};
 use crate::fold::postgres::types;
 use crate::name::quote;
 use crate::rules::postgres::computed_update::has_slow_join;
-use crate::script::ScriptStatement;
-use lockstep_core::schema::Table;
-use lockstep_sql::postgres::{self as sql, Assignment, ColumnChange, ExpressionKind, ObjectKind, TableAction};
+use crate::script::{Directive, ScriptStatement};
+use lockstep_sql::postgres::{self as sql, Assignment, ExpressionKind, TableAction};
 use lockstep_sql::token::Token;
 
 /// An UPDATE that sets one column.
@@ -26,11 +25,9 @@ struct Fill<'a> {
 pub(super) fn merged(statements: Vec<ScriptStatement>, catalog: &Catalog) -> Vec<ScriptStatement> {
     let mut merged: Vec<ScriptStatement> = Vec::new();
     for statement in statements {
-        match Fill::of(&statement, catalog)
-            .filter(Fill::is_of_own_row)
-            .and_then(|fill| fill.merge_into(&merged, catalog))
-        {
-            Some((at, both)) => merged[at] = both,
+        let fill = Fill::of(&statement, catalog).filter(Fill::is_of_own_row);
+        match fill.and_then(|fill| fill.merged_with_last(&merged, catalog)).zip(merged.last_mut()) {
+            Some((both, last)) => *last = both,
             None => merged.push(statement),
         }
     }
@@ -65,42 +62,61 @@ impl<'a> Fill<'a> {
         !self.has_token(|token| token.is_word("select"))
     }
 
-    /// The position of an earlier UPDATE of the same column, and the statement that does both.
-    fn merge_into(&self, earlier: &[ScriptStatement], catalog: &Catalog) -> Option<(usize, ScriptStatement)> {
+    /// The statement that does both this and the last of the earlier ones, if that fills the same column.
+    fn merged_with_last(&self, earlier: &[ScriptStatement], catalog: &Catalog) -> Option<ScriptStatement> {
         // A trigger would fire once instead of twice.
         let creates_trigger =
             earlier.iter().any(|statement| matches!(statement.parsed(), Some(sql::Statement::CreateTrigger(_))));
-        let table = catalog
+        catalog
             .schema
             .tables
             .get(&self.table.key())
             .filter(|table| table.triggers.is_empty() && !creates_trigger)?;
-        let at = earlier.iter().rposition(|statement| !self.can_precede(statement, table))?;
-        let first = Fill::of(&earlier[at], catalog)
-            .filter(|first| first.table == self.table && first.column == self.column)?;
+        let (last, data_type) = (earlier.last()?, self.type_of_new_column(earlier, catalog)?);
+        match Fill::of(last, catalog) {
+            Some(first) => replaced(last, &self.after_update(&first, &data_type)?),
+            None => self.after_directive(last, &data_type),
+        }
+    }
+
+    fn after_update(&self, first: &Fill<'_>, data_type: &str) -> Option<String> {
         let needs_other_name = match self.alias {
             Some(_) => self.alias != first.alias,
             None => first.alias.is_some() && self.has_token(|token| token.names(&self.table.name)),
         };
-        if needs_other_name {
+        if first.table != self.table || first.column != self.column || needs_other_name {
             return None;
         }
-        let (data_type, column) = (self.type_of_new_column(&earlier[..at], catalog)?, quote(self.column));
-
-        let before = first.value_or(&data_type, &column);
-        let value = match &self.condition {
-            _ if mentions(&self.value, self.column) => return None,
-            Some(condition) if tests_for_null(condition, self.column) => {
-                format!("COALESCE({before}, ({})::{data_type})", self.value)
-            }
-            Some(condition) if mentions(condition, self.column) => return None,
-            _ => self.value_or(&data_type, &before),
-        };
-        let either =
-            first.condition.zip(self.condition.as_ref()).map(|(one, other)| format!("({one}) OR ({other})"));
+        let column = quote(self.column);
+        let value = self.value_after(&first.value_or(data_type, &column), data_type)?;
+        let conditions = first.condition.as_ref().zip(self.condition.as_ref());
+        let either = conditions.map(|(one, other)| format!("({one}) OR ({other})"));
         let alias = clause("AS", first.alias.map(quote));
-        let both = format!("UPDATE {}{alias} SET {column} = {value}{}", self.table.sql(), clause("WHERE", either));
-        Some((at, replaced(&earlier[at], &both)?))
+        Some(format!("UPDATE {}{alias} SET {column} = {value}{}", self.table.sql(), clause("WHERE", either)))
+    }
+
+    /// `adding` adds the column as a required one, whose `backfill` directive then gives the last values at once.
+    fn after_directive(&self, adding: &ScriptStatement, data_type: &str) -> Option<ScriptStatement> {
+        let [TableAction::AddColumn { column, .. }] = self.actions_of(adding) else { return None };
+        let [Directive::Backfill { column: named, expression }] = &adding.directives[..] else { return None };
+        if column.name != self.column || !column.not_null || column.default.is_some() || self.alias.is_some() {
+            return None;
+        }
+        let expression = self.value_after(&format!("({expression})::{data_type}"), data_type)?;
+        let directives = vec![Directive::Backfill { column: named.clone(), expression }];
+        Some(ScriptStatement { directives, ..adding.clone() })
+    }
+
+    /// The column's value after this statement, if it was `before`.
+    fn value_after(&self, before: &str, data_type: &str) -> Option<String> {
+        match &self.condition {
+            _ if mentions(&self.value, self.column) => None,
+            Some(condition) if tests_for_null(condition, self.column) => {
+                Some(format!("COALESCE({before}, ({})::{data_type})", self.value))
+            }
+            Some(condition) if mentions(condition, self.column) => None,
+            _ => Some(self.value_or(data_type, before)),
+        }
     }
 
     fn value_or(&self, data_type: &str, otherwise: &str) -> String {
@@ -114,20 +130,6 @@ impl<'a> Fill<'a> {
         alter_table(statement)
             .filter(|alter| Name::of(&alter.table) == self.table)
             .map_or(&[], |alter| &alter.actions)
-    }
-
-    /// True for a statement that changes nothing which this one reads. `table` is its table before the upgrade.
-    fn can_precede(&self, statement: &ScriptStatement, table: &Table) -> bool {
-        let is_harmless = |action: &TableAction| match action {
-            TableAction::DropColumn { .. } => true,
-            // It is older than the column.
-            TableAction::DropConstraint { name, .. } => table.constraints.contains_key(name),
-            TableAction::AlterColumn { change, .. } => {
-                matches!(change, ColumnChange::SetDefault(_) | ColumnChange::SetNotNull)
-            }
-            _ => false,
-        };
-        is_plain_definition(statement) && self.actions_of(statement).iter().all(is_harmless)
     }
 
     /// Text has no length here: a cast would cut a value that the assignment rejects.
@@ -148,21 +150,4 @@ impl<'a> Fill<'a> {
         let brackets = if data_type.ends_with("[]") { "[]" } else { "" };
         Some(if data_type.starts_with("character") { format!("text{brackets}") } else { data_type })
     }
-}
-
-/// True for DDL that runs no code, and after which tables have the names that they had.
-fn is_plain_definition(statement: &ScriptStatement) -> bool {
-    let moves = |action: &TableAction| matches!(action, TableAction::Rename(_) | TableAction::SetSchema(_));
-    let is_plain = match statement.parsed() {
-        Some(sql::Statement::AlterTable(alter)) => !alter.actions.iter().any(moves),
-        Some(sql::Statement::DropObjects(drop)) => {
-            drop.kind == ObjectKind::Index || (drop.kind == ObjectKind::Type && !drop.cascade)
-        }
-        Some(sql::Statement::CreateObject(create)) => {
-            matches!(create.definition, sql::Definition::Enum(_)) && !create.or_replace
-        }
-        Some(sql::Statement::CreateTable(_) | sql::Statement::CreateIndex(_)) => true,
-        _ => false,
-    };
-    is_plain && statement.directives.is_empty()
 }
