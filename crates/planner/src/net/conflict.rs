@@ -185,7 +185,10 @@ impl Movable<'_> {
                     Action::Create | Action::Drop | Action::Rename(_) | Action::Other | Action::AddCheck
                 )
         };
-        let writes_its_rows = !other.written.is_disjoint(&self.operation.mentions.tables);
+        let writes_its_rows = match other.updated.as_ref().filter(|_| other.is_plain_update()) {
+            Some(assigned) => assigned.iter().any(|column| self.operation.may_use(*column, self.identities)),
+            None => !other.written.is_disjoint(&self.operation.mentions.tables),
+        };
         writes_its_rows || other.kind == Kind::Code || other.changes.iter().any(changes_its_terms)
     }
 

@@ -4,6 +4,7 @@ use super::change::Change;
 use super::clause::{self, Action};
 use super::identity::{Id, Identities};
 use super::operation::{Kind, Operation};
+use lockstep_sql::postgres::Statement;
 
 /// Moves each later UPDATE of a new column up to the statement that has filled it before.
 pub(super) fn gather(operations: &mut [Operation], identities: &Identities) {
@@ -18,7 +19,8 @@ fn earlier_fill(earlier: &[Operation], update: &Operation, identities: &Identiti
     let column = filled_column(update).filter(|column| identities[*column].is_new)?;
     // A query could read anything, and the rules merge no UPDATE that takes a default.
     let has = |word| update.tokens.iter().any(|token| token.is_word(word));
-    let is_of_own_row = update.mentions.tables.len() == 1 && !has("select") && !has("default");
+    let has_join = matches!(update.statement.parsed(), Some(Statement::Update(typed)) if !typed.from.is_empty());
+    let is_of_own_row = !has_join && !has("select") && !has("default");
     let at = earlier.iter().rposition(|between| !can_precede(update, column, between, identities))?;
 
     let first = &earlier[at];

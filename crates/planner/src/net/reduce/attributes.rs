@@ -90,10 +90,7 @@ fn partner(earlier: &[Operation], later: &Operation, identities: &Identities) ->
             || later.needs_name_of(id, identities)
             || (identities[id].table.is_some() && later.may_use(id, identities))
     };
-    let leaves_its_rows = |between: &Operation| {
-        between.written.is_empty()
-            || (between.is_plain_update() && !between.written.contains(&identities.table_of(column)))
-    };
+    let leaves_its_rows = |between: &Operation| between.written.is_empty() || between.is_plain_update();
     let is_passed = |between: &Operation| match between.rename() {
         Some((id, _)) if names_no_column || !needs_name_of(id) => true,
         _ => !between.may_use(column, identities) && leaves_its_rows(between) && between.rename().is_none(),
@@ -103,8 +100,15 @@ fn partner(earlier: &[Operation], later: &Operation, identities: &Identities) ->
 
     let is_added = first.changes.iter().any(|change| change.action == Action::Create);
     // Its expressions may need what a statement in between creates.
-    let is_unneeded =
-        |one: &Operation| later.binds == Binds::Nothing && matches!(one.kind, Kind::Definition | Kind::View);
+    let is_unneeded = |one: &Operation| {
+        later.binds == Binds::Nothing
+            && match one.kind {
+                Kind::Definition | Kind::View => true,
+                // A write through a view names no table.
+                Kind::Rows => !one.written.is_empty(),
+                Kind::Code | Kind::Opaque => false,
+            }
+    };
     let can_be_early = is_added || between.iter().all(is_unneeded);
     let has = |one: &Operation, action: Action| one.changes.iter().any(|change| change.action == action);
     // These can take effect before the deployment by themselves.

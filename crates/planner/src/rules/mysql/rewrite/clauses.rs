@@ -54,15 +54,21 @@ fn parts(engine: Engine, statement: &ScriptStatement) -> Option<Vec<ScriptStatem
 
 /// True for new columns and changes of keys, if a unique key has a column whose placeholder lasts until the finish.
 fn adds_required_column_to_key(clauses: &[Clause]) -> bool {
-    let is_in_key = |new: &NewColumn| {
-        clauses.iter().any(|clause| matches!(clause, Clause::AddKey(key) if matches!(key.kind, KeyKind::Unique | KeyKind::Primary) && includes(&key.columns(), &new.name)))
+    let unique_columns = |clause: &Clause| match clause {
+        Clause::AddKey(key) if matches!(key.kind, KeyKind::Unique | KeyKind::Primary) => key.columns(),
+        _ => Vec::new(),
     };
+    let in_keys = Vec::from_iter(clauses.iter().flat_map(unique_columns));
+    let is_in_key = |new: &NewColumn| includes(&in_keys, &new.name);
     // A primary key makes its columns NOT NULL, and AUTO_INCREMENT needs its key at once.
     let can_be_apart = |clause: &Clause| match clause {
         Clause::AddColumn { new, .. } => !new.auto_increment && !new.primary && (new.not_null || !is_in_key(new)),
         _ => is_of_key(clause),
     };
-    let is_required = |clause: &Clause| matches!(clause, Clause::AddColumn { new, .. } if new.not_null && new.default.is_none() && is_in_key(new));
+    let is_required = |clause: &Clause| match clause {
+        Clause::AddColumn { new, .. } => new.not_null && new.default.is_none() && is_in_key(new),
+        _ => false,
+    };
     clauses.iter().any(is_required) && clauses.iter().all(can_be_apart)
 }
 

@@ -47,14 +47,12 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, alter: AlterTable) -> Planned {
         clauses = vec![Clause::Force];
     }
 
-    let mut notices = Vec::new();
-    clauses.retain(|clause| {
-        let is_change = found.is_known && matches!(clause, Clause::Change { .. });
-        names::skipped(name, &found.table, clause)
-            .filter(|_| is_change)
-            .map(|notice| notices.push(notice))
-            .is_none()
-    });
+    let skipped_change = |clause: &Clause| match clause {
+        Clause::Change { .. } if found.is_known => names::skipped(name, &found.table, clause),
+        _ => None,
+    };
+    let notices = Vec::from_iter(clauses.iter().filter_map(skipped_change));
+    clauses.retain(|clause| skipped_change(clause).is_none());
     if clauses.is_empty() && !notices.is_empty() {
         return Ok(Drafts { notices, ..on(name, Vec::new()) });
     }
