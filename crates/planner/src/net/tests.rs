@@ -239,6 +239,55 @@ fn a_name_may_mean_another_column_after_an_opaque_statement() {
     check(POSTGRES, written, "UPDATE t SET a = 1; t DROP a; t ADD x int");
 }
 
+/// Statements in the short form of `guards.txt`.
+fn spelled_out(short: &str) -> String {
+    let statement = |short: &str| {
+        let (directive, sql) =
+            short.strip_prefix('[').and_then(|rest| rest.split_once("] ")).unwrap_or(("", short));
+        let sql =
+            sql.split_once(": ").map_or(sql.to_owned(), |(table, rest)| format!("ALTER TABLE {table} {rest}"));
+        if directive.is_empty() { sql } else { format!("-- lockstep: {directive}\n{sql}") }
+    };
+    crate::name::joined(short.split("; "), ";\n", statement)
+}
+
+/// The problem with a line of `guards.txt`.
+fn problem_of(line: &str) -> Option<String> {
+    let [engine, expected, texts] = Vec::from_iter(line.splitn(3, " | ").map(str::trim))[..] else {
+        panic!("{line}")
+    };
+    let target = match engine {
+        "postgres" | "change" => POSTGRES,
+        "mariadb" => MARIADB,
+        "mysql" => Target { engine: Engine::Mysql, version: 804 },
+        "sqlite" => SQLITE,
+        _ => panic!("{line}"),
+    };
+    let (before, written) = texts.split_once(" >> ").unwrap_or(("", texts));
+    let mut catalog = catalog(target);
+    crate::replay(target, "before.sql", &spelled_out(before), &mut catalog).expect(line);
+    let mut written = parsed(target, &spelled_out(written));
+    for (statement, position) in written.iter_mut().zip(1..) {
+        statement.position = position;
+        statement.line.file.take_if(|_| engine == "change");
+    }
+
+    let net = in_order(target, reduced(target, written.clone(), &catalog), &catalog);
+    let actual = match net.iter().map(|one| &one.sql).eq(written.iter().map(|one| &one.sql)) {
+        true => "=".to_owned(),
+        false if net.is_empty() => "-".to_owned(),
+        false => crate::name::joined(&net, " ", |one| one.position.to_string()),
+    };
+    (actual != expected).then(|| format!("{actual} instead of {line}"))
+}
+
+#[test]
+fn each_guard_decides_a_line() {
+    let lines = include_str!("guards.txt").lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
+    let problems = Vec::from_iter(lines.filter_map(problem_of));
+    assert!(problems.is_empty(), "{}", problems.join("\n"));
+}
+
 /// The defaults of the columns that these tokens name. Each column has a default of its own, which tells it from its namesakes.
 fn meaning(table: &Table, tokens: &[Token]) -> Vec<String> {
     let column = |token: &Token| table.columns.iter().find(|column| token.names(&column.name));
