@@ -4,6 +4,7 @@
 //! The twin comes after the copy, and gets only the writes that the copy has accepted. The visits judge those that it rejects.
 
 use super::answer::{self, Answer, Rows, contrast, differing_columns, row_count, subtract, without_columns};
+use super::definition::references;
 use super::route::{Move, Route};
 use super::rows::{row_number, takes_numbers};
 use super::twin::{Record, Script, run_files};
@@ -15,7 +16,7 @@ use lockstep_core::comparison::{Difference, Effect};
 use lockstep_core::step::{Action, Step};
 use lockstep_database::Error;
 use lockstep_database::plain::Connection;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
@@ -52,6 +53,9 @@ struct Compared<'a> {
     /// The columns on which the twins disagree.
     unstable: BTreeSet<usize>,
 }
+
+/// By table, the numbers that stand for other rows than in the twin.
+type Displaced<'a> = BTreeMap<&'a str, BTreeSet<String>>;
 
 /// The inner error says why nothing was compared.
 pub(super) async fn compare(
@@ -237,22 +241,23 @@ impl Trial<'_> {
             Some(Compared { script: self.tables[at], rows: [before, expected, found], unstable })
         };
         let tables = Vec::from_iter((0..self.tables.len()).filter_map(compared));
-        let displaced = BTreeSet::from_iter(tables.iter().flat_map(|table| self.displaced_numbers(table)));
+        let displaced = tables.iter().map(|table| (table.script.relation.as_str(), self.displaced_numbers(table)));
+        let displaced = Displaced::from_iter(displaced);
         tables.into_iter().flat_map(|table| self.of_table(table, &displaced)).collect()
     }
 
-    /// The numbers that stand for other rows of a new table than in the twin, because late rows have got theirs last.
-    fn displaced_numbers(&self, Compared { script, rows, unstable }: &Compared<'_>) -> Vec<String> {
+    /// In the twin, the files' rows get their numbers after the old release's. In the copy, only late rows do.
+    fn displaced_numbers(&self, Compared { script, rows, unstable }: &Compared<'_>) -> BTreeSet<String> {
         let new = self.upgrade.new_release();
-        let is_filled_late = self.migrates_late_rows && new.counterpart(&script.relation).is_none();
-        let number = row_number(new.engine(), &new.schema().tables[&script.relation]);
-        let Some(at) = number.filter(|_| is_filled_late) else { return Vec::new() };
+        let Some(at) = row_number(new.engine(), &new.schema().tables[&script.relation]) else {
+            return BTreeSet::new();
+        };
         let [_, expected, found] = rows.map(|rows| without_columns(rows, unstable));
         let differing = subtract(&expected, &found).into_iter().chain(subtract(&found, &expected));
         differing.filter_map(|mut row| row[at].take()).collect()
     }
 
-    fn of_table(&self, table: Compared<'_>, displaced: &BTreeSet<String>) -> Vec<Difference> {
+    fn of_table(&self, table: Compared<'_>, displaced: &Displaced<'_>) -> Vec<Difference> {
         let Compared { script, rows, unstable: mut ignored } = table;
         let new = self.upgrade.new_release();
         let columns = &new.schema().tables[&script.relation].columns;
@@ -262,9 +267,17 @@ impl Trial<'_> {
             let mut old_columns = new.counterpart(&script.relation).into_iter().flat_map(|table| &table.columns);
             old_columns.all(|old| old.name != columns[*at].name)
         };
-        let added = BTreeSet::from_iter((0..columns.len()).filter(is_new));
+        let keys = references(new.engine(), new.schema(), &new.schema().tables[&script.relation]);
+        // A new column may refer to a new table without a key.
+        let may_refer = |at: usize, parent: &str| {
+            keys.iter().any(|key| key.parent == parent && key.columns == [columns[at].name.as_str()])
+                || (self.migrates_late_rows && is_new(&at) && new.counterpart(parent).is_none())
+        };
+        let is_displaced = |at: usize, value: &String| {
+            displaced.iter().any(|(parent, numbers)| numbers.contains(value) && may_refer(at, parent))
+        };
         let [before, expected, found] =
-            rows.map(|rows| without_numbers(without_columns(rows, &ignored), &added, displaced));
+            rows.map(|rows| without_numbers(without_columns(rows, &ignored), is_displaced));
         let (missing, extra) = (subtract(&expected, &found), subtract(&found, &expected));
 
         // The new release has not touched the rows that the twin had all along.
@@ -308,10 +321,10 @@ impl Trial<'_> {
     }
 }
 
-/// The rows, in whose `columns` each of the `numbers` is as good as another.
-fn without_numbers(mut rows: Rows, columns: &BTreeSet<usize>, numbers: &BTreeSet<String>) -> Rows {
+/// The rows, in which one displaced number is as good as another. `is_displaced` takes the position of its column.
+fn without_numbers(mut rows: Rows, is_displaced: impl Fn(usize, &String) -> bool) -> Rows {
     for (at, value) in rows.iter_mut().flat_map(|row| row.iter_mut().enumerate()) {
-        if let Some(value) = value.as_mut().filter(|value| columns.contains(&at) && numbers.contains(*value)) {
+        if let Some(value) = value.as_mut().filter(|value| is_displaced(at, value)) {
             "a number".clone_into(value);
         }
     }
