@@ -284,7 +284,9 @@ impl Around<'_> {
             let quote = if self.engine == Engine::Postgres || self.engine == Engine::Sqlite { '"' } else { '`' };
             let spelled = |name: &str| {
                 let inner = name.trim_matches(quote);
-                let doubled = inner.replace(quote, &format!("{quote}{quote}"));
+                // Only PostgreSQL's names come with their quotes.
+                let plain = if self.engine == Engine::Postgres { inner } else { name };
+                let doubled = plain.replace(quote, &format!("{quote}{quote}"));
                 [name.to_owned(), format!("{quote}{inner}{quote}"), format!("{quote}{doubled}{quote}")]
             };
             spelled(bare_from).iter().any(|from| {
