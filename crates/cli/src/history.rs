@@ -41,10 +41,9 @@ impl Keys {
         if table.key.is_empty() {
             return Err("it needs `key`, the columns that identify a migration, or a built-in `tool`".to_owned());
         }
-        // Knex derives the one name from the other.
-        let derived = table.lock_table.take().map(|lock| match &*table.tool {
-            "knex" => format!("{}_lock", self.table),
-            _ => lock,
+        let derived = table.lock_table.take().map(|lock| match table.derives_lock_table {
+            true => lock.replacen(&table.name, &self.table, 1),
+            false => lock,
         });
         table.computed.extend(self.computed.clone());
         let (name, lock_table) = (self.table.clone(), self.lock_table.clone().or(derived));

@@ -29,6 +29,8 @@ pub struct HistoryTable {
     pub computed: BTreeMap<String, Computed>,
     /// Holds a lock or a setting. Writes to it are not captured.
     pub lock_table: Option<String>,
+    /// True: the tool names its lock table after the history table, with the same suffix.
+    pub derives_lock_table: bool,
     /// Holds definitions, such as those of views. The tool reads it as it reads the catalog.
     pub metadata_table: Option<String>,
     /// True: it has the newest version of each branch, and no history.
