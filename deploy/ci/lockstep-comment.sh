@@ -1,5 +1,5 @@
 #!/bin/sh
-# Posts the output of `lockstep change plan --format markdown` on a pull or merge request, or updates the comment of an earlier run.
+# Posts the output of `lockstep change check` or `change plan` with `--format markdown` on a pull or merge request, or updates the comment of an earlier run.
 #
 #   lockstep-comment.sh github|gitlab NUMBER FILE [KEY]
 #

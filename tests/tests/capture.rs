@@ -1,6 +1,7 @@
 //! `change capture` with real frameworks, whose projects are in `tests/capture/`. Each framework then judges the node by itself.
 
 mod history_tables;
+mod left_out;
 mod other_databases;
 mod secrets;
 mod sources;

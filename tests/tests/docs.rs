@@ -60,6 +60,7 @@ pages! {
     applications: "docs/advanced/applications.md",
     nodes: "docs/operate/nodes.md",
     pipelines: "docs/ship/pipelines.md",
+    pull_requests: "docs/ship/pull-requests.md",
     releases: "docs/ship/releases.md" "docs/ship/recognition.md",
     tenants: "docs/fleets/tenants.md",
     update: "docs/operate/update.md",

@@ -39,6 +39,7 @@ mod node_partitions;
 mod pgbouncer;
 mod project;
 mod prompts;
+mod pull_request;
 mod recognition;
 mod rehearsal;
 mod released;

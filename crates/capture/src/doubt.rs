@@ -32,7 +32,9 @@ pub(crate) enum Cause {
     PermissionId,
     #[error("writes rows after an undecided part")]
     FollowsDoubt,
-    /// On an empty table, a loop that ends when no row is affected sends its statement once.
+    #[error("uses the number of rows that it has written, as a loop does")]
+    RowCount,
+    /// A loop that ends at the first batch that is not full does not go on for one row.
     #[error("writes a limited number of rows, and may repeat that in a loop")]
     Batch,
     #[error("sends binary data as text")]
@@ -44,16 +46,42 @@ pub(crate) enum Cause {
     Repeated,
 }
 
-/// `twins` are the statements of the second run.
-pub(crate) fn parts(engine: Engine, statements: &[Statement], twins: &[Statement]) -> Vec<Part> {
+/// A migration's statements in the command's other runs.
+#[derive(Clone, Copy)]
+pub(crate) struct Reruns<'a> {
+    /// With other generated ids.
+    pub(crate) twins: &'a [Statement],
+    /// With one affected row for each write that has affected none. Empty if the command has failed before the migration's end.
+    pub(crate) with_rows: &'a [Statement],
+}
+
+impl Reruns<'_> {
+    /// The position of the first write whose count of affected rows decides what the migration sends next.
+    fn counted_write(self, statements: &[Statement]) -> Option<usize> {
+        let differs = |at: &usize| match (statements.get(*at), self.with_rows.get(*at)) {
+            (Some(own), Some(other)) if self.twins.get(*at) != Some(own) => own.effect != other.effect,
+            (own, other) => own != other,
+        };
+        let difference = (0..=statements.len()).find(differs)?;
+        let (before, after) = statements.split_at(difference);
+        before
+            .iter()
+            .rposition(Statement::is_write)
+            .or_else(|| Some(difference + after.iter().position(Statement::is_write)?))
+    }
+}
+
+pub(crate) fn parts(engine: Engine, statements: &[Statement], reruns: Reruns<'_>) -> Vec<Part> {
+    let (twins, counted_write) = (reruns.twins, reruns.counted_write(statements));
     let uses_rows = |statement: &Statement| !matches!(statement.effect, Effect::Definition | Effect::Setting);
     let mut parts: Vec<Part> = Vec::new();
     for chunk in statements.chunk_by(|one, next| uses_rows(one) && uses_rows(next)) {
         let start = parts.last().map_or(0, |last| last.positions.end);
         let positions = start..start + chunk.len();
-        let writes = chunk.iter().any(|statement| matches!(statement.effect, Effect::Write { .. }));
+        let writes = chunk.iter().any(Statement::is_write);
         let own =
             positions.clone().find_map(|at| cause(engine, &statements[..at], &statements[at], twins.get(at)));
+        let own = own.or(counted_write.filter(|at| positions.contains(at)).map(|_| Cause::RowCount));
         let follows = writes && parts.iter().any(|part| part.doubt.is_some());
         parts.push(Part { positions, doubt: own.or(follows.then_some(Cause::FollowsDoubt)) });
     }

@@ -1,7 +1,7 @@
 //! Writes a migration as SQL. An undecided part gets a mark, and its statements become comments. In a second form of the migration, a job
 //! takes the place of that part.
 
-use crate::doubt::{self, Cause, Part, without_differences};
+use crate::doubt::{self, Cause, Part, Reruns, without_differences};
 use crate::effect::Effect;
 use crate::job::{self, trial::Candidate};
 use crate::migration::Migration;
@@ -31,10 +31,9 @@ pub(crate) struct Draft {
 }
 
 impl Draft {
-    /// `twin` is the same migration in the second run.
-    pub(crate) fn of(engine: Engine, migration: &Migration, twin: &Migration) -> Self {
-        let (statements, twins) = (&migration.statements, &twin.statements);
-        let (parts, mut lines) = (doubt::parts(engine, statements, twins), Vec::new());
+    pub(crate) fn of(engine: Engine, migration: &Migration, reruns: Reruns<'_>) -> Self {
+        let (statements, twins) = (&migration.statements, reruns.twins);
+        let (parts, mut lines) = (doubt::parts(engine, statements, reruns), Vec::new());
         for Part { positions, doubt } in &parts {
             lines.extend(
                 doubt.as_ref().map(|cause| format!("-- {UNDECIDED}: the migration {cause}\n{UNDECIDED_ADVICE}")),

@@ -35,6 +35,9 @@ const QUERY_VERBS: [&str; 7] = ["select", "values", "table", "declare", "copy", 
 const SESSION_VERBS: [&str; 10] =
     ["set", "reset", "begin", "start", "commit", "end", "rollback", "abort", "savepoint", "release"];
 
+/// Built-in functions whose result depends on a sequence, or on the rows that the previous statement has affected.
+const USING_STATE: [&str; 5] = ["changes", "nextval", "row_count", "setval", "total_changes"];
+
 /// The first keywords of all statements that are no [`Effect::Definition`].
 pub(crate) fn keywords_of_data() -> impl Iterator<Item = &'static str> {
     WITHOUT_EFFECT.into_iter().chain(WRITE_VERBS).chain(QUERY_VERBS).chain(SESSION_VERBS)
@@ -185,8 +188,7 @@ fn query(tokens: &Tokens<'_>, names: &Names) -> Effect {
     if !tables.is_empty() {
         return Effect::Read { tables };
     }
-    let uses_state =
-        |name: &String| names.functions.contains(name) || ["nextval", "setval"].contains(&name.as_str());
+    let uses_state = |name: &String| names.functions.contains(name) || USING_STATE.contains(&name.as_str());
     match tokens.calls().find(uses_state) {
         Some(function) => Effect::Call { function },
         // Kysely sets a timeout for that one statement.
@@ -221,6 +223,7 @@ mod tests {
             (Sqlite, "INSERT OR REPLACE INTO [a] SELECT 1", r#"Write { table: "a", verb: InsertSelect }"#),
             (Postgres, "SELECT app.\"Fill\"()", r#"Call { function: "fill" }"#),
             (Postgres, "SELECT setval('s', 5)", r#"Call { function: "setval" }"#),
+            (Mariadb, "SELECT ROW_COUNT()", r#"Call { function: "row_count" }"#),
             (Postgres, "SELECT * INTO b FROM a", "Definition"),
             (Postgres, "SELECT set_config('TimeZone', 'UTC', false)", "Setting"),
             (Postgres, "ROLLBACK TO SAVEPOINT \"s1\"", r#"Control(RollbackTo("s1"))"#),

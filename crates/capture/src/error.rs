@@ -25,6 +25,14 @@ pub enum Error {
         path: std::path::PathBuf,
         source: std::io::Error,
     },
+    /// The command may have missed a migration, or run an earlier text of it.
+    #[error("{} is newer than the compiled migrations in {}", migration.display(), folder.display())]
+    StaleBuild {
+        /// Its source, within the project.
+        migration: std::path::PathBuf,
+        /// Within the project.
+        folder: std::path::PathBuf,
+    },
     /// The schema cannot be read as statements, or the server refuses one.
     #[error("the schema cannot be loaded: {0}")]
     Schema(String),
@@ -165,6 +173,14 @@ pub enum Error {
     #[error("{file} fails on a fresh copy of the schema: {reason}")]
     ReplayFailed {
         /// Within the folder.
+        file: String,
+        /// The server's reason.
+        reason: String,
+    },
+    /// A file that the databases are taken to have fails on a throwaway one.
+    #[error("the schema of the base cannot be built, because {file} fails: {reason}")]
+    AppliedFileFails {
+        /// As shown to people.
         file: String,
         /// The server's reason.
         reason: String,

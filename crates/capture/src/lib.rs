@@ -1,7 +1,7 @@
 //! Turns the migrations of a framework into SQL files: runs its own command on a throwaway database, and reads the server's log.
 //!
 //! A [`Probe`] shows first that the command will use that database. The command runs twice,
-//! the second time with other generated ids. A statement that differs between the runs, or that follows a read of
+//! the second time with other generated ids, and if it writes rows a third time with other counts of affected rows. A statement that differs between the runs, or that follows a read of
 //! the application's rows, may be wrong for a real database: a job runs that code there. Where that cannot work, the file stays undecided
 //! until a person has edited it.
 //! A third database replays the files, and must end with the command's schema.
@@ -9,6 +9,7 @@
 //! Deliberately absent: reading or writing the folder of SQL files, and any knowledge of a cluster.
 
 mod address;
+mod base_database;
 mod clock;
 mod command;
 mod database_name;
@@ -31,6 +32,7 @@ mod tenant_schemas;
 mod tools;
 
 pub use address::Address;
+pub use base_database::BaseDatabase;
 pub use command::Command;
 pub use error::Error;
 pub use folder::{File, State};
@@ -39,15 +41,15 @@ pub use pending::Question;
 pub use probe::Probe;
 pub use sources::{Difference, Input, Sources};
 
+use doubt::Reruns;
 use draft::{Draft, terminated};
-use effect::Effect;
 use folder::Folder;
 use lockstep_core::{Engine, Schema};
 use lockstep_planner::bookkeeping::HistoryTable;
 use lockstep_planner::source::SourceChange;
 use migration::Run;
 use permissions::{Changes, Snapshot};
-use sandbox::{Ids, Sandbox, Server};
+use sandbox::{Entry, Ids, Sandbox, Server};
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::SystemTime;
@@ -84,7 +86,10 @@ pub enum Code {
 pub struct Capture {
     /// One for each pending migration, in order, and one for Django's new permissions.
     pub files: Vec<File>,
-    /// About anything that was left out.
+    /// The migrations that the base has applied, by the tool's names.
+    pub applied: BTreeSet<String>,
+    /// The tables that hooks write before or after the migrations. No file has those writes.
+    pub hook_tables: BTreeSet<String>,
     pub warnings: Vec<String>,
 }
 
@@ -112,13 +117,15 @@ pub async fn capture(
     let recording = Recording { command, parts: &parts, described: base.history.as_ref(), before: &schema };
     let (runs, wanted) = recording.run(&sandbox).await?;
     let new_permissions = permissions(&sandbox, &wanted, &parts).await?;
-    warnings.extend(runs.iter().flat_map(|run| &run.tables_written_outside).map(|table| {
-        format!("the command writes {table} outside of its migrations; if your databases need those rows, add them in a migration")
-    }));
+    let hook_tables = runs.iter().flat_map(|run| run.tables_written_outside.clone()).collect();
 
     let twins = match runs.iter().all(|run| run.migrations.is_empty()) {
-        true => parts.iter().map(|_| Run::default()).collect(),
+        true => runs.clone(),
         false => recording.run(&server.sandbox(Ids::Shifted).await?).await?.0,
+    };
+    let runs_with_rows = match runs.iter().any(Run::has_writes) {
+        true => recording.run_with_rows(server.sandbox(Ids::Usual).await?).await?,
+        false => runs.clone(),
     };
     let (mut folder, mut drafts, mut last_writes) = (Folder::new(existing), Vec::new(), Vec::new());
     let post_deployment = post_deployment_migrations(command.directory);
@@ -127,18 +134,22 @@ pub async fn capture(
             return Err(Error::NotRepeatable);
         }
         let mut permissions = Changes::between(base.engine, &old_permissions[at], &new_permissions[at]);
+        let mut with_rows = runs_with_rows.get(at).into_iter().flat_map(|run| run.migrations.clone());
         for (mut migration, mut twin) in run.migrations.into_iter().zip(twin.migrations) {
+            let mut with_rows = with_rows.next().unwrap_or_default();
             if migration.records != twin.records {
                 let records = [&migration, &twin].map(|one| one.records.concat().replace('\n', " "));
                 return Err(Error::RecordDiffers { migration: migration.id, records });
             }
             let writes = permissions.take_named(&migration.permission_words(base.engine));
-            migration.replace_permission_writes(&writes);
-            twin.replace_permission_writes(&writes);
-            if post_deployment.contains(&migration.id) {
-                migration.postpone(base.engine);
+            for one in [&mut migration, &mut twin, &mut with_rows] {
+                one.replace_permission_writes(&writes);
+                if post_deployment.contains(&one.id) {
+                    one.postpone(base.engine);
+                }
             }
-            parts[at].add(&mut drafts, Draft::of(base.engine, &migration, &twin));
+            let reruns = Reruns { twins: &twin.statements, with_rows: &with_rows.statements };
+            parts[at].add(&mut drafts, Draft::of(base.engine, &migration, reruns));
         }
         let writes = permissions.statements(&folder.captured_permissions());
         last_writes.extend(writes.iter().map(|text| parts[at].enclose(&terminated(base.engine, text))));
@@ -166,7 +177,7 @@ pub async fn capture(
     if !files.is_empty() {
         replay(&server.sandbox(Ids::Usual).await?, &files, &wanted).await?;
     }
-    Ok(Capture { files, warnings })
+    Ok(Capture { files, applied, hook_tables, warnings })
 }
 
 /// The versions of the Rails migrations that are meant to run after the deployment.
@@ -188,6 +199,24 @@ impl Recording<'_> {
     async fn run(&self, sandbox: &Sandbox) -> Result<(Vec<Run>, Schema), Error> {
         let started = SystemTime::now();
         let log = sandbox.log_of(self.command.run(&sandbox.address)).await?;
+        self.read(sandbox, &log, started).await
+    }
+
+    /// Runs the command with one affected row for each write that affects none. A migration may take that for an error, and the runs then
+    /// end before it.
+    async fn run_with_rows(&self, mut sandbox: Sandbox) -> Result<Vec<Run>, Error> {
+        sandbox.raise_row_counts().await?;
+        let started = SystemTime::now();
+        let log = sandbox.log_of(async { Ok(self.command.run(&sandbox.address).await.ok()) }).await?;
+        Ok(self.read(&sandbox, &log, started).await.map(|(runs, _)| runs).unwrap_or_default())
+    }
+
+    async fn read(
+        &self,
+        sandbox: &Sandbox,
+        log: &[Entry],
+        started: SystemTime,
+    ) -> Result<(Vec<Run>, Schema), Error> {
         if log.is_empty() {
             return Err(Error::NotConnected(sandbox.address.engine));
         }
@@ -195,14 +224,14 @@ impl Recording<'_> {
         let after = sandbox.schema().await?;
         let (tools, mut runs) = (Tools::of(self.described, &after), Vec::new());
         for part in self.parts {
-            let mut statements = recording::read(engine, &part.entries_of(&log)?, sandbox.names().await?)?;
+            let mut statements = recording::read(engine, &part.entries_of(log)?, sandbox.names().await?)?;
             if let Part::Tenants { template } = part
                 && statements.is_empty()
             {
                 return Err(Error::TemplateNotMigrated((*template).to_owned()));
             }
             for statement in &mut statements {
-                let writes_rows = matches!(statement.effect, Effect::Write { .. });
+                let writes_rows = statement.is_write();
                 let sql = clock::without_current_times(engine, &statement.text.sql, &period);
                 statement.text.sql = database_name::without(engine, &sql, &sandbox.address.database, writes_rows);
             }

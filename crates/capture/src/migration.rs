@@ -6,13 +6,15 @@ use crate::recording::Statement;
 use crate::syntax::Tokens;
 use crate::tools::Tools;
 use lockstep_core::{Engine, Schema};
-use lockstep_planner::bookkeeping::PERMISSION_TABLES;
+use lockstep_planner::bookkeeping::{PERMISSION_TABLES, tables_named};
 use lockstep_planner::script::Text;
 use lockstep_sql::{Kind, pieces};
 use std::collections::BTreeSet;
 
+const DJANGO_SITES: &str = "django_site";
+
 /// One run of the command.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Run {
     pub(crate) migrations: Vec<Migration>,
     /// Before the first migration or after the last, as hooks do that run with every call of the command.
@@ -20,7 +22,7 @@ pub(crate) struct Run {
 }
 
 /// One migration of the framework.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Migration {
     /// The tool's name for it.
     pub(crate) id: String,
@@ -95,12 +97,19 @@ impl Run {
                 return Err(Error::UnknownTool(written.chain(run.tables_written_outside).collect()));
             }
         }
+        // Django gives this table a row whenever it is empty, which an existing one is only in the copy.
+        run.tables_written_outside
+            .retain(|table| table != DJANGO_SITES || tables_named(base, table).next().is_none());
         run.migrations.iter_mut().for_each(|migration| migration.sort_indexes(engine));
         Ok(run)
     }
 
     pub(crate) fn ids(&self) -> impl Iterator<Item = &str> {
         self.migrations.iter().map(|migration| migration.id.as_str())
+    }
+
+    pub(crate) fn has_writes(&self) -> bool {
+        self.migrations.iter().flat_map(|migration| &migration.statements).any(Statement::is_write)
     }
 
     /// Takes the definitions of statements that belong to no migration, and notes their writes.

@@ -16,6 +16,12 @@ pub(crate) struct Statement {
     pub(crate) effect: Effect,
 }
 
+impl Statement {
+    pub(crate) fn is_write(&self) -> bool {
+        matches!(self.effect, Effect::Write { .. })
+    }
+}
+
 /// One connection of the command.
 #[derive(Default)]
 struct Session {

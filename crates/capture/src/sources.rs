@@ -2,9 +2,10 @@
 //!
 //! Deliberately absent: which SQL file came from which source. Any difference calls for a new capture, which finds that out.
 
+mod build;
 mod search;
 
-use crate::{Error, folder};
+use crate::{Capture, Error, folder};
 use lockstep_planner::source::SourceChange;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -65,6 +66,19 @@ impl Sources {
         self.0
             .extend(captured.map(|(migration, hash)| ((Input::Captured, migration.to_owned()), hash.to_owned())));
         self
+    }
+
+    /// Fails if the command of a `capture` may have run an old build of a migration that differs from the `record`.
+    ///
+    /// # Errors
+    ///
+    /// [`Error::StaleBuild`], [`Error::SourceUnreadable`].
+    pub fn refuse_stale_build(&self, root: &Path, record: &Self, capture: &Capture) -> Result<(), Error> {
+        let migrations = self.0.iter().filter(|((input, _), _)| *input == Input::Migration);
+        let edited = migrations.clone().filter(|(key, hash)| record.0.get(key) != Some(hash));
+        let all = Vec::from_iter(migrations.map(|((_, path), _)| Path::new(path)));
+        let edited = Vec::from_iter(edited.map(|((_, path), _)| Path::new(path)));
+        build::refuse_stale(&Path::new(".").join(root), &all, &edited, capture)
     }
 
     /// Reads a record.

@@ -58,6 +58,18 @@ impl<'a> Tokens<'a> {
         Some((name, at + 1))
     }
 
+    /// Also true for a comment that only the owner of an extension or schema may write.
+    pub(crate) fn is_about_owners_or_rights(&self) -> bool {
+        let sets_owner = self.positions().any(|at| {
+            self.is(at, &["owner"])
+                && self.is(at + 1, &["to"])
+                && !self.is(at.wrapping_sub(1), &["column", "rename"])
+        });
+        self.is(0, &["grant", "revoke"])
+            || (self.is(0, &["alter"]) && (sets_owner || self.is(1, &["default"])))
+            || (self.is(0, &["comment"]) && self.is(2, &["extension", "schema"]))
+    }
+
     /// The names that a bracket follows: called functions, and keywords such as `IN`.
     pub(crate) fn calls(&self) -> impl Iterator<Item = String> {
         let names = self.positions().filter_map(|at| self.name(at));

@@ -64,7 +64,8 @@ async fn start() -> ExitCode {
 }
 
 async fn run(command: Command, context: &Context) -> Result<Exit, Failure> {
-    if context.output.is_markdown() && !matches!(command, Command::Change(command::change::Command::Plan(_))) {
+    use command::change::Command::{Check, Plan};
+    if context.output.is_markdown() && !matches!(command, Command::Change(Check(_) | Plan(_))) {
         return Err(Failure::usage(wording::MARKDOWN_IS_FOR_PLANS).hint("use --output table, json or yaml"));
     }
     match command {

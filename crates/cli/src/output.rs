@@ -19,7 +19,7 @@ pub(crate) enum Format {
     Json,
     /// The same as YAML
     Yaml,
-    /// For a comment on a pull request. Only `change plan` has it
+    /// For a comment on a pull request. Only `change check` and `change plan` have it
     Markdown,
 }
 

@@ -30,6 +30,8 @@ pub(crate) struct Project {
     pub(crate) migrate_is_safe: bool,
     /// The files and folders of the framework's migrations, relative to `root`. Empty: Lockstep searches the project for them.
     pub(crate) sources: Vec<PathBuf>,
+    /// The tables whose rows from the hooks of `migrate` its databases do not need.
+    pub(crate) skip_hook_writes: Vec<String>,
     /// Set if its history table is not a built-in tool's under the default name.
     pub(crate) history: Option<HistoryTable>,
     /// A command that prints one migration a line. May be empty.
@@ -79,6 +81,8 @@ struct Keys {
     migrate_is_safe: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     sources: Vec<PathBuf>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    skip_hook_writes: Vec<String>,
     #[serde(default)]
     endpoints: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -144,6 +148,7 @@ impl Project {
             list,
             migrate_is_safe: keys.migrate_is_safe,
             sources: keys.sources,
+            skip_hook_writes: keys.skip_hook_writes,
             endpoints: keys.endpoints,
             allow: keys.allow,
             users: keys.users,
@@ -159,6 +164,12 @@ impl Project {
         Ok(Some(project))
     }
 
+    /// True when this path leads to its folder of SQL files.
+    pub(crate) fn has_folder(&self, folder: &Path) -> bool {
+        let resolved = |folder: &Path| folder.canonicalize().or_else(|_| std::path::absolute(folder)).ok();
+        resolved(&self.folder) == resolved(folder)
+    }
+
     /// An ORM names its columns, but a loader beside it may not. Some versions of `init` wrote `names_columns` for it without asking.
     fn has_orm(&self) -> bool {
         let in_root = ["prisma", "drizzle", "drizzle.config.ts"].map(|name| self.root.join(name));
@@ -168,9 +179,31 @@ impl Project {
 
     /// The text of the file, for a project in the working directory.
     pub(crate) fn to_toml(&self) -> Result<String, Failure> {
-        let Self { app, folder, migrate, probe, migrate_is_safe, sources, endpoints, allow, users, .. } =
-            self.clone();
-        let project = Keys { app, folder, migrate, probe, migrate_is_safe, sources, endpoints, allow, users };
+        let Self {
+            app,
+            folder,
+            migrate,
+            probe,
+            migrate_is_safe,
+            sources,
+            skip_hook_writes,
+            endpoints,
+            allow,
+            users,
+            ..
+        } = self.clone();
+        let project = Keys {
+            app,
+            folder,
+            migrate,
+            probe,
+            migrate_is_safe,
+            sources,
+            skip_hook_writes,
+            endpoints,
+            allow,
+            users,
+        };
         let Driver { names_columns, prepares_statements } = self.driver;
         let driver = DriverKeys { names_columns, confirmed: names_columns == Some(true), prepares_statements };
         let text = toml::to_string(&Document { project, driver, history: None })

@@ -99,6 +99,11 @@ pub enum Basis {
         /// The file's name.
         file: String,
     },
+    /// A throwaway database with the schema that a branch starts from.
+    Branch {
+        /// The branch or commit that it is compared with, or its last applied file.
+        base: String,
+    },
     /// A database of the cluster.
     Database {
         node: String,

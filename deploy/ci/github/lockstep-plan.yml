@@ -1,4 +1,4 @@
-# Shows in each pull request what its migrations will do. See docs/ship/pipelines.md.
+# Optional, beside lockstep-check.yml: shows in each pull request the plan of the cluster. See docs/ship/pipelines.md.
 name: Schema plan
 
 # Never `pull_request_target`: it would hand the secrets to the code of forks.

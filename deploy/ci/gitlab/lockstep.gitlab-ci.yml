@@ -1,16 +1,43 @@
-# Plans in merge requests, applies and deploys after a merge. See docs/ship/pipelines.md.
+# Checks merge requests, applies and deploys after a merge. See docs/ship/pull-requests.md and docs/ship/pipelines.md.
+
+# Needs no cluster and no secret, so it also runs for forks.
+lockstep-check:
+  stage: test
+  # An image of yours with lockstep, git, curl, jq and the database's server programs.
+  image: example.com/lockstep-check
+  interruptible: true
+  rules:
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event"
+  variables:
+    GIT_DEPTH: "0"
+    ENGINE: postgres
+    # The same codes as in the deploy job.
+    ALLOW: prepared_select_all,more_columns
+  script:
+    - code=0
+    - env -u COMMENT_TOKEN lockstep change check migrations/ --base "$CI_MERGE_REQUEST_DIFF_BASE_SHA" --engine "$ENGINE" --allow "$ALLOW" --format markdown > plan.md || code=$?
+    - '[ -z "$COMMENT_TOKEN" ] || sh ci/lockstep-comment.sh gitlab "$CI_MERGE_REQUEST_IID" plan.md check'
+    - exit "$code"
+  artifacts:
+    when: always
+    expose_as: Schema check
+    paths: [plan.md]
+  # An upgrade that needs a decision is a warning. Remove this, and it fails the pipeline.
+  allow_failure:
+    exit_codes: [8]
 
 .lockstep:
   # A runner that reaches the agents, and has lockstep, curl and jq.
   tags: [lockstep]
 
+# Optional: the plan of the cluster. It runs once the viewer's token is set.
 lockstep-plan:
   extends: .lockstep
   stage: test
   interruptible: true
   rules:
     # Not for forks: their code must not see the tokens.
-    - if: $CI_PIPELINE_SOURCE == "merge_request_event" && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_MERGE_REQUEST_PROJECT_ID
+    - if: $CI_PIPELINE_SOURCE == "merge_request_event" && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_MERGE_REQUEST_PROJECT_ID && $LOCKSTEP_VIEWER_TOKEN
   variables:
     LOCKSTEP_TOKEN: $LOCKSTEP_VIEWER_TOKEN
   script:

@@ -1,5 +1,6 @@
 use super::Run;
 use crate::Error;
+use crate::doubt::Reruns;
 use crate::draft::Draft;
 use crate::recording::tests::recorded;
 use crate::tools::Tools;
@@ -27,12 +28,24 @@ fn run_of(engine: Engine, log: &str) -> Result<Run, Error> {
 
 /// The file of one migration without its record. In the second run, `7` is `8`.
 fn body(engine: Engine, log: &str) -> String {
+    body_with_rows(engine, log, log)
+}
+
+/// `with_rows` is the log of the run with raised counts.
+fn body_with_rows(engine: Engine, log: &str, with_rows: &str) -> String {
     let run = |log: &str| run_of(engine, &format!("{LOOK}|{log}|{RECORD}")).unwrap();
-    let draft = Draft::of(engine, &run(log).migrations[0], &run(&log.replace('7', "8")).migrations[0]);
+    let [own, twin, with_rows] = [log, &log.replace('7', "8"), with_rows].map(|log| run(log).migrations.remove(0));
+    let draft = Draft::of(engine, &own, Reruns { twins: &twin.statements, with_rows: &with_rows.statements });
     let body = draft.body.strip_suffix(&format!("{RECORD};\n")).unwrap();
     body.replace(&format!("{UNDECIDED_ADVICE}\n"), "")
         .trim_end()
         .replace("-- lockstep: undecided: the migration", "??")
+}
+
+/// The file of the first migration, if every run sends the same.
+fn certain_body(run: &Run) -> String {
+    let statements = &run.migrations[0].statements;
+    Draft::of(Postgres, &run.migrations[0], Reruns { twins: statements, with_rows: statements }).body
 }
 
 #[test]
@@ -117,14 +130,25 @@ fn statements_that_may_depend_on_the_copy_are_not_run() {
 }
 
 #[test]
+fn a_write_whose_count_decides_what_follows_is_undecided() {
+    const MARK: &str = "?? uses the number of rows that it has written, as a loop does\n--   | DELETE FROM a";
+    for (log, with_rows, expected) in [
+        ("b|DELETE FROM a|c", "b|DELETE FROM a|DELETE FROM a|c", format!("b;\n{MARK}\nc;")),
+        ("DELETE FROM a", "DELETE FROM a|DELETE FROM a", MARK.to_owned()),
+        ("DELETE FROM a|DELETE FROM c", "DELETE FROM a", format!("{MARK}\n--   | DELETE FROM c")),
+        ("b|DELETE FROM a", "", format!("b;\n{MARK}")),
+        ("b|c", "", "b;\nc;".to_owned()),
+    ] {
+        assert_eq!(body_with_rows(Postgres, log, with_rows), expected);
+    }
+}
+
+#[test]
 fn statements_outside_of_migrations_are_named() {
     let log = format!("SELECT 1 FROM a|DELETE FROM b|c|{LOOK}|d|{RECORD}|SELECT 1 FROM e|DELETE FROM f|g");
     let run = run_of(Postgres, &log).unwrap();
     assert_eq!(Vec::from_iter(&run.tables_written_outside), ["b", "f"]);
-    assert_eq!(
-        Draft::of(Postgres, &run.migrations[0], &run.migrations[0]).body,
-        format!("c;\nd;\ng;\n{RECORD};\n")
-    );
+    assert_eq!(certain_body(&run), format!("c;\nd;\ng;\n{RECORD};\n"));
 }
 
 #[test]
@@ -165,8 +189,7 @@ fn a_tool_without_hooks_loses_no_statement() {
              INSERT INTO views (a, b, c) VALUES ('v', DEFAULT, 'SELECT 1');",
         ),
     ] {
-        let migration = &run_of(Postgres, &log).unwrap().migrations[0];
-        let body = Draft::of(Postgres, migration, migration).body;
+        let body = certain_body(&run_of(Postgres, &log).unwrap());
         assert_eq!(body, format!("{expected}\n-- lockstep: history name\n{STEP};\n"));
     }
 }

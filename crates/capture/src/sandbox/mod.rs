@@ -5,6 +5,7 @@
 mod fence;
 mod mysql;
 mod postgres;
+mod row_counts;
 mod sqlite;
 
 use crate::address::Address;
@@ -21,6 +22,8 @@ use lockstep_planner::script;
 use lockstep_rehearsal::local_postgres::{LocalPostgres, find_programs_of};
 use lockstep_rehearsal::local_server::{LocalServer, Settings};
 use lockstep_sql::is_mysql;
+use row_counts::Relay;
+use std::collections::BTreeSet;
 use std::fs::Permissions;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
@@ -76,6 +79,7 @@ pub(crate) struct Sandbox {
     /// Unused on MariaDB and MySQL, which log to a table.
     log: PathBuf,
     fence: Fence,
+    relay: Option<Relay>,
 }
 
 impl Base {
@@ -168,6 +172,7 @@ impl Server {
             address,
             log,
             fence,
+            relay: None,
         };
         sandbox.refused = sandbox.load(&self.statements).await?;
         if let Some(refused) = sandbox.refused.first().filter(|_| !self.may_be_incomplete) {
@@ -193,7 +198,7 @@ impl Sandbox {
     /// Runs statements, and returns those that fail. One may need a later one, as views do in MariaDB's order.
     async fn load(&self, statements: &[String]) -> Result<Vec<String>, Error> {
         // A dump changes the settings of its session.
-        let loader = connect(&self.address).await?;
+        let loader = self.session().await?;
         match self.address.engine {
             Engine::Postgres => loader.batch("SET check_function_bodies = off").await?,
             Engine::Mariadb | Engine::Mysql => loader.batch("SET foreign_key_checks = 0").await?,
@@ -203,16 +208,35 @@ impl Sandbox {
         loop {
             let mut refused = Vec::new();
             for sql in &pending {
-                let outcome = match postgres::run_privileged(self, sql).await {
-                    Some(outcome) => outcome,
-                    None => loader.batch(sql).await,
-                };
-                refused.extend(outcome.err().map(|error| (*sql, error)));
+                refused.extend(self.execute(&loader, sql).await.err().map(|reason| (*sql, reason)));
             }
             if refused.is_empty() || refused.len() == pending.len() {
-                return Ok(refused.iter().map(|(sql, error)| failure(sql, error)).collect());
+                return Ok(refused.into_iter().map(|(_, reason)| reason).collect());
             }
             pending = refused.into_iter().map(|(sql, _)| sql).collect();
+        }
+    }
+
+    /// A new connection of the owner.
+    pub(crate) async fn session(&self) -> Result<Connection, Error> {
+        connect(&self.address).await
+    }
+
+    /// Runs a statement in a [session](Self::session), unless it takes the administrator. The error names the statement and the reason.
+    pub(crate) async fn execute(&self, session: &Connection, sql: &str) -> Result<(), String> {
+        let outcome = match postgres::run_privileged(self, sql).await {
+            Some(outcome) => outcome,
+            None => session.batch(sql).await,
+        };
+        outcome.map_err(|error| failure(sql, &error))
+    }
+
+    /// Gives the owner the rights that an agent has beyond its database. On PostgreSQL, it also creates these roles.
+    pub(crate) async fn grant_as_to_agent(&self, roles: &BTreeSet<String>) -> Result<(), Error> {
+        match self.address.engine {
+            Engine::Postgres => postgres::grant_as_to_agent(self, roles).await,
+            Engine::Mariadb | Engine::Mysql => mysql::grant_as_to_agent(self).await,
+            Engine::Sqlite => Ok(()),
         }
     }
 
@@ -220,6 +244,17 @@ impl Sandbox {
     pub(crate) async fn run(&self, text: &str) -> Result<(), String> {
         for text in script::split(self.address.engine, text).map_err(|error| error.to_string())? {
             self.owner.batch(&text.sql).await.map_err(|error| failure(&text.sql, &error))?;
+        }
+        Ok(())
+    }
+
+    /// From now on, a write that affects no row reports one.
+    pub(crate) async fn raise_row_counts(&mut self) -> Result<(), Error> {
+        if self.address.engine == Engine::Sqlite {
+            self.address.variables.push(("LOCKSTEP_CAPTURE_RAISES_COUNTS", "1".into()));
+        } else {
+            self.address.port =
+                self.relay.insert(Relay::start(self.address.engine, self.address.port).await?).port;
         }
         Ok(())
     }
@@ -310,16 +345,9 @@ struct NameQueries {
     functions: &'static str,
 }
 
-/// True for a statement of a dump about owners and rights, or about a table that SQLite creates itself.
+/// True for a statement of a dump that its loader may not run, or about a table that SQLite creates itself.
 fn is_left_out(tokens: &Tokens<'_>) -> bool {
-    let sets_owner = tokens.positions().any(|at| {
-        tokens.is(at, &["owner"])
-            && tokens.is(at + 1, &["to"])
-            && !tokens.is(at.wrapping_sub(1), &["column", "rename"])
-    });
-    tokens.is(0, &["grant", "revoke"])
-        || (tokens.is(0, &["alter"]) && (sets_owner || tokens.is(1, &["default"])))
-        || (tokens.is(0, &["comment"]) && tokens.is(2, &["extension", "schema"]))
+    tokens.is_about_owners_or_rights()
         || (tokens.is(0, &["create"]) && tokens.is(2, &["sqlite_sequence", "sqlite_stat1"]))
 }
 

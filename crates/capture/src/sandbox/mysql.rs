@@ -31,6 +31,10 @@ pub(super) async fn create(server: &LocalMysql, address: &Address, ids: Ids) -> 
     Ok(())
 }
 
+pub(super) async fn grant_as_to_agent(sandbox: &Sandbox) -> Result<(), Error> {
+    Ok(sandbox.administrator.batch(&format!("GRANT PROCESS ON *.* TO {USER}@'127.0.0.1'")).await?)
+}
+
 pub(super) async fn start_log(sandbox: &Sandbox) -> Result<(), Error> {
     if sandbox.address.engine == Engine::Mariadb {
         // Its own type has no room for characters of four bytes.

@@ -7,6 +7,7 @@ use lockstep_core::Engine::Postgres;
 use lockstep_database::plain;
 use lockstep_rehearsal::local_postgres::LocalPostgres;
 use lockstep_sql::{Kind, pieces};
+use std::collections::BTreeSet;
 
 /// Each entry begins with its database and its session.
 pub(super) const SETTINGS: [&str; 4] =
@@ -59,6 +60,16 @@ pub(super) async fn create(
             .await?;
     }
     Ok(administrator.batch(&format!("CREATE DATABASE {} OWNER {USER}", address.database)).await?)
+}
+
+pub(super) async fn grant_as_to_agent(sandbox: &Sandbox, roles: &BTreeSet<String>) -> Result<(), Error> {
+    const SILENCE_TRIGGERS: &str = "DO $$ BEGIN IF current_setting('server_version_num')::int >= 150000 THEN
+        EXECUTE 'GRANT SET ON PARAMETER session_replication_role TO {user}'; END IF; END $$";
+    for role in roles {
+        create_role(&sandbox.administrator, role, "").await?;
+    }
+    sandbox.administrator.batch(&SILENCE_TRIGGERS.replace("{user}", USER)).await?;
+    Ok(sandbox.administrator.batch(&format!("GRANT pg_read_all_stats TO {USER}")).await?)
 }
 
 /// An existing role stays as it is.

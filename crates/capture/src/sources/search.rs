@@ -8,9 +8,11 @@ use std::os::unix::ffi::OsStrExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Folders of installed packages and of generated files, by the ends of their paths. A Django application may be named `build` or `vendor`.
-const GENERATED_FOLDERS: [&str; 7] =
-    ["__pycache__", "node_modules", "site-packages", "dist-packages", "vendor/bundle", "build/lib", "dist"];
+/// Folders of installed packages, by the ends of their paths. A Django application may be named `vendor`.
+const PACKAGE_FOLDERS: [&str; 4] = ["node_modules", "site-packages", "dist-packages", "vendor/bundle"];
+
+/// The same for generated files. A Django application may be named `build`.
+const GENERATED_FOLDERS: [&str; 3] = ["__pycache__", "build/lib", "dist"];
 
 /// Each marks a folder that is not the project's: a virtual environment, a conda environment, another project.
 const FOREIGN_MARKS: [&str; 3] = ["pyvenv.cfg", "conda-meta", "lockstep.toml"];
@@ -36,7 +38,7 @@ const PACKAGE_LOCKS: [&str; 6] =
 /// The inputs of a capture, relative to `root`. With `named` paths, their files are the migrations.
 pub(super) fn inputs(root: &Path, named: &[PathBuf]) -> Result<Vec<(Input, PathBuf)>, Error> {
     let mut files = Vec::new();
-    collect(root, Path::new(""), &mut files)?;
+    collect(root, Path::new(""), &GENERATED_FOLDERS, &mut files)?;
     let packages = Vec::from_iter(files.iter().filter(|path| lists_packages(path)).cloned());
 
     if named.is_empty() {
@@ -55,7 +57,7 @@ pub(super) fn inputs(root: &Path, named: &[PathBuf]) -> Result<Vec<(Input, PathB
         for path in named {
             match root.join(path).is_file() {
                 true => files.push(path.clone()),
-                false => collect(root, path, &mut files)?,
+                false => collect(root, path, &GENERATED_FOLDERS, &mut files)?,
             }
         }
     }
@@ -70,12 +72,19 @@ pub(super) fn inputs(root: &Path, named: &[PathBuf]) -> Result<Vec<(Input, PathB
     Ok(inputs.filter(|(_, path)| counts(path)).collect())
 }
 
+/// The project's files, and those that its build has made.
+pub(super) fn with_generated(root: &Path) -> Result<Vec<PathBuf>, Error> {
+    let mut files = Vec::new();
+    collect(root, Path::new(""), &[], &mut files)?;
+    Ok(files)
+}
+
 pub(super) fn read(path: &Path) -> Result<Vec<u8>, Error> {
     std::fs::read(path).map_err(|source| Error::SourceUnreadable { path: path.to_owned(), source })
 }
 
 /// Adds the files below `folder`. It follows no link to a folder, and skips one that this user may not read, such as a database's volume.
-fn collect(root: &Path, folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), Error> {
+fn collect(root: &Path, folder: &Path, skipped: &[&str], files: &mut Vec<PathBuf>) -> Result<(), Error> {
     let unreadable = |source| Error::SourceUnreadable { path: root.join(folder), source };
     let entries = match std::fs::read_dir(root.join(folder)) {
         Err(error) if error.kind() == std::io::ErrorKind::PermissionDenied => return Ok(()),
@@ -89,16 +98,16 @@ fn collect(root: &Path, folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), E
         }
         if !entry.file_type().map_err(unreadable)?.is_dir() {
             files.extend(entry.path().is_file().then_some(path));
-        } else if !GENERATED_FOLDERS.iter().any(|end| path.ends_with(end))
+        } else if !PACKAGE_FOLDERS.iter().chain(skipped).any(|end| path.ends_with(end))
             && !FOREIGN_MARKS.iter().any(|mark| entry.path().join(mark).exists())
         {
-            collect(root, &path, files)?;
+            collect(root, &path, skipped, files)?;
         }
     }
     Ok(())
 }
 
-fn extension(path: &Path) -> &str {
+pub(super) fn extension(path: &Path) -> &str {
     path.extension().and_then(OsStr::to_str).unwrap_or_default()
 }
 

@@ -36,7 +36,7 @@ pub(crate) use kept::{kept, kept_objects};
 pub(crate) use lockstep_presentation::status_words;
 pub(crate) use lockstep_proto::view::who;
 pub(crate) use look::{Look, Tone};
-pub(crate) use markdown::{decision, review};
+pub(crate) use markdown::{branch_review, decision, review};
 pub(crate) use node::node;
 pub(crate) use plan::{Detail, plan};
 pub(crate) use release::{connections, releases, start, start_after_pause};

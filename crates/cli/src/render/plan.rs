@@ -12,6 +12,7 @@ use lockstep_core::objects::listed;
 use lockstep_core::step::Prediction;
 use lockstep_core::usage::HazardKind;
 use lockstep_planner::plan::SubscriberSql;
+use lockstep_presentation::wording;
 use lockstep_rollout::explanation::{Explained, Note, Stall};
 use lockstep_rollout::risks::{Assessed, Standing};
 
@@ -349,6 +350,9 @@ pub(super) fn basis(basis: &Basis) -> Option<String> {
         }
         Basis::SchemaFile { file } => {
             Some(format!("planned against the schema in {file}, whatever the sizes of its tables"))
+        }
+        Basis::Branch { base } => {
+            Some(format!("planned against the schema of {base}. {}", wording::ONLY_NODES_KNOW))
         }
         Basis::Database { node, version, is_complete: true } => {
             Some(format!("planned against the database of {node} at version {version}; row counts are estimates"))

@@ -4,7 +4,7 @@ use super::look::{Look, Tone};
 use super::risks::Hazards;
 use super::text::{count, hanging};
 use super::{Detail, gate, plan, rehearsal};
-use crate::view::{Finished, LateRows, Plan, RolledBack, Upgrade};
+use crate::view::{Basis, Finished, LateRows, Plan, RolledBack, Upgrade};
 use lockstep_core::message::quoted;
 use lockstep_core::objects::listed;
 use lockstep_core::release::ReleaseName;
@@ -129,7 +129,12 @@ fn timeline(upgrade: &Upgrade, look: Look) -> Vec<(String, String)> {
 }
 
 fn warnings(plan: &Plan) -> Vec<(String, String)> {
-    let facts = [("not joined", plan.not_joined().join("; ")), ("warning", plan::rails(plan).unwrap_or_default())];
+    let unseen = if matches!(plan.basis, Basis::Branch { .. }) { wording::ONLY_NODES_KNOW } else { "" };
+    let facts = [
+        ("not joined", plan.not_joined().join("; ")),
+        ("warning", plan::rails(plan).unwrap_or_default()),
+        ("no cluster", unseen.to_owned()),
+    ];
     let skips = plan.planned.skips.iter().map(|skip| ("skipped", skip.clone()));
     facts.into_iter().chain(skips).map(|(label, value)| (label.to_owned(), value)).collect()
 }

@@ -14,7 +14,7 @@ pub(crate) use lockstep_rollout::{
 };
 pub(crate) use observation::{Answer, Freshness, Observation, Status, bare, voters_heard};
 pub(crate) use overview::Overview;
-pub(crate) use upgrade::{Finished, LateRows, Prepared, RolledBack, StepName};
+pub(crate) use upgrade::{Checked, Finished, LateRows, Prepared, RolledBack, StepName};
 pub(crate) use why::Why;
 
 #[cfg(test)]

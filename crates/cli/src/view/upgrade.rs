@@ -1,4 +1,4 @@
-//! What `release prepare`, `release finish` and `release rollback` print.
+//! What `change check`, `release prepare`, `release finish` and `release rollback` print.
 
 use lockstep_core::blocker::Blocker;
 use lockstep_core::connection::Login;
@@ -16,6 +16,21 @@ pub(crate) struct Prepared {
     /// Why it cannot start although its steps have settled.
     pub(crate) blockers: Vec<Blocker>,
     /// `None` when no file was pending, or the files could not be planned.
+    pub(crate) upgrade: Option<Upgrade>,
+}
+
+/// How far `change check` has come.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct Checked {
+    /// What the folder is compared with.
+    pub(crate) base: String,
+    /// The names of the base's files that the folder no longer has.
+    pub(crate) removed: Vec<String>,
+    /// The codes that flags or the project accept.
+    pub(crate) allowed: Vec<String>,
+    /// The codes that `release prepare` will ask about.
+    pub(crate) undecided: Vec<String>,
+    /// `None` when no file is new, or the files could not be planned.
     pub(crate) upgrade: Option<Upgrade>,
 }
 

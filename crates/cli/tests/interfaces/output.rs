@@ -24,6 +24,7 @@ const PRINTED: &[(&str, &[&str])] = &[
     ("change baseline", NO_JSON),
     ("change cancel", ORDER),
     ("change capture", &["Vec<lockstep_capture::File>"]),
+    ("change check", &["view::Checked", "lockstep_rollout::Refusal"]),
     ("change job", NO_JSON),
     ("change list", &["Vec<lockstep_client::view::ChangeSummary>"]),
     ("change pause", ORDER),

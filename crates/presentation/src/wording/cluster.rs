@@ -7,7 +7,7 @@ pub const CHECK_NETWORK: &str = "check the network between that machine and the 
 pub const INIT_WITHOUT_URLS: &str = "`lockstep init` without URLs starts the agent as it is set up";
 pub const JOIN_AFTER_MIGRATION: &str = "hint: once the first agent runs, start this one with cluster.join, a new token (lockstep cluster \
      join-token) and cluster.replace = true";
-pub const MARKDOWN_IS_FOR_PLANS: &str = "only `lockstep change plan` prints markdown";
+pub const MARKDOWN_IS_FOR_PLANS: &str = "only `lockstep change check` and `change plan` print markdown";
 pub const NAME_DATABASES: &str =
     "name the databases, e.g. lockstep init postgres://lockstep@db1/shop postgres://lockstep@db2/shop";
 pub const NEW_JOIN_TOKENS: &str = "join tokens are revoked: make new ones with `lockstep cluster join-token`";

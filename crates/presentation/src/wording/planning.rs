@@ -20,6 +20,8 @@ pub const POSTPONE_FILES: &str = "or take the files that touch the same objects 
 pub const PREPARE_WITH_PAUSE: &str =
     "or stop the old release before you start the new one: add --with-pause to `lockstep release prepare`";
 pub const REORDER_FILE: &str = "reorder or split the file";
+pub const ONLY_NODES_KNOW: &str = "Only `release prepare` can see whether rows break a new rule, how large tables are, whether a table \
+     is published, and whether an earlier release is unfinished";
 pub const RESTORE_FILE_NAME: &str =
     "give the file its old name back; or add a comment to it, to run it a second time";
 pub const RESTORE_TEXT: &str = "restore its old text, and put the remaining statements into a new file";

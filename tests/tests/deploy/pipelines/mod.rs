@@ -20,6 +20,27 @@ async fn gitlab_plans_deploys_and_stays_red_until_a_rename_has_settled() {
     story(Platform::GitLab).await;
 }
 
+#[tokio::test]
+async fn a_request_is_checked_without_a_cluster_or_a_secret() {
+    for platform in [Platform::GitHub, Platform::GitLab] {
+        let runner = Runner::new(platform, [].into());
+        runner.write("migrations/0001_users.sql", "CREATE TABLE users (id int PRIMARY KEY, mail text);");
+        crate::pull_request::commit_all(&runner.path(""));
+        assert_eq!(runner.run("check").await, Outcome::Passed);
+        assert_eq!(runner.forge.comments(), [""; 0], "a request without migrations gets no comment");
+        for (sql, outcome, text) in [
+            ("ALTER TABLE users ADD nick text;", Outcome::Passed, "every step works"),
+            ("ALTER TABLE users ADD UNIQUE (mail);", Outcome::Warning, "Needs a decision"),
+            ("ALTER TABLE nobody DROP mail;", Outcome::Failed(2), "Refused"),
+        ] {
+            runner.write(MIGRATION, sql);
+            assert_eq!(runner.run("check").await, outcome, "{platform:?}: {sql}");
+            let comments = runner.forge.comments();
+            assert!(matches!(&comments[..], [only] if only.contains(text)), "{sql}: {comments:#?}");
+        }
+    }
+}
+
 /// One cluster plays both parts.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_request_is_rehearsed_where_there_is_a_staging_cluster() {

@@ -67,7 +67,7 @@ impl Runner {
         fs::write(self.path(file), text).unwrap();
     }
 
-    /// Runs `plan`, `deploy`, `finish` or `settled`.
+    /// Runs `check`, `plan`, `deploy`, `finish` or `settled`.
     pub(super) async fn run(&self, job: &str) -> Outcome {
         let read = |file: &str| serde_yaml_ng::from_str::<Value>(&crate::deploy::read(file)).unwrap();
         match self.platform {
@@ -92,12 +92,15 @@ impl Runner {
         for step in job["steps"].as_array().unwrap() {
             let Some(script) = step["run"].as_str() else { continue };
             assert!(!script.contains("${{"), "an expression in a script can inject commands: {script}");
-            if matches!(outcome, Outcome::Failed(_)) && step["if"] != "${{ !cancelled() }}" {
+            if matches!(outcome, Outcome::Failed(_))
+                && !step["if"].as_str().is_some_and(|when| when.starts_with("${{ !cancelled()"))
+            {
                 continue;
             }
             let mut command = self.shell(script);
             command.env("GITHUB_API_URL", &self.forge.url).env("GITHUB_REPOSITORY", "team/shop");
             command.env("GITHUB_SHA", &self.commit).env("RUNNER_TEMP", self.checkout.path());
+            command.env("GITHUB_STEP_SUMMARY", self.path("summary.md"));
             command.envs(self.variables(&job["env"])).envs(self.variables(&step["env"]));
             match finish(command).await {
                 (0, output) if output.contains("::warning::") => outcome = Outcome::Warning,
@@ -114,6 +117,7 @@ impl Runner {
         let mut command = self.shell(&lines.join("\n"));
         command.env("CI_API_V4_URL", &self.forge.url).env("CI_PROJECT_ID", "3").env("CI_MERGE_REQUEST_IID", "7");
         command.env("CI_COMMIT_SHA", &self.commit).env("COMMENT_TOKEN", TOKEN);
+        command.env("CI_MERGE_REQUEST_DIFF_BASE_SHA", "main");
         command.envs(&self.settings).envs(self.variables(&job["variables"]));
         match finish(command).await.0 {
             0 => Outcome::Passed,
@@ -131,6 +135,7 @@ impl Runner {
                 _ if !value.starts_with('$') => value,
                 "github.token" => TOKEN,
                 "github.event.pull_request.number" => "7",
+                "github.event.pull_request.base.sha" => "main",
                 // What a project has not set is empty.
                 setting => {
                     let setting = setting.trim_start_matches("secrets.").trim_start_matches("vars.");

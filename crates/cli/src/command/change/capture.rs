@@ -11,6 +11,7 @@ use crate::{engine_version, render};
 use lockstep_capture::{Base, Capture, Code, Command, Error, Input, Probe, Question, Sources, State};
 use lockstep_core::Engine;
 use lockstep_core::change::Status;
+use lockstep_core::objects::listed;
 use lockstep_planner::source::SourceChange;
 use lockstep_presentation::wording;
 use lockstep_rollout::known::file_names;
@@ -42,6 +43,10 @@ pub(crate) struct Arguments {
     /// SQL file with the present schema and the rows of the framework's own tables [default: an empty database]
     #[arg(long, value_name = "FILE", requires = "engine")]
     schema: Option<PathBuf>,
+    /// Leave out the rows that the command's hooks write to this table, before or after its migrations. Without it, such a write exits
+    /// with 8 [default: the project's `skip_hook_writes`]
+    #[arg(long, value_name = "TABLE", value_delimiter = ',')]
+    skip_hook_writes: Vec<String>,
     #[command(flatten)]
     probe: ProbeFlags,
     /// The framework's migrate command. It finds the database in DATABASE_URL or libpq's variables; in its arguments, {url}, {host},
@@ -56,7 +61,7 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     let (existing, renumbering) = existing_files(folder, arguments, context).await?;
     let base = base(arguments, context).await?;
     context.output.say(&format!("running `{}` on a throwaway copy of the schema", command.words.join(" ")));
-    let project = context.project()?.filter(|own| own.migrate == command.words && is_folder_of(own, folder));
+    let project = context.project()?.filter(|own| own.migrate == command.words && own.has_folder(folder));
     // A migration that is edited during the capture must not count as captured.
     let sources = project.map(capture_record::present).transpose()?;
     let code = if project.is_some() { Code::Job } else { Code::Undecided };
@@ -74,6 +79,13 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         captured = capture(&own_base).await;
     }
     let mut captured = captured.map_err(|error| failure(&error, arguments))?;
+    refuse_hook_writes(&captured, arguments, context)?;
+    if let Some((project, sources)) = project.zip(sources.as_ref()) {
+        let record = capture_record::read(project).ok().flatten().unwrap_or_default();
+        sources
+            .refuse_stale_build(&project.root, &record, &captured)
+            .map_err(|error| failure(&error, arguments))?;
+    }
     let moves = renumbering.end(&mut captured.files);
     captured.warnings.iter().for_each(|warning| context.output.say(&format!("warning: {warning}")));
 
@@ -109,9 +121,24 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
     Ok(Exit::NeedsDecision)
 }
 
-fn is_folder_of(project: &Project, folder: &Path) -> bool {
-    let resolved = |folder: &Path| folder.canonicalize().or_else(|_| std::path::absolute(folder)).ok();
-    resolved(&project.folder) == resolved(folder)
+/// Hooks no longer run once Lockstep ships the migrations, so a person must say whether the databases can do without their rows.
+fn refuse_hook_writes(capture: &Capture, arguments: &Arguments, context: &Context) -> Result<(), Failure> {
+    let of_project = context.project()?.into_iter().flat_map(|project| &project.skip_hook_writes);
+    let skipped = Vec::from_iter(arguments.skip_hook_writes.iter().chain(of_project));
+    let is_open = |table: &&String| !skipped.iter().any(|name| name.eq_ignore_ascii_case(table));
+    let tables = Vec::from_iter(capture.hook_tables.iter().filter(is_open));
+    if tables.is_empty() {
+        return Ok(());
+    }
+    let problem = format!(
+        "a hook of the command writes to {}, outside of its migrations; no file was written",
+        listed(&tables)
+    );
+    Err(Failure::new(Exit::NeedsDecision, problem)
+        .hint("Lockstep runs no hooks: if your databases need those rows, write them in a migration")
+        .hint(format!(
+            "then add `skip_hook_writes = {tables:?}` under [project] in lockstep.toml, or pass --skip-hook-writes"
+        )))
 }
 
 fn out_of_date(path: &Path) -> Failure {
@@ -208,12 +235,10 @@ fn probe(command: Command<'_>, arguments: &Arguments, context: &Context) -> Resu
 
 async fn base(arguments: &Arguments, context: &Context) -> Result<Base, Failure> {
     let project = context.project()?;
-    let history = project.and_then(|project| project.history.clone());
     if let Some(engine) = arguments.engine {
         let version =
             arguments.engine_version.as_deref().map(|text| engine_version::read(engine, text)).transpose()?;
-        let scripts = Vec::from_iter(arguments.schema.as_deref().map(files::text).transpose()?);
-        return Ok(Base { engine, version, scripts, may_be_incomplete: false, template_schema: None, history });
+        return Ok(Base { version, ..capture_base::of_file(engine, arguments.schema.as_deref(), project)? });
     }
     let own = || project.map(capture_base::of_project).transpose().map(Option::flatten);
     if !context.has_token()?
@@ -223,7 +248,9 @@ async fn base(arguments: &Arguments, context: &Context) -> Result<Base, Failure>
     }
     match async { capture_base::of_cluster(&context.client().await?, project).await }.await {
         // Only an administrator gets the rows of a described table.
-        Err(failure) if failure.exit == Exit::Denied && history.is_some() => own()?.ok_or(failure),
+        Err(failure) if failure.exit == Exit::Denied && project.is_some_and(|own| own.history.is_some()) => {
+            own()?.ok_or(failure)
+        }
         Err(failure) if matches!(failure.exit, Exit::NoQuorum | Exit::Denied) => {
             Err(failure.hint(wording::CAPTURE_WITHOUT_CLUSTER))
         }
@@ -286,6 +313,9 @@ fn failure(error: &Error, arguments: &Arguments) -> Failure {
         Error::Diverged { header, .. } => failure
             .hint("move the file away, capture again, and repeat your edit")
             .hint(format!("if the file is still right, make this its first line: {header}")),
+        Error::StaleBuild { .. } => failure
+            .hint("build the project, and capture again")
+            .hint("if the build changes nothing, or the migrate command does not use it, delete that folder first"),
         Error::Stale { .. } => failure.hint("if the migration was removed or renamed, delete the file"),
         Error::ReplayFailed { .. } | Error::ReplayDiffers(_) => failure
             .hint("if you have edited a file, make it agree with its migration, or delete it and capture again; on MariaDB and MySQL, a migration that ignores an error cannot be captured"),

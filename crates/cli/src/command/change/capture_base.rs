@@ -7,7 +7,7 @@ use lockstep_capture::Base;
 use lockstep_client::Client;
 use lockstep_core::Engine;
 use serde::{Deserialize, Serialize};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 const FILE: &str = "lockstep-schema.sql";
 
@@ -37,6 +37,13 @@ pub(crate) async fn of_cluster(client: &Client, project: Option<&Project>) -> Re
         template_schema: dump.template_schema,
         history,
     })
+}
+
+/// An empty database without a `schema`.
+pub(crate) fn of_file(engine: Engine, schema: Option<&Path>, project: Option<&Project>) -> Result<Base, Failure> {
+    let scripts = Vec::from_iter(schema.map(files::text).transpose()?);
+    let history = project.and_then(|project| project.history.clone());
+    Ok(Base { engine, version: None, scripts, may_be_incomplete: false, template_schema: None, history })
 }
 
 pub(crate) fn path(project: &Project) -> PathBuf {

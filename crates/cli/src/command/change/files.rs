@@ -39,7 +39,16 @@ pub(super) fn read_edited(
     }
     let mut found = folder(path)?;
     edit(&mut found.files);
-    match of_path(&found) {
+    changes_if_any(&found)
+}
+
+/// The changes of a copy of a folder, whose messages name the `original`.
+pub(super) fn read_copy(copy: &Path, original: &Path) -> Result<Vec<SourceChange>, Failure> {
+    changes_if_any(&MigrationPath { shown: original.display().to_string(), ..folder(copy)? })
+}
+
+fn changes_if_any(found: &MigrationPath) -> Result<Vec<SourceChange>, Failure> {
+    match of_path(found) {
         Err(source::Error::Empty(_)) => Ok(Vec::new()),
         found => found.map_err(|error| Failure::usage(error.to_string())),
     }

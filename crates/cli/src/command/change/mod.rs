@@ -10,6 +10,7 @@ mod cancel;
 mod capture;
 pub(crate) mod capture_base;
 pub(super) mod capture_record;
+mod check;
 pub(super) mod cluster;
 pub(super) mod files;
 pub(super) mod flags;
@@ -40,6 +41,8 @@ use std::io::{BufRead as _, IsTerminal as _};
 pub(crate) enum Command {
     /// Write the SQL of a framework's pending migrations to files. Runs its command on a throwaway database
     Capture(capture::Arguments),
+    /// Plan and rehearse the files that a branch adds, as `release prepare` will. Needs no cluster and no token
+    Check(check::Arguments),
     /// Show which steps SQL or plan files would become, and why. Submits nothing
     Plan(plan::Arguments),
     /// Submit SQL or plan files as changes, one after the other, and follow each
@@ -76,6 +79,7 @@ pub(crate) enum Command {
 pub(crate) async fn run(command: Command, context: &Context) -> Result<Exit, Failure> {
     match command {
         Command::Capture(arguments) => capture::run(&arguments, context).await,
+        Command::Check(arguments) => check::run(&arguments, context).await,
         Command::Plan(arguments) => plan::run(&arguments, context).await,
         Command::Apply(arguments) => apply::run(&arguments, context).await,
         Command::Baseline(arguments) => baseline::run(&arguments, context).await,

@@ -193,6 +193,13 @@ fn new_project(arguments: &Arguments, context: &Context) -> Result<Project, Fail
     })
 }
 
+/// The project in the working directory, as far as its files show it. `folder` is that of its SQL files, if a person has named it.
+pub(super) fn detected_project(folder: Option<&Path>) -> Result<Project, Failure> {
+    let found = framework::find(Path::new("."), folder, &[])?;
+    let driver = framework::driver(Path::new("."));
+    Ok(Project { folder: found.folder, migrate: found.migrate, driver, ..Project::default() })
+}
+
 /// The file wins, so a flag that contradicts it would be lost.
 fn same_project(project: Project, arguments: &Arguments) -> Result<Project, Failure> {
     let probe = arguments.probe.words();

@@ -12,7 +12,7 @@ mod older;
 mod prepare;
 mod retention;
 mod rollback;
-mod uncaptured;
+pub(super) mod uncaptured;
 
 use super::change::cluster;
 use crate::context::{Context, collect};

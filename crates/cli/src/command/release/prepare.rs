@@ -8,7 +8,9 @@ use super::retention::{Kept, giving_way, let_proceed};
 use super::{Name, check, refuse_request_id, releases, uncaptured};
 use crate::command::change::attempt::Attempt;
 use crate::command::change::flags::Flags;
-use crate::command::change::{approve, confirm, files, housekeeping, is_interactive, known, missing};
+use crate::command::change::{
+    approve, capture_base, confirm, files, housekeeping, is_interactive, known, missing,
+};
 use crate::command::left_out;
 use crate::context::Context;
 use crate::exit::Exit;
@@ -122,15 +124,19 @@ pub(crate) async fn run(arguments: &Arguments, context: &Context) -> Result<Exit
         missing::warn(context, &name);
     }
     let project = context.project()?.filter(|project| project.app == release.app);
-    let is_own_folder = |project: &Project| project.folder.canonicalize().ok() == folder.canonicalize().ok();
     if project.is_some_and(|project| project.has_unconfirmed_answer) {
         context.output.say(
             "`names_columns = true` in lockstep.toml rules nothing out yet, because `init` may have guessed it. If it also holds for \
              loaders and scripts, such as a `COPY`, add `confirmed = true` below it. Otherwise remove it",
         );
     }
-    if let Some(project) = project.filter(|project| is_own_folder(project)) {
-        uncaptured::refuse(context, client, project, files).await?;
+    if let Some(project) = project.filter(|project| project.has_folder(&folder)) {
+        // The cluster's database would hide a migration that somebody has run on it.
+        let base = async || match capture_base::of_project(project)? {
+            Some(base) => Ok(base),
+            None => capture_base::of_cluster(client, Some(project)).await,
+        };
+        uncaptured::refuse(context, project, files, base).await?;
     }
     let options = &arguments.options(&release, project)?;
     let mut stages = Vec::new();

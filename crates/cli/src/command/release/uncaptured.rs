@@ -3,26 +3,24 @@
 //! Two checks complete each other. The record of the last capture needs no framework, and shows edits. The framework also knows the
 //! migrations of installed packages.
 
-use crate::command::change::capture_base;
 use crate::command::change::capture_record::{self, CAPTURE_AND_COMMIT};
 use crate::context::Context;
 use crate::failure::Failure;
 use crate::prisma;
 use crate::project::Project;
-use lockstep_capture::{Difference, Input, Question, Sources};
-use lockstep_client::Client;
+use lockstep_capture::{Base, Difference, Input, Question, Sources};
 use lockstep_core::objects::listed;
 use lockstep_planner::source::SourceChange;
 
 /// In the project's `allow`, it states that another part of the pipeline makes sure that the folder is complete.
 const CHECKED_ELSEWHERE: &str = "sources_checked_elsewhere";
 
-/// Fails if the project has such a migration, or if neither check can rule one out.
-pub(super) async fn refuse(
+/// Fails if the project has such a migration, or if neither check can rule one out. The framework is asked on the schema `base`.
+pub(crate) async fn refuse(
     context: &Context,
-    client: &Client,
     project: &Project,
     files: &[SourceChange],
+    base: impl AsyncFnOnce() -> Result<Base, Failure>,
 ) -> Result<(), Failure> {
     if project.allow.iter().any(|code| code == CHECKED_ELSEWHERE) {
         return Ok(());
@@ -39,7 +37,7 @@ pub(super) async fn refuse(
         refuse_differences(project, &present, record)?;
     }
     let knows_migrations = record.as_ref().is_some_and(|record| record.has(Input::Migration));
-    match ask_framework(client, project, files).await {
+    match ask_framework(project, files, base).await {
         Ok(migrations) if !migrations.is_empty() => {
             let (folder, migrations) = (project.folder.display(), listed(migrations));
             Err(Failure::usage(format!("{folder} has no file for {migrations}, and nothing was changed"))
@@ -109,14 +107,13 @@ fn refuse_unless_recorded(present: &Sources, record: Option<&Sources>, reason: &
 }
 
 /// The migrations without a file, or why the framework cannot be asked.
-async fn ask_framework(client: &Client, project: &Project, files: &[SourceChange]) -> Result<Vec<String>, String> {
+async fn ask_framework(
+    project: &Project,
+    files: &[SourceChange],
+    base: impl AsyncFnOnce() -> Result<Base, Failure>,
+) -> Result<Vec<String>, String> {
     let question = Question::for_command(&project.migrate, &project.list)
         .ok_or_else(|| format!("Lockstep cannot list migrations with `{}`", project.migrate.join(" ")))?;
-    // The cluster's database would hide a migration that somebody has run on it.
-    let base = match capture_base::of_project(project).transpose() {
-        Some(base) => base,
-        None => capture_base::of_cluster(client, Some(project)).await,
-    };
-    let base = base.map_err(|failure| failure.message)?;
+    let base = base().await.map_err(|failure| failure.message)?;
     question.uncaptured(&base, &project.root, files).await.map_err(|error| error.to_string())
 }

@@ -1,4 +1,4 @@
-//! `change plan --format markdown`: a comment for a pull request. Every text that comes from a file or a cluster goes through `escape`.
+//! `change check` and `change plan` with `--format markdown`: a comment for a pull request. Every text that comes from a file or a cluster goes through `escape`.
 
 mod change;
 mod escape;
@@ -7,7 +7,7 @@ mod hazards;
 use super::text::count;
 use crate::exit::Exit;
 use crate::failure::Failure;
-use crate::view::{Concern, Plan, concerns};
+use crate::view::{Checked, Concern, Plan, concerns};
 use change::Depth;
 use lockstep_presentation::sentence;
 use lockstep_presentation::wording::{COMMENT_INCOMPLETE, COMMENT_SHORTENED};
@@ -18,13 +18,50 @@ const BYTES_MAX: usize = 60_000;
 /// Room for the note that ends a shortened comment.
 const NOTE_BYTES_MAX: usize = 300;
 
+/// A branch may delete a whole history.
+const REMARKS_MAX: usize = 10;
+
 /// The verdict, then each plan. `missing`: unfinished changes that the folder has no file for. `failure` is why the plans cannot be
 /// submitted, or why there are none.
 pub(crate) fn review(plans: &[Plan], missing: &[String], failure: Option<&Failure>) -> String {
-    let head = |is_complete| {
-        let verdict = std::iter::once(verdict(plans, missing, failure, is_complete));
-        verdict.chain(missing.iter().map(|name| not_in_folder(name))).collect::<Vec<_>>().join("\n\n")
+    let concerns = concerns(plans, missing);
+    let verdict = match failure {
+        Some(failure) => Verdict::Failed(failure),
+        None if !concerns.is_empty() => Verdict::Decision(decision(&concerns)),
+        None if plans.is_empty() => Verdict::Nothing,
+        None => Verdict::Safe("Safe: no hazards, and every step can be reverted".to_owned()),
     };
+    comment(plans, &verdict, &Vec::from_iter(missing.iter().map(|name| not_in_folder(name))))
+}
+
+/// The same with the verdict of `release prepare`, which asks nothing about the hazards that come with the finish.
+pub(crate) fn branch_review(checked: &Checked, failure: Option<&Failure>) -> String {
+    let plans = checked.upgrade.as_ref().map_or(&[][..], |upgrade| std::slice::from_ref(&upgrade.plan));
+    let verdict = match (failure, &concerns(plans, &[])[..]) {
+        (Some(failure), _) => Verdict::Failed(failure),
+        _ if !checked.undecided.is_empty() => {
+            Verdict::Decision(Vec::from_iter(checked.undecided.iter().map(|code| escape::code(code))).join(", "))
+        }
+        _ if plans.is_empty() && checked.removed.is_empty() => Verdict::Nothing,
+        (None, []) => Verdict::Safe("No decision needed".to_owned()),
+        (None, concerns) => {
+            Verdict::Safe(format!("No decision needed before the deployment. To review: {}", decision(concerns)))
+        }
+    };
+    let removed = |name: &String| format!("{} is deleted, which does not undo its change.", escape::code(name));
+    comment(plans, &verdict, &Vec::from_iter(checked.removed.iter().take(REMARKS_MAX).map(removed)))
+}
+
+/// With its text, as markdown.
+enum Verdict<'a> {
+    Failed(&'a Failure),
+    Decision(String),
+    Nothing,
+    Safe(String),
+}
+
+fn comment(plans: &[Plan], verdict: &Verdict<'_>, remarks: &[String]) -> String {
+    let head = |is_complete| [&[headline(verdict, is_complete)], remarks].concat().join("\n\n");
     for depth in [Depth::Statements, Depth::Steps, Depth::Hazards] {
         let blocks = plans.iter().flat_map(|plan| change::blocks(plan, depth));
         let note =
@@ -69,19 +106,23 @@ fn not_in_folder(name: &str) -> String {
 }
 
 /// The first line is for scripts: they find their earlier comment by it. `is_complete`: the comment shows all of the SQL.
-fn verdict(plans: &[Plan], missing: &[String], failure: Option<&Failure>, is_complete: bool) -> String {
-    let concerns = concerns(plans, missing);
-    let (name, headline) = match failure.map(|failure| failure.exit) {
-        Some(Exit::NoQuorum | Exit::Denied | Exit::NotYet) => {
+fn headline(verdict: &Verdict<'_>, is_complete: bool) -> String {
+    let (name, headline) = match verdict {
+        Verdict::Failed(Failure { exit: Exit::NoQuorum | Exit::Denied | Exit::NotYet, .. }) => {
             ("unknown", "❔ Not planned: the cluster could not be asked".to_owned())
         }
-        Some(Exit::Blocked) => ("refused", "❌ Blocked: this cannot be submitted yet".to_owned()),
-        Some(_) => ("refused", "❌ Refused: this cannot be submitted as it is".to_owned()),
-        None if !concerns.is_empty() => ("decision", format!("⚠️ Needs a decision: {}", decision(&concerns))),
-        None if plans.is_empty() => ("nothing", "✅ No schema changes to submit".to_owned()),
-        None if !is_complete => ("safe", "⚠️ No hazards found, but too long to show in full".to_owned()),
-        None => ("safe", "✅ Safe: no hazards, and every step can be reverted".to_owned()),
+        Verdict::Failed(Failure { exit: Exit::Blocked, .. }) => {
+            ("refused", "❌ Blocked: this cannot be submitted yet".to_owned())
+        }
+        Verdict::Failed(_) => ("refused", "❌ Refused: this cannot be submitted as it is".to_owned()),
+        Verdict::Decision(text) => ("decision", format!("⚠️ Needs a decision: {text}")),
+        Verdict::Nothing => ("nothing", "✅ No schema changes to submit".to_owned()),
+        Verdict::Safe(_) if !is_complete => {
+            ("safe", "⚠️ No decision needed, but too long to show in full".to_owned())
+        }
+        Verdict::Safe(text) => ("safe", format!("✅ {text}")),
     };
+    let failure = if let Verdict::Failed(failure) = verdict { Some(failure) } else { None };
     let reason = failure.map(|failure| {
         let lines = failure.text();
         let lines = lines.lines().map(|line| super::text::hanging("", line, Some(ERROR_COLUMNS)));
