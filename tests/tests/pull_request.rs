@@ -104,6 +104,9 @@ fn the_base_is_where_the_branch_began() {
     checkout.write("0003_index.sql", "CREATE INDEX by_mail ON users (mail);");
     commit_all(root);
     checkout.check("", 0, "planning 1 new file on the schema of main");
+    fs::create_dir(root.join("docs")).unwrap();
+    fs::write(root.join("docs/README.md"), "").unwrap();
+    checkout.check("docs", 2, "docs has no migration");
     checkout.check("--base HEAD", 0, "no migration is new");
     checkout.check("--last 2", 0, "planning 2 new files on the schema of the files up to 0001_users");
     checkout.check("--base=--help", 2, "has no branch or commit --help");
@@ -147,7 +150,9 @@ fn the_files_of_the_base_leave_the_schema_that_they_left_on_the_nodes() {
     );
     checkout.check("", 2, "db/migrations/0001_dump.sql fails");
     fs::write(checkout.folder.path().join("older.sql"), "CREATE TABLE older (id int PRIMARY KEY)").unwrap();
-    checkout.check("--schema older.sql", 0, "every step works");
+    checkout.check("--setup older.sql", 0, "every step works");
+    fs::write(checkout.folder.path().join("dump.sql"), "CREATE TABLE t (n int); CREATE TABLE u (b int)").unwrap();
+    checkout.check("--schema dump.sql --no-rehearsal", 0, "no decision needed");
 }
 
 /// Without the framework's later migrations.

@@ -15,8 +15,9 @@ pub const WRITES_CAN_BLOCK_ROLLBACK: &str =
 pub const RETIRED_MAY_STILL_BLOCK: &str = "steps still wait until this release has disconnected";
 pub const PLANNED_HERE: &str = "note: planned by this program, not by an agent";
 pub const COMMENT_INCOMPLETE: &str = "\n\n**This comment does not show all of the SQL.** Before you approve, read the files, or the output \
-     of `lockstep change plan --statements`.";
-pub const COMMENT_SHORTENED: &str = "`lockstep change plan --statements` shows everything.*";
+     of the same command with `--statements` instead of `--format markdown`.";
+pub const COMMENT_SHORTENED: &str =
+    "With `--statements` instead of `--format markdown`, the command shows everything.*";
 pub const FIX_NODES_AND_REPEAT: &str = "lockstep cluster status says why; fix that, and repeat this command";
 pub const LIST_ALL_NODES: &str = "lockstep node list shows all";
 pub const CAPTURE_WITHOUT_CLUSTER: &str = "to capture without a token, let an operator run `lockstep init` again and commit lockstep-schema.sql; or pass --engine and --schema";

@@ -9,7 +9,10 @@ use std::path::Path;
 use std::process::{Command, Stdio};
 
 /// The first of these that exists is the base, unless the command line names one.
-const USUAL_BASES: [&str; 5] = ["origin/HEAD", "origin/main", "origin/master", "main", "master"];
+const USUAL_BASES: [&str; 4] = ["origin/main", "origin/master", "main", "master"];
+
+const FETCH_HISTORY: &str =
+    "the clone needs that branch and the whole history; in a pipeline, set `fetch-depth: 0` or `GIT_DEPTH: 0`";
 
 const NAME_DEPLOYED_COMMIT: &str = "if no database has that file yet, name the deployed commit with --base";
 
@@ -41,6 +44,7 @@ impl Branch {
             None => USUAL_BASES.into_iter().find(|name| repository.commit(name).is_ok()).ok_or_else(|| {
                 Failure::usage("the repository has no branch main or master")
                     .hint("name the branch that this one will be merged into: --base BRANCH")
+                    .hint(FETCH_HISTORY)
             })?,
         };
         let applied = repository.files_at(&repository.fork_point(base)?, folder)?;
@@ -103,10 +107,7 @@ impl<'a> Repository<'a> {
     }
 
     fn fork_point(&self, base: &str) -> Result<String, Failure> {
-        let unknown = |problem: String| {
-            Failure::usage(problem)
-                .hint("a pipeline must fetch the whole history: `fetch-depth: 0`, or `GIT_DEPTH: 0`")
-        };
+        let unknown = |problem: String| Failure::usage(problem).hint(FETCH_HISTORY);
         let commit =
             self.commit(base).map_err(|_| unknown(format!("the repository has no branch or commit {base}")))?;
         output(&mut self.git(&["merge-base", "HEAD", &commit]))

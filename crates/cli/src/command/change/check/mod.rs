@@ -30,7 +30,7 @@ pub(crate) struct Arguments {
     /// The folder of SQL migrations [default: the one in lockstep.toml, or where the framework keeps them]
     #[arg(value_name = "FOLDER")]
     folder: Option<PathBuf>,
-    /// The branch or commit whose files the databases have [default: the main branch]
+    /// The branch or commit whose files the databases have [default: main or master]
     #[arg(long, value_name = "REVISION")]
     base: Option<String>,
     /// Take the folder's last files for new, instead of asking git
@@ -42,9 +42,12 @@ pub(crate) struct Arguments {
     /// Version of PostgreSQL to use if it is installed, e.g. 15 [default: the newest one]
     #[arg(long, value_name = "VERSION", requires = "engine")]
     engine_version: Option<String>,
-    /// SQL file with what the folder's first file expects, such as older tables [default: lockstep-schema.sql, or an empty database]
+    /// SQL file with the schema of the base, such as a dump. The base's files are then not run
     #[arg(long, value_name = "FILE", requires = "engine")]
     schema: Option<PathBuf>,
+    /// SQL file with the objects that the folder's first file expects [default: lockstep-schema.sql, or an empty database]
+    #[arg(long, value_name = "FILE", requires = "engine", conflicts_with = "schema")]
+    setup: Option<PathBuf>,
     /// Accept the hazards with this code, as the same flag of `release prepare` will
     #[arg(long, value_name = "CODE", value_delimiter = ',')]
     allow: Vec<String>,
@@ -122,11 +125,14 @@ async fn check(arguments: &Arguments, context: &Context, checked: &mut Checked) 
             }
         })?;
     }
-    if files.is_empty() && !folder.is_dir() {
-        return Err(Failure::usage(format!("there is no folder {}", folder.display()))
+    // A mistyped name must not pass for a project without migrations.
+    let may_be_empty = files::has_no_files(folder) && context.project()?.is_some_and(|own| own.has_folder(folder));
+    if files.is_empty() && !may_be_empty {
+        return Err(Failure::usage(format!("{} has no migration", folder.display()))
             .hint("name the folder of your SQL migrations: lockstep change check FOLDER"));
     }
-    let branch = match arguments.last {
+    let mut branch = match arguments.last {
+        _ if !folder.is_dir() => Branch::of_last(files, 0),
         Some(count) => Branch::of_last(files, count),
         None => Branch::since(folder, files, arguments.base.as_deref())?,
     };
@@ -139,6 +145,9 @@ async fn check(arguments: &Arguments, context: &Context, checked: &mut Checked) 
         return Ok(());
     }
 
+    if arguments.schema.is_some() {
+        branch.applied.clear();
+    }
     let options = PlanOptions {
         grouping: Grouping::Upgrade,
         rehearsal: if arguments.no_rehearsal { RehearsalMode::Never } else { RehearsalMode::Always },
@@ -162,7 +171,8 @@ async fn check(arguments: &Arguments, context: &Context, checked: &mut Checked) 
 
 /// The schema on which the applied files run.
 fn base(arguments: &Arguments, project: &Project) -> Result<Base, Failure> {
-    let of_project = capture_base::of_project(project)?.filter(|_| arguments.schema.is_none());
+    let file = arguments.schema.as_deref().or(arguments.setup.as_deref());
+    let of_project = capture_base::of_project(project)?.filter(|_| file.is_none());
     let mut base = match (of_project, arguments.engine) {
         (Some(base), Some(engine)) if base.engine != engine => {
             let path = capture_base::path(project);
@@ -175,7 +185,7 @@ fn base(arguments: &Arguments, project: &Project) -> Result<Base, Failure> {
             .hint("check it against one: lockstep change plan --as-upgrade --until-usable"));
         }
         (Some(base), _) => base,
-        (None, Some(engine)) => capture_base::of_file(engine, arguments.schema.as_deref(), Some(project))?,
+        (None, Some(engine)) => capture_base::of_file(engine, file, Some(project))?,
         (None, None) => {
             return Err(Failure::usage("name the engine: --engine postgres, mariadb, mysql or sqlite"));
         }
@@ -192,7 +202,9 @@ async fn plan(context: &Context, base: &Base, branch: Branch, options: &PlanOpti
         let failure = Failure::usage(error.to_string());
         match error {
             lockstep_capture::Error::AppliedFileFails { .. } => failure
-                .hint("if it needs objects that no earlier file creates, put them into a file, and pass it with --schema"),
+                .hint(format!("check that the files are written for {}", base.engine))
+                .hint("if they need objects that none of them creates, pass a file that does with --setup")
+                .hint("or pass a dump of the base's schema with --schema, so that they need not run"),
             lockstep_capture::Error::Schema(_) => failure,
             _ => Failure { exit: Exit::Failed, ..failure },
         }
