@@ -5,5 +5,4 @@ CREATE TABLE drafts (id bigint PRIMARY KEY, name text) DEFAULT CHARSET=utf8mb4;
 ALTER TABLE drafts DROP COLUMN name;
 DROP TABLE drafts;
 ALTER TABLE users ADD COLUMN nick int;
-INSERT INTO users (id, nick) VALUES (2, 1);
 ALTER TABLE users DROP COLUMN nick;

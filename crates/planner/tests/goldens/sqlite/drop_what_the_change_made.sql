@@ -5,5 +5,4 @@ CREATE TABLE drafts (id INTEGER PRIMARY KEY, name TEXT);
 ALTER TABLE drafts DROP COLUMN name;
 DROP TABLE drafts;
 ALTER TABLE users ADD COLUMN nick TEXT;
-UPDATE users SET nick = 1;
 ALTER TABLE users DROP COLUMN nick;
