@@ -40,7 +40,7 @@ def test_a_plan_with_a_problem_is_not_submitted(cluster: Cluster, tmp_path: Path
 
 
 def test_a_file_that_cannot_be_planned_may_run_as_written(cluster: Cluster, tmp_path: Path) -> None:
-    (tmp_path / "0001_scratch.sql").write_text("CREATE TEMPORARY TABLE scratch (id integer);")
+    (tmp_path / "0001_scratch.sql").write_text("CREATE TEMPORARY VIEW scratch AS SELECT 1 AS id;")
     scratch = release(cluster, "scratch")
     assert len(scratch.plan(tmp_path).problems) == 1
     plan = scratch.plan(tmp_path, as_written=True)

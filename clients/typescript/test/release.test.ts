@@ -47,7 +47,7 @@ test("does not submit a plan with a problem", async () => {
 
 test("lets a file that cannot be planned run as written", async () => {
   const [folder, scratch] = [newFolder(), release("scratch")];
-  writeFileSync(join(folder, "0001_scratch.sql"), "CREATE TEMPORARY TABLE scratch (id integer);");
+  writeFileSync(join(folder, "0001_scratch.sql"), "CREATE TEMPORARY VIEW scratch AS SELECT 1 AS id;");
   assert.equal((await scratch.plan(folder)).problems.length, 1);
   const plan = await scratch.plan(folder, { asWritten: true });
   assert.deepEqual([plan.problems, plan.decisions.map(({ code }) => code)], [[], ["as_written"]]);

@@ -1,10 +1,9 @@
 //! Turns the migrations of a framework into SQL files: runs its own command on a throwaway database, and reads the server's log.
 //!
-//! A [`Probe`] shows first that the command will use that database. The command runs twice,
-//! the second time with other generated ids, and if it writes rows a third time with other counts of affected rows. A statement that differs between the runs, or that follows a read of
+//! A [`Probe`] shows first that the command will use that database. The command runs a second time with other generated ids, and if it
+//! writes rows a third time with other counts of affected rows. A statement that differs between the runs, or that follows a read of
 //! the application's rows, may be wrong for a real database: a job runs that code there. Where that cannot work, the file stays undecided
-//! until a person has edited it.
-//! A third database replays the files, and must end with the command's schema.
+//! until a person has edited it. In the end, a fresh database replays the files, and must have the command's schema.
 //!
 //! Deliberately absent: reading or writing the folder of SQL files, and any knowledge of a cluster.
 

@@ -146,7 +146,8 @@ const OFFLINE_EXAMPLES: &str = "\
 cluster backup backup --config agent.toml
 cluster migrate --config agent.toml --data-dir empty --dry-run
 cluster recover --config agent.toml --reason lost
-change capture --engine sqlite";
+change capture --engine sqlite
+change check --engine sqlite --last 1";
 
 /// With a framework of one migration.
 const PROJECT: &str = r#"[project]
