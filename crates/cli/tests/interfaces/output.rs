@@ -154,6 +154,7 @@ const PROJECT: &str = r#"[project]
 app = "shop"
 folder = "captured"
 migrate_is_safe = true
+allow = ["sources_checked_elsewhere"]
 migrate = ["python3", "-c", "import sqlite3, sys; sqlite3.connect(sys.argv[1]).executescript(sys.argv[2])", "{database}",
     "CREATE TABLE schema_migrations (version); INSERT INTO schema_migrations (version) VALUES ('1')"]"#;
 
