@@ -1,4 +1,4 @@
-//! A check that takes the place of NOT NULL comes first. In between, a row could get in that neither release's schema allows.
+//! A check that replaces NOT NULL is added first. Otherwise a client could write a row that both releases' schemas reject.
 
 use crate::net::change::Change;
 use crate::net::clause::Action;
