@@ -3,6 +3,7 @@
 mod history_tables;
 mod left_out;
 mod other_databases;
+mod prisma;
 mod secrets;
 mod sources;
 

@@ -19,7 +19,7 @@ const REMOVED_VARIABLES: [&str; 7] = [
     "LOCKSTEP_OPERATOR_TOKEN_FILE",
 ];
 
-const FIXED_VARIABLES: [(&str, &str); 6] = [
+const FIXED_VARIABLES: [(&str, &str); 7] = [
     // So that two runs send the same statements. Python's order of sets depends on the seed.
     ("PYTHONHASHSEED", "0"),
     ("TZ", "UTC"),
@@ -31,6 +31,8 @@ const FIXED_VARIABLES: [(&str, &str); 6] = [
     ("MIKRO_ORM_MIGRATIONS_SNAPSHOT_ON_MIGRATE", "false"),
     // With `NODE_ENV=test`, Kysely would list nothing.
     ("CONSOLA_LEVEL", "3"),
+    // A run on a throwaway database is nothing to report.
+    ("PRISMA_DISABLE_TELEMETRY", "1"),
 ];
 
 /// A framework's migrate command.

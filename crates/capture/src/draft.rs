@@ -35,9 +35,7 @@ impl Draft {
         let (statements, twins) = (&migration.statements, reruns.twins);
         let (parts, mut lines) = (doubt::parts(engine, statements, reruns), Vec::new());
         for Part { positions, doubt } in &parts {
-            lines.extend(
-                doubt.as_ref().map(|cause| format!("-- {UNDECIDED}: the migration {cause}\n{UNDECIDED_ADVICE}")),
-            );
+            lines.extend(doubt.as_ref().map(mark));
             lines.extend(positions.clone().filter_map(|at| match (&statements[at].effect, doubt) {
                 (Effect::Read { .. }, None) => None,
                 (_, None) => Some(terminated(engine, &statements[at].text)),
@@ -86,6 +84,15 @@ fn with_job(engine: Engine, migration: &Migration, parts: &[Part], records: &str
         rest: format!("{directive}\n{}{records}", sql(&statements[positions.end..])),
         effects: statements[positions.clone()].iter().map(|statement| statement.effect.clone()).collect(),
     })
+}
+
+fn mark(cause: impl Display) -> String {
+    format!("-- {UNDECIDED}: the migration {}\n{UNDECIDED_ADVICE}", cause.to_string().replace(['\n', '\r'], " "))
+}
+
+/// The mark of an undecided part, and its statements as comments.
+pub(crate) fn undecided(cause: &str, statements: &[String]) -> String {
+    format!("{}\n{}", mark(cause), comment(&statements.join("\n")))
 }
 
 /// Begins each line of a statement that is shown and not run.

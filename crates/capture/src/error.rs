@@ -33,6 +33,15 @@ pub enum Error {
         /// Within the project.
         folder: std::path::PathBuf,
     },
+    /// The base lacks Prisma's own tables.
+    #[error("the database has no signature of Prisma 8")]
+    PrismaUnsigned,
+    /// Prisma has named a migration that no folder of the project has.
+    #[error("the project has no {}", .0.display())]
+    PrismaMigrationMissing(std::path::PathBuf),
+    /// A file or an answer of Prisma has an unknown form.
+    #[error("cannot read {what} of Prisma: {source}")]
+    PrismaUnreadable { what: String, source: serde_json::Error },
     /// The schema cannot be read as statements, or the server refuses one.
     #[error("the schema cannot be loaded: {0}")]
     Schema(String),

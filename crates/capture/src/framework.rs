@@ -11,10 +11,12 @@ pub(crate) enum Framework {
     Sequelize,
     Kysely,
     MikroOrm,
+    /// From version 8 on.
+    Prisma,
 }
 
 /// The last part of a program's path, or the module of `python -m`.
-const PROGRAMS: [(&str, Framework); 16] = [
+const PROGRAMS: [(&str, Framework); 17] = [
     ("manage.py", Framework::Django),
     ("django-admin", Framework::Django),
     ("django", Framework::Django),
@@ -31,11 +33,30 @@ const PROGRAMS: [(&str, Framework); 16] = [
     ("kysely-ctl", Framework::Kysely),
     ("mikro-orm", Framework::MikroOrm),
     ("mikro-orm-esm", Framework::MikroOrm),
+    ("prisma", Framework::Prisma),
 ];
 
 /// Options that choose the settings or the database. Each has a value.
-const OPTIONS_OF_SETTINGS: &str = "--database --settings --pythonpath --env --knexfile --cwd -d --dataSource -c --config \
-    --url --options-path --migrations-path -e --environment --context --contextName";
+const OPTIONS_OF_SETTINGS: [&str; 18] = [
+    "--database",
+    "--settings",
+    "--pythonpath",
+    "--env",
+    "--knexfile",
+    "--cwd",
+    "-d",
+    "--dataSource",
+    "-c",
+    "--config",
+    "--url",
+    "--options-path",
+    "--migrations-path",
+    "-e",
+    "--environment",
+    "--context",
+    "--contextName",
+    "--db",
+];
 
 /// Flags that every subcommand needs. npm passes on what follows `--`, and Kysely would ask the network for a newer version.
 const FLAGS_OF_SETTINGS: [&str; 2] = ["--", "--no-outdated-check"];
@@ -44,8 +65,16 @@ const FLAGS_OF_SETTINGS: [&str; 2] = ["--", "--no-outdated-check"];
 const OTHER_OPTIONS: [&str; 6] = ["--verbosity", "-v", "--schema", "-s", "--transaction", "-t"];
 
 /// The same, without a value.
-const OTHER_FLAGS: [&str; 7] =
-    ["--noinput", "--no-input", "--skip-checks", "--shared", "--tenant", "--verbose", "--trace"];
+const OTHER_FLAGS: [&str; 8] = [
+    "--no-advance-ref",
+    "--noinput",
+    "--no-input",
+    "--skip-checks",
+    "--shared",
+    "--tenant",
+    "--verbose",
+    "--trace",
+];
 
 /// One call of a framework's migrate command.
 pub(crate) struct Call {
@@ -88,6 +117,10 @@ impl Call {
         if matches!(framework, Framework::Rails | Framework::Django) && !is_first {
             return None;
         }
+        // Up to version 7, `prisma migrate` runs SQL files.
+        if framework == Framework::Prisma && program.last().is_none_or(|group| group != "db") {
+            return None;
+        }
 
         let mut call = Self {
             framework,
@@ -104,7 +137,7 @@ impl Call {
             let mut value = || if has_value { None } else { arguments.next().cloned() };
             match framework {
                 _ if FLAGS_OF_SETTINGS.contains(&name) => call.settings.push(argument.clone()),
-                _ if OPTIONS_OF_SETTINGS.split_whitespace().any(|option| option == name) => {
+                _ if OPTIONS_OF_SETTINGS.contains(&name) => {
                     call.settings.extend([argument.clone()].into_iter().chain(value()));
                 }
                 _ if OTHER_OPTIONS.contains(&name) => drop(value()),
@@ -140,10 +173,12 @@ impl Call {
             Framework::TypeOrm => self.with(&["migration:show"]),
             Framework::Sequelize => self.with(&["db:migrate:status"]),
             Framework::MikroOrm => self.with(&["migration:pending"]),
+            Framework::Prisma => self.with(&["migrate", "--dry-run", "--json"]),
         }
     }
 
-    fn with(&self, subcommand: &[&str]) -> Vec<String> {
+    /// The same call with another subcommand.
+    pub(crate) fn with(&self, subcommand: &[&str]) -> Vec<String> {
         let subcommand = Vec::from_iter(subcommand.iter().map(ToString::to_string));
         let words = [&self.program[..], &subcommand, &self.settings].concat();
         match &self.shell {
@@ -166,6 +201,7 @@ impl Framework {
             Self::TypeOrm => subcommand == "migration:run",
             Self::Sequelize => subcommand == "db:migrate",
             Self::MikroOrm => subcommand == "migration:up",
+            Self::Prisma => subcommand == "migrate",
         }
     }
 }
@@ -197,6 +233,8 @@ mod tests {
             ),
             ("npx|sequelize-cli|db:migrate|--url={url}", Some("npx|sequelize-cli|db:migrate:status|--url={url}")),
             ("npx|mikro-orm|migration:up|--config|a.ts", Some("npx|mikro-orm|migration:pending|--config|a.ts")),
+            ("npx|prisma|db|migrate|--db|{url}", Some("npx|prisma|db|migrate|--dry-run|--json|--db|{url}")),
+            ("npx|prisma|migrate", None),
             ("npx|typeorm|migration:run|--fake", None),
             ("npx|sequelize-cli|db:migrate|--to|1-a.js", None),
             ("sh|-c|./manage.py migrate && flyway migrate", None),

@@ -22,6 +22,7 @@ mod job;
 mod migration;
 mod pending;
 mod permissions;
+mod prisma;
 mod probe;
 mod recording;
 mod sandbox;
@@ -43,6 +44,7 @@ pub use sources::{Difference, Input, Sources};
 use doubt::Reruns;
 use draft::{Draft, terminated};
 use folder::Folder;
+use framework::{Call, Framework};
 use lockstep_core::{Engine, Schema};
 use lockstep_planner::bookkeeping::HistoryTable;
 use lockstep_planner::source::SourceChange;
@@ -106,6 +108,9 @@ pub async fn capture(
 ) -> Result<Capture, Error> {
     let mut server = Server::start(base).await?;
     probe.run(&mut server, command.directory).await?;
+    if let Some([call @ Call { framework: Framework::Prisma, .. }]) = Call::all(command.words).as_deref() {
+        return prisma::capture(&mut server, base, call, command.directory, existing).await;
+    }
     let sandbox = server.sandbox(Ids::Usual).await?;
     let mut warnings = Vec::from_iter(sandbox.refused.iter().map(|refused| format!("the copy lacks {refused}")));
     let schema = sandbox.schema().await?;

@@ -4,7 +4,7 @@
 
 use crate::framework::{Call, Framework};
 use crate::sandbox::{Ids, Server};
-use crate::{Base, Command, Error, applied_migrations, folder};
+use crate::{Base, Command, Error, applied_migrations, folder, prisma};
 use lockstep_planner::source::SourceChange;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -43,14 +43,18 @@ impl Question {
         let sandbox = server.sandbox(Ids::Usual).await?;
         let applied = applied_migrations(&sandbox, base, &sandbox.schema().await?).await?;
         let output = sandbox.fenced(Command { words: &self.words, directory }.run(&sandbox.address)).await?;
-        let pending = pending(self.framework, &output, &applied);
+        let pending = pending(self.framework, &output, &applied)?;
         Ok(pending.into_iter().filter(|migration| !has_file(migration, files)).map(str::to_owned).collect())
     }
 }
 
 /// `applied` are the rows of the framework's table.
-fn pending<'a>(framework: Option<Framework>, listing: &'a str, applied: &BTreeSet<String>) -> Vec<&'a str> {
-    use Framework::{Alembic, Django, Knex, Kysely, MikroOrm, Rails, Sequelize, TypeOrm};
+fn pending<'a>(
+    framework: Option<Framework>,
+    listing: &'a str,
+    applied: &BTreeSet<String>,
+) -> Result<Vec<&'a str>, Error> {
+    use Framework::{Alembic, Django, Knex, Kysely, MikroOrm, Prisma, Rails, Sequelize, TypeOrm};
     let migration: fn(&str) -> Option<&str> = match framework {
         None => |line| Some(line.trim()).filter(|name| !name.is_empty()),
         Some(Django) => |line| line.strip_prefix("[ ]")?.split_whitespace().next(),
@@ -62,9 +66,10 @@ fn pending<'a>(framework: Option<Framework>, listing: &'a str, applied: &BTreeSe
         Some(MikroOrm) => {
             |line| Some(line.trim().strip_circumfix('│', '│')?.trim()).filter(|name| *name != "Name")
         }
-        Some(Alembic) => return pending_revisions(&revisions(listing), applied),
+        Some(Alembic) => return Ok(pending_revisions(&revisions(listing), applied)),
+        Some(Prisma) => return Ok(prisma::route(listing)?.iter().map(|edge| edge.dir_name).collect()),
     };
-    listing.lines().filter_map(migration).filter(|migration| !applied.contains(*migration)).collect()
+    Ok(listing.lines().filter_map(migration).filter(|migration| !applied.contains(*migration)).collect())
 }
 
 /// A migration of Alembic.
@@ -153,7 +158,7 @@ Rev: b1 (branchpoint)\nParent: <base>\nBranches into: b2, a2\nBranch names: bill
         ] {
             let applied = applied.split_whitespace().map(str::to_owned).collect();
             assert_eq!(
-                pending(Some(framework), listing, &applied).join(" "),
+                pending(Some(framework), listing, &applied).unwrap().join(" "),
                 expected,
                 "{framework:?} {applied:?}"
             );

@@ -5,6 +5,8 @@
 mod build;
 mod search;
 
+pub(crate) use search::files;
+
 use crate::{Capture, Error, folder};
 use lockstep_planner::source::SourceChange;
 use std::collections::BTreeMap;

@@ -1,7 +1,7 @@
 //! The little that a capture reads of a statement: its keywords, and the tables and functions that it names.
 
 use lockstep_core::Engine;
-use lockstep_sql::Piece;
+use lockstep_sql::{Kind, Piece, pieces};
 
 /// Keywords that end the list of tables behind `FROM`.
 const AFTER_FROM: [&str; 11] =
@@ -125,6 +125,22 @@ impl<'a> Tokens<'a> {
         });
         defined.collect()
     }
+}
+
+/// A statement of PostgreSQL with these expressions for `$1`, `$2` and so on.
+pub(crate) fn with_parameters(sql: &str, values: &[String]) -> String {
+    let (mut filled, mut pieces) = (String::new(), pieces(Engine::Postgres, sql).peekable());
+    while let Some(piece) = pieces.next() {
+        let number = pieces.peek().filter(|next| piece.text == "$" && next.kind == Kind::Number);
+        match number.and_then(|number| values.get(number.text.parse::<usize>().ok()?.checked_sub(1)?)) {
+            Some(value) => {
+                filled.push_str(value);
+                pieces.next();
+            }
+            None => filled.push_str(piece.text),
+        }
+    }
+    filled
 }
 
 #[cfg(test)]

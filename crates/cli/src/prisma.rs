@@ -15,9 +15,10 @@ pub(crate) fn refuse_version_8(root: &Path, sql_folder: Option<&Path>) -> Result
     match in_project.chain(in_package).find_map(|folder| first_migration(&folder.join("app"))) {
         None => Ok(()),
         Some(migration) => Err(Failure::usage(format!(
-            "{} is a migration of Prisma 8, which Lockstep cannot read; nothing was changed",
+            "{} is a migration of Prisma 8, but the project has no migrate command; nothing was changed",
             migration.display()
-        ))),
+        ))
+        .hint(r#"on PostgreSQL, set `migrate = ["npx", "prisma", "db", "migrate", "--db", "{url}"]` in lockstep.toml, and run `lockstep init` again"#)),
     }
 }
 

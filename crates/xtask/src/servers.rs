@@ -23,6 +23,18 @@ const PYTHON: Server = Server {
     is_there: || succeeds("python3", ["-c", "import ensurepip, ssl, venv"]),
 };
 
+const LARAVEL: Server = Server {
+    name: "Laravel",
+    packages: "php-cli php-laravel-framework php-mysql php-pgsql",
+    remedy: "install PHP with its drivers for PostgreSQL and MySQL, and Laravel's components on its include path",
+    is_there: || {
+        succeeds(
+            "php",
+            ["-r", "require 'Illuminate/Database/autoload.php'; exit((int) !extension_loaded('pdo_pgsql'));"],
+        )
+    },
+};
+
 const SERVERS: [Server; 10] = [
     Server {
         name: "PostgreSQL",
@@ -94,6 +106,11 @@ pub(crate) fn set_up() -> Result<()> {
 /// As [`set_up`], but only what installs packages from PyPI.
 pub(crate) fn set_up_python() -> Result<()> {
     set_up_missing(&[PYTHON])
+}
+
+/// The same for Laravel.
+pub(crate) fn set_up_laravel() -> Result<()> {
+    set_up_missing(&[LARAVEL])
 }
 
 fn set_up_missing(needed: &[Server]) -> Result<()> {

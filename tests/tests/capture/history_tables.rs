@@ -18,6 +18,8 @@ struct Tool {
     status: &'static str,
     /// The status has it once for each pending migration.
     pending_mark: &'static str,
+    /// False if `init` must be told the commands.
+    is_built_in: bool,
 }
 
 const TYPEORM: Tool = Tool {
@@ -25,6 +27,7 @@ const TYPEORM: Tool = Tool {
     migrate: "npx typeorm migration:run -d data-source.js",
     status: "npx typeorm migration:show -d data-source.js",
     pending_mark: "[ ]",
+    is_built_in: true,
 };
 
 const SEQUELIZE: Tool = Tool {
@@ -32,6 +35,7 @@ const SEQUELIZE: Tool = Tool {
     migrate: "npx sequelize-cli db:migrate",
     status: "npx sequelize-cli db:migrate:status",
     pending_mark: "down ",
+    is_built_in: true,
 };
 
 const KYSELY: Tool = Tool {
@@ -39,6 +43,7 @@ const KYSELY: Tool = Tool {
     migrate: "npx kysely migrate:latest --no-outdated-check",
     status: "npx kysely migrate:list --no-outdated-check",
     pending_mark: "[ ]",
+    is_built_in: true,
 };
 
 const MIKRO_ORM: Tool = Tool {
@@ -46,6 +51,15 @@ const MIKRO_ORM: Tool = Tool {
     migrate: "npx mikro-orm migration:up",
     status: "npx mikro-orm migration:pending",
     pending_mark: "Migration2026",
+    is_built_in: true,
+};
+
+const LARAVEL: Tool = Tool {
+    project: "laravel",
+    migrate: "php artisan migrate --force",
+    status: "php artisan migrate:status",
+    pending_mark: "| No ",
+    is_built_in: false,
 };
 
 impl Tool {
@@ -74,7 +88,11 @@ impl Tool {
         let (mut shop, later) = self.project(engine).await;
         migrate(&shop, self.migrate);
         shop.sql(&NODES, "INSERT INTO customers (id, mail) VALUES (1, 'ann')").await;
-        shop.init(&["--release", "1"], 0, self.migrate);
+        let mut arguments = vec!["--release", "1"];
+        if !self.is_built_in {
+            arguments.extend(["--probe", self.status, "--"].into_iter().chain(self.migrate.split(' ')));
+        }
+        shop.init(&arguments, 0, self.migrate);
         let administrator = if engine == Postgres { "postgres" } else { "root" };
         for user in [administrator, "shop_owner"] {
             shop.run(&format!("connection ignore --user {user} --reason test"), 0, "");
@@ -85,7 +103,11 @@ impl Tool {
         shop.run("release prepare 2", USAGE, " new");
         let sum = shop.read("lockstep.sum");
         fs::remove_file(shop.root.join("lockstep.sum")).unwrap();
-        shop.run("release prepare 2", USAGE, "sql-migrations has no file for");
+        shop.run(
+            "release prepare 2",
+            USAGE,
+            if self.is_built_in { "sql-migrations has no file for" } else { "lockstep.sum" },
+        );
         shop.write("lockstep.sum", &sum);
 
         let files = migration_files(&shop);
@@ -136,7 +158,7 @@ macro_rules! ships {
     )+};
 }
 
-ships!(typeorm: TYPEORM, sequelize: SEQUELIZE, kysely: KYSELY, mikro_orm: MIKRO_ORM);
+ships!(typeorm: TYPEORM, sequelize: SEQUELIZE, kysely: KYSELY, mikro_orm: MIKRO_ORM, laravel: LARAVEL);
 
 async fn leave_their_own_database_alone(engine: Engine) {
     for one in [TYPEORM, SEQUELIZE, KYSELY, MIKRO_ORM] {

@@ -9,7 +9,7 @@ use lockstep_tests::wait;
 
 /// The migration of each release. The data statements show if they run twice.
 const MIGRATIONS: [&str; 4] = [
-    "CREATE TABLE django_migrations (app varchar(50) NOT NULL, name varchar(50) NOT NULL);
+    "CREATE TABLE {history} (app varchar(50) NOT NULL, name varchar(50) NOT NULL);
      CREATE TABLE notes (id int PRIMARY KEY, title varchar(50), fax varchar(50), visits int NOT NULL DEFAULT 0);
      CREATE INDEX by_title ON notes (title);
      CREATE TABLE drafts (id serial PRIMARY KEY, body varchar(50))",
@@ -35,10 +35,22 @@ const WRITES: [(&str, &str); 4] = [
     ("INSERT INTO notes (id, heading, stars) VALUES ({id}, 'note {id}', 3)", "heading"),
 ];
 
+/// The table that records the migrations.
+struct History {
+    table: &'static str,
+    /// Stands above each of its rows.
+    directive: &'static str,
+}
+
+const OF_DJANGO: History = History { table: "django_migrations", directive: "" };
+
+const OF_ANOTHER_TOOL: History = History { table: "applied_steps", directive: "-- lockstep: history app, name\n" };
+
 struct Shop {
     cluster: Cluster,
     has_schemas: bool,
     migrations: [&'static str; 4],
+    history: History,
     /// Each with the number of its notes.
     tenants: Vec<(String, i64)>,
 }
@@ -46,6 +58,10 @@ struct Shop {
 impl Shop {
     /// Release 1 is deployed.
     async fn start(engine: Engine, has_schemas: bool) -> Self {
+        Self::start_with(engine, has_schemas, OF_DJANGO).await
+    }
+
+    async fn start_with(engine: Engine, has_schemas: bool, history: History) -> Self {
         let tables = toml::toml! {
             clients.interval = "200ms"
             clients.watch = false
@@ -57,7 +73,7 @@ impl Shop {
         } else {
             cluster.reload_with(toml::toml! { tenants = "tenant_*" });
         }
-        let shop = Self { cluster, has_schemas, migrations: MIGRATIONS, tenants: Vec::new() };
+        let shop = Self { cluster, has_schemas, migrations: MIGRATIONS, history, tenants: Vec::new() };
         shop.prepare(1).await;
         run(&shop.cluster, "release deployed shop 1", 0).await;
         shop
@@ -69,7 +85,9 @@ impl Shop {
             "DROP TABLE drafts",
             if can_restore_tables { "DROP TABLE drafts" } else { "CREATE INDEX by_stars ON notes (stars)" },
         );
-        format!("{sql};\nINSERT INTO django_migrations (app, name) VALUES ('shop', '000{release}');")
+        let History { table, directive } = self.history;
+        let sql = sql.replace("{history}", table);
+        format!("{sql};\n{directive}INSERT INTO {table} (app, name) VALUES ('shop', '000{release}');")
     }
 
     /// Accepts all hazards.
@@ -156,6 +174,12 @@ async fn schemas() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn schemas_of_a_tool_that_the_files_describe() {
+    tenants_of_either_release_join_at_any_time(Shop::start_with(Engine::Postgres, true, OF_ANOTHER_TOOL).await)
+        .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn databases_of_postgres() {
     tenants_of_either_release_join_at_any_time(Shop::start(Engine::Postgres, false).await).await;
 }
@@ -210,7 +234,7 @@ async fn tenants_of_either_release_join_at_any_time(mut shop: Shop) {
             *notes,
             "{tenant}"
         );
-        assert_eq!(shop.count(tenant, "django_migrations").await, 4, "{tenant}");
+        assert_eq!(shop.count(tenant, shop.history.table).await, 4, "{tenant}");
     }
     shop.cluster.finish().await;
 }

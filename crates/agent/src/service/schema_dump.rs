@@ -35,7 +35,8 @@ pub(super) async fn read(
 
 async fn dump_of(database: &dyn Database, named: Option<&str>) -> Result<v1::GetSchemaDumpResponse, Error> {
     let (mut scripts, schema) = (dump::definitions(database).await?, database.schema().await?);
-    let histories = BUILT_IN.iter().flat_map(|history| history.tables_in(&schema));
+    let histories =
+        BUILT_IN.iter().flat_map(|history| history.tables_in(&schema).chain(history.head_tables_in(&schema)));
     let metadata = BUILT_IN.iter().filter_map(|history| history.metadata_table.as_deref());
     let others = metadata.chain(PERMISSION_TABLES).chain(named).flat_map(|name| tables_named(&schema, name));
     let (mut seen, mut tables) = (BTreeSet::new(), Vec::from_iter(histories.chain(others)));

@@ -2,11 +2,10 @@
 
 use super::{Address, Entry, Event, Ids, NameQueries, Sandbox, USER, utf8};
 use crate::Error;
-use crate::syntax::Tokens;
+use crate::syntax::{Tokens, with_parameters};
 use lockstep_core::Engine::Postgres;
 use lockstep_database::plain;
 use lockstep_rehearsal::local_postgres::LocalPostgres;
-use lockstep_sql::{Kind, pieces};
 use std::collections::BTreeSet;
 
 /// Each entry begins with its database and its session.
@@ -134,7 +133,7 @@ fn entries(log: &str, database: &str) -> Vec<Entry> {
         let awaiting = awaiting.map(|position| awaits_parameters.swap_remove(position));
         let event = match (level, awaiting.map(|at| &mut entries[at].event)) {
             ("DETAIL", Some(Event::Executed(sql))) => {
-                *sql = with_parameters(sql, text);
+                *sql = with_logged_parameters(sql, text);
                 continue;
             }
             ("ERROR", _) => Event::Failed,
@@ -158,26 +157,13 @@ fn executed(text: &str) -> Option<&str> {
 }
 
 /// Fills in the values of `parameters: $1 = 'a', $2 = NULL`.
-fn with_parameters(sql: &str, detail: &str) -> String {
+fn with_logged_parameters(sql: &str, detail: &str) -> String {
     let tokens = Tokens::of(Postgres, detail);
     if !tokens.is(0, &["parameters"]) {
         return sql.to_owned();
     }
     let values = tokens.0.windows(2).filter(|pair| pair[0].text == "=").map(|pair| pair[1].text);
-    let values = Vec::from_iter(values);
-
-    let (mut filled, mut pieces) = (String::new(), pieces(Postgres, sql).peekable());
-    while let Some(piece) = pieces.next() {
-        let number = pieces.peek().filter(|next| piece.text == "$" && next.kind == Kind::Number);
-        match number.and_then(|number| values.get(number.text.parse::<usize>().ok()?.checked_sub(1)?)) {
-            Some(value) => {
-                filled.push_str(value);
-                pieces.next();
-            }
-            None => filled.push_str(piece.text),
-        }
-    }
-    filled
+    with_parameters(sql, &Vec::from_iter(values.map(str::to_owned)))
 }
 
 #[cfg(test)]

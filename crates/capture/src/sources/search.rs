@@ -1,7 +1,7 @@
 //! Finds a project's migrations by their content, since each framework lets a project choose their folders.
 
 use super::Input;
-use crate::Error;
+use crate::{Error, prisma};
 use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt as _;
@@ -35,10 +35,16 @@ const NODE_MARKS: [&str; 8] = [
 const PACKAGE_LOCKS: [&str; 6] =
     ["uv.lock", "poetry.lock", "pdm.lock", "Pipfile.lock", "pylock.toml", "Gemfile.lock"];
 
-/// The inputs of a capture, relative to `root`. With `named` paths, their files are the migrations.
-pub(super) fn inputs(root: &Path, named: &[PathBuf]) -> Result<Vec<(Input, PathBuf)>, Error> {
+/// The project's own files, relative to `root`.
+pub(crate) fn files(root: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut files = Vec::new();
     collect(root, Path::new(""), &GENERATED_FOLDERS, &mut files)?;
+    Ok(files)
+}
+
+/// The inputs of a capture, relative to `root`. With `named` paths, their files are the migrations.
+pub(super) fn inputs(root: &Path, named: &[PathBuf]) -> Result<Vec<(Input, PathBuf)>, Error> {
+    let mut files = files(root)?;
     let packages = Vec::from_iter(files.iter().filter(|path| lists_packages(path)).cloned());
 
     if named.is_empty() {
@@ -112,7 +118,8 @@ pub(super) fn extension(path: &Path) -> &str {
 }
 
 fn is_migration(root: &Path, path: &Path) -> Result<bool, Error> {
-    let is_numbered = path.file_name().is_some_and(|name| name.as_bytes()[0].is_ascii_digit());
+    let has_number = |path: &Path| path.file_name().is_some_and(|name| name.as_bytes()[0].is_ascii_digit());
+    let (is_numbered, is_numbered_folder) = (has_number(path), path.parent().is_some_and(has_number));
     let is_in_migrations = path.parent().is_some_and(|folder| folder.to_string_lossy().contains("migrat"));
     let is_mark: fn(&str) -> bool = match extension(path) {
         "py" => |line| {
@@ -124,6 +131,7 @@ fn is_migration(root: &Path, path: &Path) -> Result<bool, Error> {
         "js" | "cjs" | "mjs" | "ts" | "cts" | "mts" if is_numbered || is_in_migrations => {
             |line| NODE_MARKS.iter().any(|mark| line.contains(mark))
         }
+        "json" => return Ok(is_numbered_folder && path.ends_with(prisma::OPERATIONS)),
         "php" | "exs" if is_numbered => |line| line.contains("Migration"),
         _ => return Ok(false),
     };

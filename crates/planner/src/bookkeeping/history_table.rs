@@ -33,6 +33,8 @@ pub struct HistoryTable {
     pub derives_lock_table: bool,
     /// Holds definitions, such as those of views. The tool reads it as it reads the catalog.
     pub metadata_table: Option<String>,
+    /// Lies in the same namespace, and says which migration is the newest. The tool needs its rows to find the pending ones.
+    pub head_table: Option<String>,
     /// True: it has the newest version of each branch, and no history.
     pub has_only_heads: bool,
     /// True: a write to it needs no directive.
@@ -96,6 +98,14 @@ impl HistoryTable {
         schema.tables.iter().filter(move |(name, table)| self.is_named(name) && fits(table))
     }
 
+    /// The [head table](Self::head_table) beside each of [these](Self::tables_in).
+    pub fn head_tables_in<'a>(&self, schema: &'a Schema) -> impl Iterator<Item = (&'a String, &'a Table)> {
+        self.tables_in(schema).filter_map(|(name, _)| {
+            let namespace = name.strip_suffix(bare(name))?;
+            schema.tables.get_key_value(&format!("{namespace}{}", self.head_table.as_ref()?))
+        })
+    }
+
     /// Its key as the SQL of a query of one of [these tables](Self::tables_in).
     #[must_use]
     pub fn key_in(&self, engine: Engine, table: &Table) -> Vec<String> {
@@ -150,6 +160,7 @@ mod tests {
             ("\"SequelizeMeta\" (name text)", "sequelize"),
             ("databasechangelog (id text, author text, filename text, tag text)", "liquibase"),
             ("kysely_migration (id int)", ""),
+            ("ledger (id int, migration_name text, amount int)", ""),
         ] {
             let (target, mut catalog) =
                 (Target { engine: Postgres, version: 15 }, Catalog::of(Default::default(), Default::default()));

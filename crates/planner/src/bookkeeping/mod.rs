@@ -34,7 +34,8 @@ use lockstep_sql::token::plain_words;
 use tools::TOOLS;
 
 const NO_RECORD: &str = "the directive `history` must be the only one above an `INSERT INTO table (columns) VALUES (...)`, \
-    with a literal for each column that it names, and a table name of letters, digits and underscores";
+    with a literal for each column that it names, and a table name of letters, digits and underscores; \
+    or stand with one `revert` above an UPDATE";
 
 /// One write to a tool's table.
 struct Entry {
@@ -45,6 +46,8 @@ struct Entry {
     /// A condition for the row that it adds, and for the row that it removes.
     adds: Option<String>,
     removes: Option<String>,
+    /// A condition for the row that it updates, afterwards.
+    leaves: Option<String>,
     heads: Option<Heads>,
     line: Line,
     /// True: the statement stands in a file.
@@ -210,7 +213,12 @@ impl Bookkeeping {
     /// The change waits on a node where the tool has run the file itself, or has not run the one before it.
     fn add(&mut self, entry: Entry, catalog: &Catalog) {
         let table = &entry.table;
-        let is_own = |row: &&String| self.entries.iter().any(|earlier| earlier.adds.as_ref() == Some(*row));
+        let is_own = |row: &&String| {
+            self.entries
+                .iter()
+                .flat_map(|earlier| earlier.adds.iter().chain(&earlier.leaves))
+                .any(|own| own == *row)
+        };
         let is_absent = entry.adds.as_ref().map(|row| assertion(
             format!("the migration has not run yet: {table} has no row with {row} (if your tool has run it, cancel this change and repeat `lockstep release prepare`)"),
             format!("{}{row}", rows_where(table)),

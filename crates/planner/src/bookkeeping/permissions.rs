@@ -51,6 +51,7 @@ fn insertion(engine: Engine, statement: &ScriptStatement) -> Option<Entry> {
         revert: REVERT_NOTHING.to_owned(),
         adds: None,
         removes: None,
+        leaves: None,
         heads: None,
         line: statement.line.clone(),
         is_written: true,

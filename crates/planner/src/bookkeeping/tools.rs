@@ -182,6 +182,7 @@ impl Tool {
             revert,
             adds: Some(key),
             removes: None,
+            leaves: None,
             heads: None,
             line: line.clone(),
             is_written: false,

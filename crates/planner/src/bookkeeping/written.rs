@@ -4,8 +4,9 @@ use super::history_table::HistoryTable;
 use super::{Entry, Heads};
 use crate::name::joined;
 use crate::rules::outline::Outline;
-use crate::script::ScriptStatement;
+use crate::script::{Directive, ScriptStatement};
 use lockstep_core::Engine;
+use lockstep_core::step::HistoryKind;
 use lockstep_sql::Kind;
 use lockstep_sql::token::{Reader, tokens};
 
@@ -13,8 +14,15 @@ impl HistoryTable {
     /// `None` unless the statement writes this table as the tool does.
     pub(super) fn read(&self, engine: Engine, statement: &ScriptStatement) -> Option<Entry> {
         let [write] = &Outline::of(engine, statement).writes[..] else { return None };
-        if !self.is_named(&write.table) || statement.directives.iter().any(|one| one.history().is_none()) {
+        if !self.is_named(&write.table) {
             return None;
+        }
+        match Vec::from_iter(statement.directives.iter().filter(|one| one.history().is_none()))[..] {
+            [] => {}
+            [Directive::Revert { statement: revert }] if !self.is_known_by_name && !self.has_only_heads => {
+                return moved_head(engine, statement, &write.table, revert);
+            }
+            _ => return None,
         }
         let spelled = |column: &String| match self.is_known_by_name {
             true => column.clone(),
@@ -55,6 +63,7 @@ impl HistoryTable {
             revert,
             adds: condition(&columns, &added),
             removes: condition(&columns, &removed),
+            leaves: None,
             heads: self.has_only_heads.then(heads),
             line: statement.line.clone(),
             is_written: true,
@@ -75,6 +84,28 @@ impl HistoryTable {
         }
         Some(rows)
     }
+}
+
+/// An UPDATE of the row that names the newest migration. That row must be as the condition expects it.
+fn moved_head(engine: Engine, statement: &ScriptStatement, table: &str, revert: &str) -> Option<Entry> {
+    let (forward_tokens, revert_tokens) = (tokens(engine, &statement.sql), tokens(engine, revert));
+    let [before, after] = [&forward_tokens, &revert_tokens].map(|tokens| {
+        let mut rest = Reader::new(tokens).after("update")?;
+        rest.take_until(&["where"]);
+        Some(rest.after("where")?.text())
+    });
+    Some(Entry {
+        table: table.to_owned(),
+        forward: statement.sql.clone(),
+        revert: revert.to_owned(),
+        adds: None,
+        removes: Some(before?),
+        leaves: Some(after?),
+        heads: None,
+        line: statement.line.clone(),
+        is_written: true,
+        declared: Some(HistoryKind::List),
+    })
 }
 
 /// A condition for the rows with these keys, if there are any.

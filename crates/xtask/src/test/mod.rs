@@ -46,6 +46,9 @@ const NODE_FRAMEWORKS: [&str; 13] = [
     "typeorm@1.1.4",
 ];
 
+/// Prisma's packages must be those that its command depends on.
+const PRISMA: [&str; 2] = ["@prisma/orm-postgres@8.0.1", "prisma@8.0.2"];
+
 pub(crate) enum Selection {
     /// Those that every submission must pass.
     Gate,
@@ -64,6 +67,9 @@ pub(crate) fn test(selection: &Selection, rest: &[String]) -> Result<()> {
     };
     let install = || {
         let mysql = programs.need_servers().then(install_servers).transpose()?;
+        if mysql.is_some() && !matches!(selection, Selection::Gate) {
+            install_for_slow_tests()?;
+        }
         Ok((Nextest::install(&programs)?, mysql))
     };
     let (nextest, mysql) = side_by_side(|| phase("build", || programs.build()), || phase("install", install))?;
@@ -91,6 +97,11 @@ fn install_servers() -> Result<PathBuf> {
     tools::from_npm("node-frameworks", &NODE_FRAMEWORKS)?;
     tools::from_conda_forge("helm", &[HELM])?;
     mysql()
+}
+
+fn install_for_slow_tests() -> Result<()> {
+    servers::set_up_laravel()?;
+    tools::from_npm("prisma", &PRISMA).map(drop)
 }
 
 /// Runs the stories of these real applications, or of all.

@@ -316,6 +316,9 @@ fn failure(error: &Error, arguments: &Arguments) -> Failure {
         Error::StaleBuild { .. } => failure
             .hint("build the project, and capture again")
             .hint("if the build changes nothing, or the migrate command does not use it, delete that folder first"),
+        Error::PrismaUnsigned => failure
+            .hint("run `prisma db sign` on each database, or `prisma db migrate` on an empty one, before `lockstep init`")
+            .hint("if lockstep-schema.sql is older than that, delete it, and run `lockstep init` again"),
         Error::Stale { .. } => failure.hint("if the migration was removed or renamed, delete the file"),
         Error::ReplayFailed { .. } | Error::ReplayDiffers(_) => failure
             .hint("if you have edited a file, make it agree with its migration, or delete it and capture again; on MariaDB and MySQL, a migration that ignores an error cannot be captured"),

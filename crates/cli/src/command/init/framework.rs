@@ -33,7 +33,7 @@ const UNKNOWN: Driver = Driver { names_columns: None, prepares_statements: None 
 
 const PLAIN: Framework = Framework { name: "", files: &[], package: None, migrate: &[], driver: UNKNOWN };
 
-const FRAMEWORKS: [Framework; 8] = [
+const FRAMEWORKS: [Framework; 9] = [
     Framework { name: "Django", files: &["manage.py"], migrate: &["python", "manage.py", "migrate"], ..PLAIN },
     Framework { name: "Alembic", files: &["alembic.ini"], migrate: &["alembic", "upgrade", "head"], ..PLAIN },
     Framework {
@@ -88,6 +88,13 @@ const FRAMEWORKS: [Framework; 8] = [
         ],
         package: Some("@mikro-orm/migrations"),
         migrate: &["npx", "mikro-orm", "migration:up"],
+        ..PLAIN
+    },
+    Framework {
+        name: "Prisma 8",
+        files: &["prisma.config.ts"],
+        package: Some("@prisma/orm-postgres"),
+        migrate: &["npx", "prisma", "db", "migrate", "--db", "{url}"],
         ..PLAIN
     },
 ];
