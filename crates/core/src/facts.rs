@@ -16,6 +16,9 @@ pub struct Facts {
     /// SQLite's defaults whose case the schema has changed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub written_defaults: Vec<WrittenDefault>,
+    /// SQLite's `CREATE TABLE` statements by table, for their [`Spelling`](crate::schema::Spelling).
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub written_tables: BTreeMap<String, String>,
     /// MariaDB and MySQL lose a column's comment unless a statement that redefines the column repeats it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub column_comments: Vec<ColumnComment>,

@@ -63,6 +63,36 @@ pub struct Table {
     pub triggers: BTreeMap<String, String>,
     /// What else the engine knows of a table, e.g. `strict`, `partition key`.
     pub options: BTreeMap<String, String>,
+    /// Only the planner fills it in.
+    #[serde(skip)]
+    pub spelling: Spelling,
+}
+
+/// What SQLite keeps of a table's text beyond its schema. Migration tools read that text, so a rebuild must repeat it.
+///
+/// It is never compared, hashed, stored or sent: all spellings are equal.
+#[derive(Clone, Debug, Default)]
+pub struct Spelling {
+    /// The declared types as written, by the column's name in lower case.
+    pub types: BTreeMap<String, String>,
+    /// The constraints that have a name, by that name.
+    pub constraints: BTreeMap<String, Constraint>,
+}
+
+impl PartialEq for Spelling {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for Spelling {}
+
+impl Spelling {
+    /// Takes over the entries of `later`.
+    pub fn extend(&mut self, later: &Self) {
+        self.types.extend(later.types.clone());
+        self.constraints.extend(later.constraints.clone());
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -63,13 +63,54 @@ fn mysql_9_makes_a_foreign_key_of_a_column_with_references() {
     }
 }
 
+/// The steps of a change, or its refusal.
+fn outcome(target: Target, before: &str, change: &str) -> String {
+    let mut catalog = Catalog::of(Default::default(), Default::default());
+    replay(target, "before.sql", before, &mut catalog).unwrap();
+    let planned = plan(target, "change.sql", "change", change, &mut catalog);
+    planned.map_or_else(|error| error.to_string(), |plan| format!("{:?}", plan.change.steps))
+}
+
+#[test]
+fn mariadb_12_numbers_the_foreign_keys_of_each_table() {
+    let before = "CREATE TABLE p (id int PRIMARY KEY);
+        CREATE TABLE c (id int PRIMARY KEY, a int, b int, FOREIGN KEY (a) REFERENCES p (id),
+            CONSTRAINT c_ibfk_7 FOREIGN KEY (id) REFERENCES p (id));
+        RENAME TABLE c TO e;";
+    for (version, change, expected) in [
+        (1200, "ALTER TABLE e ADD FOREIGN KEY (b) REFERENCES p (id)", "DROP FOREIGN KEY `e_ibfk_8`"),
+        (1201, "ALTER TABLE e ADD FOREIGN KEY (b) REFERENCES p (id)", "DROP FOREIGN KEY `2`"),
+        (1201, "ALTER TABLE e DROP FOREIGN KEY `1`", "ADD CONSTRAINT `1` FOREIGN KEY (`a`)"),
+        (1201, "ALTER TABLE e DROP FOREIGN KEY c_ibfk_7", "ADD CONSTRAINT `c_ibfk_7` FOREIGN KEY (`id`)"),
+    ] {
+        let said = outcome(Target { engine: Engine::Mariadb, version }, before, change);
+        assert!(said.contains(expected), "{version}: {change}: {said}");
+    }
+}
+
+#[test]
+fn postgresql_19_enforces_a_check_without_a_scan_under_its_lock() {
+    let before = "CREATE TABLE t (id int PRIMARY KEY, a int, CONSTRAINT loose CHECK (a > 0) NOT ENFORCED, CONSTRAINT firm CHECK (a < 9))";
+    for (version, change, expected) in [
+        (18, "ALTER TABLE t ALTER CONSTRAINT loose ENFORCED", &["needs PostgreSQL 19"][..]),
+        (
+            19,
+            "ALTER TABLE t ALTER CONSTRAINT loose ENFORCED",
+            &["satisfies loose", "NOT VALID", "VALIDATE CONSTRAINT"],
+        ),
+        (19, "ALTER TABLE t ALTER CONSTRAINT firm NOT ENFORCED", &["stop enforcing", "NOT VALID"]),
+        (19, "REPACK (CONCURRENTLY) t", &["can see the table as empty"]),
+    ] {
+        let said = outcome(Target { engine: Engine::Postgres, version }, before, change);
+        assert!(expected.iter().all(|part| said.contains(part)), "{version}: {change}: {said}");
+    }
+}
+
 /// MariaDB 11.8.9 answers `ALGORITHM=NOCOPY` there with error 1845. Its `VECTOR INDEX` is introspected as a `KEY`.
 #[test]
 fn no_index_changes_in_place_beside_a_vector_index() {
     let target = Target { engine: Engine::Mariadb, version: 1108 };
-    let mut catalog = Catalog::of(Default::default(), Default::default());
     let before = "CREATE TABLE t (id int PRIMARY KEY, a int, b int, v vector(2) NOT NULL, KEY (b), KEY (v))";
-    replay(target, "before.sql", before, &mut catalog).unwrap();
     for (change, expected) in [
         ("CREATE INDEX i ON t (a)", "drop the original of t"),
         ("ALTER TABLE t MODIFY b bigint", "drop the original of t"),
@@ -79,8 +120,7 @@ fn no_index_changes_in_place_beside_a_vector_index() {
         ("ALTER TABLE t RENAME COLUMN b TO c", "has the vector index v"),
         ("ALTER TABLE t DROP INDEX b, ADD INDEX b (a)", "has the vector index v"),
     ] {
-        let planned = plan(target, "change.sql", "change", change, &mut catalog.clone());
-        let said = planned.map_or_else(|error| error.to_string(), |plan| format!("{:?}", plan.change.steps));
+        let said = outcome(target, before, change);
         assert!(said.contains(expected), "{change}: {said}");
     }
 }

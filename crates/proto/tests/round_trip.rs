@@ -580,6 +580,7 @@ fn catalogs() {
         indexes: [("i".into(), Index { unique: true, valid: false, definition: "d".into() })].into(),
         triggers: [("t".into(), "d".into())].into(),
         options: [("strict".into(), String::new())].into(),
+        ..Table::default()
     };
     let schema = Schema {
         tables: [("public.users".into(), table)].into(),
@@ -622,6 +623,7 @@ fn facts() -> Facts {
         domains: [("public.d".into(), domain)].into(),
         column_comments: vec![ColumnComment { table: "t".into(), column: "c".into(), text: "why".into() }],
         unused_roles: vec!["anon".to_owned()],
+        written_tables: [("t".into(), "CREATE TABLE t (c BOOL)".into())].into(),
         written_defaults: vec![WrittenDefault { table: "t".into(), column: "c".into(), sql: "TRUE".into() }],
     }
 }

@@ -149,9 +149,11 @@ pub fn excludes_other_connections(name: &str, value: &str) -> bool {
     }
 }
 
-/// A concurrent build of PostgreSQL waits for old transactions, and nobody waits behind it.
+/// A concurrent build of PostgreSQL waits for old transactions, and nobody waits behind it. `REPACK` is none: it ends with a lock that
+/// stops all clients.
 pub fn is_concurrent(sql: &str) -> bool {
     tokens(Engine::Postgres, sql).any(|token| token.is_word("concurrently"))
+        && !begins_with_any(Engine::Postgres, sql, &["repack"])
 }
 
 /// True for a statement that only sets something until the session ends.
@@ -187,7 +189,7 @@ impl Head {
 
 #[cfg(test)]
 mod tests {
-    use super::{Control, is_setting};
+    use super::{Control, is_concurrent, is_setting};
     use lockstep_core::Engine::{Mariadb, Postgres, Sqlite};
 
     #[test]
@@ -206,6 +208,12 @@ mod tests {
         ] {
             assert_eq!(Control::of(engine, sql), expected, "{sql}");
         }
+    }
+
+    #[test]
+    fn a_concurrent_repack_keeps_the_short_lock_timeout() {
+        assert!(is_concurrent("REINDEX (CONCURRENTLY) TABLE t"));
+        assert!(!is_concurrent("REPACK (CONCURRENTLY) t"));
     }
 
     #[test]

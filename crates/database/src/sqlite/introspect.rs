@@ -60,7 +60,9 @@ pub(super) fn schema_with_facts(here: &Here<'_>) -> Result<(Schema, Facts), Erro
         let [written, normalised] = [sql, &normalise::default(sql)].map(|text| text.replace(' ', ""));
         written != normalised && written.eq_ignore_ascii_case(&normalised)
     });
-    Ok((schema, Facts { written_defaults, ..Facts::default() }))
+    let tables = definitions(here)?.into_iter().filter(|one| one.kind == "table");
+    let written_tables = tables.map(|Definition { name, sql, .. }| (name, sql)).collect();
+    Ok((schema, Facts { written_defaults, written_tables, ..Facts::default() }))
 }
 
 /// What an empty copy of the file is made from.

@@ -131,7 +131,7 @@ impl Catalog {
     /// With the facts that were read together with its schema.
     #[must_use]
     pub fn with_facts(mut self, facts: Facts) -> Self {
-        let Facts { dependents, domains, written_defaults, column_comments, unused_roles } = facts;
+        let Facts { dependents, domains, written_defaults, written_tables, column_comments, unused_roles } = facts;
         self.unused_roles.extend(unused_roles);
         for ColumnComment { table, column, text } in column_comments {
             self.set_column_comment(&table, &column, Some(lockstep_sql::mysql::text::literal(&text)));
@@ -147,6 +147,11 @@ impl Catalog {
                 columns.find(|known| known.name == column).and_then(|known| known.default.clone())
             {
                 self.written_defaults.insert((table, column), Binding { definition, facts: sql });
+            }
+        }
+        for (name, sql) in written_tables {
+            if let Some(table) = self.schema.tables.get_mut(&name) {
+                table.spelling = lockstep_sql::sqlite::table::spelling(&sql).unwrap_or_default();
             }
         }
         dependents.into_iter().for_each(|dependent| self.bind_recorded(dependent));

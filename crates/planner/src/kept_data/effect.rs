@@ -217,7 +217,7 @@ fn on_sqlite(sql: &[String]) -> Vec<Option<Vec<Effect>>> {
                     Alteration::RenameTo(to) if !is_rebuilt => {
                         Some(Effect::RenameTable { from: table, to: quote(&to) })
                     }
-                    Alteration::RenameTo(_) | Alteration::AddColumn(_) => None,
+                    Alteration::RenameTo(_) | Alteration::AddColumn(_) | Alteration::Constraint(_) => None,
                 })
             }
             sqlite::Statement::WriteRows(WriteRows {

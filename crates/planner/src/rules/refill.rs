@@ -35,9 +35,9 @@ pub(super) fn add(
             (is_own(&column.name) || is_own(&column.name.to_ascii_lowercase())) && !catalog.is_created_here(table);
         (is_new && column.nullable && column.default.is_none()).then_some((table, &column.name))
     })?;
-    let requires = |at: &usize| match engine {
-        Engine::Sqlite => sqlite::rewrite::forbids_null(&later[*at..], catalog, table, column),
-        _ => has_word(&later[*at].sql, bare(table)) && forbids_null(engine, &later[*at], column),
+    let requires = |at: &usize| {
+        (has_word(&later[*at].sql, bare(table)) && forbids_null(engine, &later[*at], column))
+            || (engine == Engine::Sqlite && sqlite::rewrite::forbids_null(&later[*at..], catalog, table, column))
     };
     let required = &later[(0..later.len()).find(requires)?];
     let is_set_again = |statement: &ScriptStatement| {

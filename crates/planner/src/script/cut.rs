@@ -42,6 +42,9 @@ pub(super) fn cut(engine: Engine, text: &str) -> Result<Vec<Piece<'_>>, Error> {
     Ok(pieces)
 }
 
+/// Drizzle cuts its files at this mark, and sends each part by itself.
+const DRIZZLE_BREAKPOINT: &str = "--> statement-breakpoint";
+
 /// White space to an engine. Other white space of Unicode is part of a statement, which the engine will not take.
 const BLANK: [char; 6] = [' ', '\t', '\r', '\n', '\u{b}', '\u{c}'];
 
@@ -159,7 +162,9 @@ impl<'a> Cutter<'a> {
             let rest = self.rest();
             // `pg_dump` writes these around a dump, to keep `psql` from running commands in it. They do not affect the schema.
             let is_fence = rest.starts_with("\\restrict ") || rest.starts_with("\\unrestrict ");
-            if let Some(comment) = self.line_comment() {
+            // Before a statement, the mysql client needs no space behind the dashes.
+            let dashed = || if rest.starts_with("--") { rest.lines().next() } else { None };
+            if let Some(comment) = self.line_comment().or_else(dashed) {
                 let text = comment_text(comment);
                 if super::skip_reason(text).is_none() {
                     comments.push((self.line, text.to_owned()));
@@ -218,11 +223,12 @@ impl<'a> Cutter<'a> {
         Ok(true)
     }
 
-    /// True for `-- +goose StatementEnd`, and `+migrate`: the statement is over, with or without a semicolon.
+    /// True for `-- +goose StatementEnd`, `+migrate` and Drizzle's mark: the statement is over, with or without a semicolon.
     fn begins_end_of_statement(&self) -> bool {
         let mark =
             self.line_comment().and_then(|comment| comment.trim_start_matches('-').trim().strip_prefix('+'));
         mark.is_some_and(|mark| mark.to_ascii_lowercase().ends_with(" statementend"))
+            || self.rest().starts_with(DRIZZLE_BREAKPOINT)
     }
 
     /// The comment that begins here.
@@ -280,6 +286,15 @@ mod tests {
 
     fn engine() -> impl Strategy<Value = Engine> {
         prop::sample::select(vec![Postgres, Sqlite, Mariadb, Mysql])
+    }
+
+    #[test]
+    fn drizzles_mark_ends_a_statement_and_needs_no_space() {
+        let text = "SELECT 1;--> statement-breakpoint\nSELECT 2\n--> statement-breakpoint\r\n--note\nSELECT '--> statement-breakpoint';";
+        for engine in [Postgres, Sqlite, Mariadb, Mysql] {
+            let statements = Vec::from_iter(cut(engine, text).unwrap().into_iter().map(|piece| piece.sql));
+            assert_eq!(statements, ["SELECT 1", "SELECT 2", "SELECT '--> statement-breakpoint'"], "{engine}");
+        }
     }
 
     proptest! {

@@ -321,7 +321,7 @@ messages! {
     QueriesScan: "queries that used the index will scan the table";
     ConflictClausesDiffer { column }:
         "during the change, do not rely on OR IGNORE or OR REPLACE to handle a value that violates NOT NULL or a CHECK of {column}";
-    Rebuilt { table }: "`{table}` is rebuilt: it loses its comments and constraint names, and its triggers may fire in another order";
+    Rebuilt { table }: "`{table}` is rebuilt: it loses its comments, and its triggers may fire in another order";
     ReplaceActsAsUpdate { table }: "during the change, a REPLACE of an existing key in `{table}` can act as an UPDATE, \
          without ON DELETE actions or INSERT triggers";
     RequiredLater { column }: "rows from the old release can have NULL in {column}: the new release reads that NULL, and the \

@@ -246,6 +246,9 @@ messages! {
     SetExpression { column }:
         "changing the expression of {column} blocks reads and writes while it rewrites the whole table",
         "add a column with the new expression, and drop the old column in a separate change";
+    SetExpressionScans { column }:
+        "changing the expression of {column} blocks reads and writes while the server checks its constraints, also those of partitions",
+        "add a column with the new expression, and drop the old column in a separate change";
     ShadowOfDomain { column, data_type, what }:
         "the {what} of domain {data_type} would also apply to a second column for {column}",
         "add a column of a plain type, fill it with an `UPDATE`, and drop the old column \
@@ -362,6 +365,10 @@ messages! {
     UpdateNotRowByRow { because }: "this UPDATE cannot run in batches: {because}",
         "first store the new values in a column or table that this change creates, and update from there; or run the \
          UPDATE in one transaction, {AS_OPAQUE}";
+    PartOfView { name, view }: "{name} belongs to view {view}, and the triggers and rules of views are not planned",
+        "run the file as written: write `-- lockstep: as-written` at its top";
+    EnforcedCheck { name, version }: "enforcing check {name}, or no longer enforcing it, needs PostgreSQL {version} or later",
+        "drop the check, and add it again";
     ValidateUnenforced { name, table, quoted }: "{name} is not enforced, so the server cannot validate it",
         "write `ALTER TABLE {table} ALTER CONSTRAINT {quoted} ENFORCED`";
     ValidateUsedDomain { user, name }: "{user} uses {name}, and validating its rows would block writes",
@@ -558,6 +565,8 @@ messages! {
     NoObject { kind, name }: "there is no {kind} {name}", "{CORRECT_NAME}";
     NoPrimaryKey { table }: "table {table} has no primary key, which a copy or backfill needs for its batches",
         "run the statement {IN_A_WINDOW}";
+    NoDroppableConstraint { table, name }: "table {table} has no check or foreign key {name}",
+        "correct the name; write DROP NOT NULL for that constraint, and rebuild the table to drop a unique or primary key";
     NumericAffinity { column, expression }: "`{column}` would convert text that looks like a number: '007' becomes 7",
         "if you intend that, cast it in the SELECT: CAST({expression} AS NUMERIC)";
     Pragma { name }: "PRAGMA {name} is a setting of the file or of a connection, not of the schema",

@@ -36,6 +36,11 @@ pub(crate) const POSTGRES: &[Entry] = &[
     (&["VACUUM FULL"], REWRITES, "use plain VACUUM by hand, or a tool that repacks online"),
     (&["VACUUM"], MAINTENANCE, "leave it to autovacuum, or run it by hand"),
     (&["CLUSTER"], REWRITES, "remove it, or use a tool that repacks online"),
+    (
+        &["REPACK"],
+        "it rewrites the table under a lock, and with CONCURRENTLY older transactions can see the table as empty",
+        "remove it, and run it by hand at a quiet time",
+    ),
     TRUNCATE,
     (
         &["SELECT"],

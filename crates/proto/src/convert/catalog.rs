@@ -120,6 +120,7 @@ impl TryFrom<v1::Table> for Table {
             indexes: message.indexes.into_iter().map(|(name, index)| (name, index.into())).collect(),
             triggers: message.triggers,
             options: message.options,
+            ..Self::default()
         })
     }
 }

@@ -28,6 +28,7 @@ impl From<Facts> for v1::Facts {
             column_comments: facts.column_comments.into_iter().map(Into::into).collect(),
             unused_roles: facts.unused_roles,
             written_defaults: facts.written_defaults.into_iter().map(Into::into).collect(),
+            written_tables: facts.written_tables,
         }
     }
 }
@@ -41,6 +42,7 @@ impl From<v1::Facts> for Facts {
             column_comments: message.column_comments.into_iter().map(Into::into).collect(),
             unused_roles: message.unused_roles,
             written_defaults: message.written_defaults.into_iter().map(Into::into).collect(),
+            written_tables: message.written_tables,
         }
     }
 }

@@ -18,9 +18,10 @@ const POSTGRES_NEVER: [&str; 7] = [
 ];
 
 /// Beginnings of the statements that it runs inside one, except with certain options or on certain objects.
-const POSTGRES_SOMETIMES: [&str; 7] = [
+const POSTGRES_SOMETIMES: [&str; 8] = [
     "reindex",
     "cluster",
+    "repack",
     "alter database",
     "create subscription",
     "alter subscription",
@@ -59,7 +60,7 @@ pub fn needs_autocommit(engine: Engine, sql: &str) -> bool {
         Engine::Postgres => {
             let tokens = crate::token::tokens(engine, sql);
             let mut reader = Reader::new(&tokens);
-            let is_of_whole_database = match reader.one_of(&["reindex", "cluster", "alter database"]) {
+            let commits_itself = match reader.one_of(&["reindex", "cluster", "repack", "alter database"]) {
                 Some("reindex") => {
                     reader.group();
                     reader.one_of(&["schema", "database", "system"]).is_some()
@@ -69,12 +70,15 @@ pub fn needs_autocommit(engine: Engine, sql: &str) -> bool {
                     reader.word("verbose");
                     reader.is_empty()
                 }
+                Some("repack") => {
+                    let has_phases =
+                        |options: Reader<'_>| options.find(&["concurrently", "analyze", "analyse"]).is_some();
+                    reader.group().is_some_and(has_phases) || reader.is_empty() || reader.is_word("using index")
+                }
                 Some(_) => reader.name().is_some() && reader.is_word("set tablespace"),
                 None => false,
             };
-            is_of_whole_database
-                || head.is_any(&POSTGRES_NEVER)
-                || (is_concurrent(sql) && !head.is_any(&["refresh"]))
+            commits_itself || head.is_any(&POSTGRES_NEVER) || (is_concurrent(sql) && !head.is_any(&["refresh"]))
         }
         Engine::Sqlite if head.is_any(&["pragma"]) => {
             matches!(sqlite::parse(sql), Some(Statement::Pragma(pragma)) if SQLITE_PRAGMAS.contains(&&*pragma.name))
@@ -218,6 +222,10 @@ mod tests {
             (Postgres, "REINDEX INDEX CONCURRENTLY i", true),
             (Postgres, "CLUSTER t USING i", false),
             (Postgres, "CLUSTER VERBOSE", true),
+            (Postgres, "REPACK (VERBOSE) t USING INDEX i", false),
+            (Postgres, "REPACK (CONCURRENTLY) t", true),
+            (Postgres, "REPACK (VERBOSE, ANALYZE) t", true),
+            (Postgres, "REPACK USING INDEX", true),
             (Postgres, "REFRESH MATERIALIZED VIEW CONCURRENTLY v", false),
             (Postgres, "ALTER DATABASE d SET timezone = 'UTC'", false),
             (Postgres, "ALTER DATABASE d SET TABLESPACE s", true),

@@ -43,7 +43,9 @@ pub(super) fn read_table(mut reader: Reader<'_>) -> Option<Table> {
 /// Adds a column to the table, with its own constraints, and returns it.
 pub(super) fn read_column(mut reader: Reader<'_>, table: &mut Table) -> Option<Column> {
     let name = reader.name()?;
-    let data_type = render(reader.take_until(&Vec::from_iter(AFTER_TYPE.split(' '))).rest).to_lowercase();
+    let declared = reader.take_until(&Vec::from_iter(AFTER_TYPE.split(' ')));
+    table.spelling.types.insert(name.to_ascii_lowercase(), declared.text());
+    let data_type = render(declared.rest).to_lowercase();
     let mut column =
         Column { name, data_type, nullable: true, default: None, generated: None, options: Vec::new() };
     while !reader.is_empty() {
@@ -66,19 +68,24 @@ pub(super) fn read_column(mut reader: Reader<'_>, table: &mut Table) -> Option<C
     Some(column)
 }
 
-/// Adds a constraint to the table, or skips the name before one. `own` is the column in whose definition it stands.
+/// Adds a constraint to the table, or skips the name of another clause. `own` is the column in whose definition it stands.
 pub(super) fn read_constraint(reader: &mut Reader<'_>, own: Option<&String>, table: &mut Table) -> Option<()> {
+    let name = if reader.word("constraint") { Some(reader.name()?) } else { None };
+    if name.is_some()
+        && !["primary", "unique", "check", "foreign", "references"].iter().any(|word| reader.is_word(word))
+    {
+        return Some(());
+    }
+
     let start = reader.rest;
     let columns =
         |reader: &mut Reader<'_>| own.map(|own| vec![own.clone()]).or_else(|| reader.group().map(names_of));
-    let (kind, columns, definition) =
-        match reader.one_of(&["constraint", "primary key", "unique", "check", "foreign key"]) {
-            Some("constraint") => return reader.name().map(drop),
-            Some("primary key") => (PrimaryKey, columns(reader)?, String::new()),
-            Some("unique") => (Unique, columns(reader)?, String::new()),
-            Some("check") => (Check, Vec::new(), read_expression(reader)?),
-            _ => (ForeignKey, columns(reader)?, References::read(reader)?.definition()),
-        };
+    let (kind, columns, definition) = match reader.one_of(&["primary key", "unique", "check", "foreign key"]) {
+        Some("primary key") => (PrimaryKey, columns(reader)?, String::new()),
+        Some("unique") => (Unique, columns(reader)?, String::new()),
+        Some("check") => (Check, Vec::new(), read_expression(reader)?),
+        _ => (ForeignKey, columns(reader)?, References::read(reader)?.definition()),
+    };
     reader.one_of(&["asc", "desc"]);
     let written = &start[..start.len() - reader.rest.len()];
     let says = |word| written.windows(2).any(|pair| pair[0].kind != Kind::Symbol && pair[1].is_word(word));
@@ -89,6 +96,7 @@ pub(super) fn read_constraint(reader: &mut Reader<'_>, own: Option<&String>, tab
         column.options.push("autoincrement".to_owned());
     }
     let constraint = Constraint { kind, columns, definition };
+    table.spelling.constraints.extend(name.map(|name| (name, constraint.clone())));
     table.constraints.insert(constraint.describe(), constraint);
     Some(())
 }

@@ -1,10 +1,10 @@
 //! `CREATE TABLE`, `CREATE VIRTUAL TABLE` and `ALTER TABLE`.
 
-use super::column::{read_column, read_table};
+use super::column::{read_column, read_constraint, read_table};
 use super::object::Object;
 use super::{Statement, parse, text};
 use crate::token::{Reader, verbatim};
-use lockstep_core::schema::{Column, Constraint, Table};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Spelling, Table};
 use std::collections::BTreeMap;
 
 /// `CREATE [VIRTUAL] TABLE`
@@ -73,6 +73,16 @@ impl Definition {
     }
 }
 
+/// `None` unless the statement creates a table with columns.
+pub fn spelling(sql: &str) -> Option<Spelling> {
+    match parse(sql)? {
+        Statement::CreateTable(CreateTable { body: TableBody::Columns(definition), .. }) => {
+            Some(definition.table.spelling)
+        }
+        _ => None,
+    }
+}
+
 impl ExternalContent {
     /// Reads the catalog's definition of a virtual table.
     pub fn of(definition: &str) -> Option<Self> {
@@ -112,6 +122,23 @@ pub enum Alteration {
     DropColumn(String),
     RenameColumn(ColumnRename),
     RenameTo(String),
+    /// From SQLite 3.53 on.
+    Constraint(ConstraintChange),
+}
+
+/// A change of what a table accepts. SQLite checks the rows, and edits the table's text.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum ConstraintChange {
+    /// Of this column.
+    SetNotNull(String),
+    /// Of this column.
+    DropNotNull(String),
+    AddCheck {
+        name: Option<String>,
+        check: Constraint,
+    },
+    /// Drops the constraint of this name.
+    Drop(String),
 }
 
 /// A column and the constraints in its definition, as the catalog has them.
@@ -119,6 +146,7 @@ pub enum Alteration {
 pub struct NewColumn {
     pub column: Column,
     pub constraints: BTreeMap<String, Constraint>,
+    pub spelling: Spelling,
 }
 
 /// `RENAME COLUMN from TO to`
@@ -132,17 +160,23 @@ impl AlterTable {
     /// Reads what follows `ALTER TABLE`.
     pub(super) fn read(reader: &mut Reader<'_>) -> Option<Self> {
         let table = text::object_name(reader)?;
+        if ["alter", "add constraint", "add check", "drop constraint"].iter().any(|words| reader.is_word(words)) {
+            return Some(Self { table, action: Alteration::Constraint(ConstraintChange::read(reader)?) });
+        }
         let verb = reader.one_of(&["add", "drop", "rename to", "rename"])?;
         if verb == "rename to" {
             return Some(Self { table, action: Alteration::RenameTo(reader.name()?) });
         }
         reader.word("column");
         let action = match verb {
-            "add" if reader.is_word("constraint") || reader.is_word("check") => return None,
             "add" => {
                 let mut added = Table::default();
                 let column = read_column(reader.take(usize::MAX), &mut added)?;
-                Alteration::AddColumn(NewColumn { column, constraints: added.constraints })
+                Alteration::AddColumn(NewColumn {
+                    column,
+                    constraints: added.constraints,
+                    spelling: added.spelling,
+                })
             }
             "drop" => Alteration::DropColumn(reader.name()?),
             _ => {
@@ -152,5 +186,25 @@ impl AlterTable {
             }
         };
         Some(Self { table, action })
+    }
+}
+
+impl ConstraintChange {
+    fn read(reader: &mut Reader<'_>) -> Option<Self> {
+        match reader.one_of(&["alter", "add", "drop constraint"])? {
+            "alter" => {
+                reader.word("column");
+                let column = reader.name()?;
+                let is_set = reader.one_of(&["set not null", "drop not null"])? == "set not null";
+                Some(if is_set { Self::SetNotNull(column) } else { Self::DropNotNull(column) })
+            }
+            "add" => {
+                let mut added = Table::default();
+                read_constraint(reader, None, &mut added)?;
+                let check = added.constraints.into_values().find(|one| one.kind == ConstraintKind::Check)?;
+                Some(Self::AddCheck { name: added.spelling.constraints.into_keys().next(), check })
+            }
+            _ => reader.name().map(Self::Drop),
+        }
     }
 }

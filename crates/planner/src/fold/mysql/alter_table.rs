@@ -3,14 +3,14 @@
 
 use crate::catalog::{Catalog, Known};
 use crate::fold::mysql::{clause, column, keys, names, schema, table};
+use crate::target::Target;
 use crate::wording::Refused;
-use lockstep_core::Engine;
 use lockstep_core::schema::Table;
 use lockstep_sql::mysql::clause::Clause;
 use lockstep_sql::mysql::table::AlterTable;
 use lockstep_sql::mysql::text::same;
 
-pub(super) fn apply(engine: Engine, catalog: &mut Catalog, alter: &AlterTable) -> Result<(), Refused> {
+pub(super) fn apply(target: Target, catalog: &mut Catalog, alter: &AlterTable) -> Result<(), Refused> {
     let AlterTable { name, if_exists, clauses, .. } = alter;
     if *if_exists && catalog.table(name) == Known::Absent {
         return Ok(());
@@ -22,15 +22,15 @@ pub(super) fn apply(engine: Engine, catalog: &mut Catalog, alter: &AlterTable) -
     });
     new_name.map_or(Ok(()), |to| table::require_free(catalog, to))?;
 
-    change(engine, catalog, name, clauses);
+    change(target, catalog, name, clauses);
     if let Some(to) = new_name {
-        table::rename(engine, catalog, name, to);
+        table::rename(target, catalog, name, to);
     }
     Ok(())
 }
 
 /// The effect of all clauses but `RENAME TO`. Their names are not checked.
-pub(crate) fn change(engine: Engine, catalog: &mut Catalog, name: &str, clauses: &[Clause]) {
+pub(crate) fn change(target: Target, catalog: &mut Catalog, name: &str, clauses: &[Clause]) {
     let Some(table) = catalog.schema.tables.get_mut(name) else { return };
     let (mut columns, mut indexes, mut rest) = (Vec::new(), Vec::new(), Vec::new());
     for clause in clauses {
@@ -39,7 +39,7 @@ pub(crate) fn change(engine: Engine, catalog: &mut Catalog, name: &str, clauses:
             | Clause::DropIndex { .. }
             | Clause::DropPrimaryKey
             | Clause::DropForeignKey { .. }
-            | Clause::DropConstraint { .. } => clause::apply(engine, name, table, clause),
+            | Clause::DropConstraint { .. } => clause::apply(target, name, table, clause),
             Clause::RenameIndex { from, to } => indexes.push((from, to)),
             Clause::RenameColumn { from, to } if schema::column(table, from).is_some() => columns.push((from, to)),
             Clause::Change { from, new, .. } if *from != new.name && schema::column(table, from).is_some() => {
@@ -51,7 +51,7 @@ pub(crate) fn change(engine: Engine, catalog: &mut Catalog, name: &str, clauses:
     }
     rename_together(table, &columns, column::rename_column);
     rename_together(table, &indexes, keys::rename_index);
-    clause::apply_all(engine, name, table, &rest);
+    clause::apply_all(target, name, table, &rest);
 
     if !columns.is_empty() {
         let new_name =

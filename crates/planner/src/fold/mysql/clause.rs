@@ -4,6 +4,7 @@ use crate::catalog::column::{Attributes, set_collation};
 use crate::catalog::table::{COLLATION, ENGINE, PARTITION_BY};
 use crate::fold::mysql::{column, keys, schema, types};
 use crate::name::{joined, words_in};
+use crate::target::Target;
 use lockstep_core::Engine;
 use lockstep_core::schema::Table;
 use lockstep_sql::mysql::clause::{Clause, Feature, Unsupported};
@@ -13,10 +14,10 @@ use lockstep_sql::mysql::table_option::{OptionKind, TableOption};
 use lockstep_sql::mysql::text::same;
 
 /// Moves the table on by the clauses of one statement.
-pub(super) fn apply_all(engine: Engine, name: &str, table: &mut Table, clauses: &[Clause]) {
+pub(super) fn apply_all(target: Target, name: &str, table: &mut Table, clauses: &[Clause]) {
     let mut order = Vec::from_iter(clauses);
     order.sort_by_key(|clause| pass(clause));
-    order.into_iter().for_each(|clause| apply(engine, name, table, clause));
+    order.into_iter().for_each(|clause| apply(target, name, table, clause));
 }
 
 /// The order in which the server takes them.
@@ -35,14 +36,15 @@ fn pass(clause: &Clause) -> u8 {
 }
 
 /// Moves the table on by one clause; a clause about something that is not there changes nothing.
-pub(crate) fn apply(engine: Engine, name: &str, table: &mut Table, clause: &Clause) {
+pub(crate) fn apply(target: Target, name: &str, table: &mut Table, clause: &Clause) {
+    let engine = target.engine;
     match clause {
         Clause::AddColumn { new, if_not_exists: true } if schema::column(table, &new.name).is_some() => {}
-        Clause::AddColumn { new, .. } => add_column(engine, name, table, new),
+        Clause::AddColumn { new, .. } => add_column(target, name, table, new),
         Clause::AddKey(key) if key.if_not_exists && schema::index(table, &key.name).is_some() => {}
         Clause::AddForeignKey(key) if key.if_not_exists && schema::constraint(table, &key.name).is_some() => {}
         Clause::AddKey(key) => _ = keys::put_key(table, key),
-        Clause::AddForeignKey(key) => _ = keys::put_foreign_key(table, name, key),
+        Clause::AddForeignKey(key) => _ = keys::put_foreign_key(target, table, name, key),
         Clause::AddCheck { name: check, expression, is_enforced } => {
             let name = keys::name_of_check(table, engine, name, check);
             keys::add_check(table, name, keys::check_definition(expression, *is_enforced));
@@ -81,12 +83,13 @@ pub(crate) fn apply(engine: Engine, name: &str, table: &mut Table, clause: &Clau
 }
 
 /// The column, and what its definition says of keys.
-pub(crate) fn add_column(engine: Engine, name: &str, table: &mut Table, new: &NewColumn) {
+pub(crate) fn add_column(target: Target, name: &str, table: &mut Table, new: &NewColumn) {
+    let engine = target.engine;
     column::put_column(table, engine, new);
     new.keys().for_each(|key| _ = keys::put_key(table, &key));
     // MySQL reads REFERENCES and ignores it.
     match (engine, &new.references, &new.check) {
-        (Engine::Mariadb, Some(key), _) => _ = keys::put_foreign_key(table, name, key),
+        (Engine::Mariadb, Some(key), _) => _ = keys::put_foreign_key(target, table, name, key),
         (Engine::Mysql, _, Some(check)) => {
             let name = keys::name_of_check(table, engine, name, new.check_name.as_deref().unwrap_or_default());
             keys::add_check(table, name, keys::check_definition(check, true));

@@ -2,6 +2,7 @@
 
 use crate::catalog::Catalog;
 use crate::fold::mysql::schema::{column, constraint, foreign_keys_to, has_index_for, index};
+use crate::target::Target;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, ConstraintKind, Index, Table};
 use lockstep_sql::mysql::key::{ForeignKey, Key, KeyKind, PRIMARY};
@@ -30,11 +31,22 @@ pub(crate) fn with_name(table: &Table, key: &Key) -> Key {
     key.named(if key.name.is_empty() { &free } else { &key.name })
 }
 
+/// From 12.1 on, MariaDB calls a table's unnamed foreign keys `1`, `2` and so on, and no name follows that of the table.
+pub(super) fn numbers_foreign_keys(target: Target) -> bool {
+    target.engine == Engine::Mariadb && target.version >= 1201
+}
+
 /// Notes a foreign key, and the index that the server makes for it where none is there. Gives the name, and that index.
-pub(crate) fn put_foreign_key(table: &mut Table, table_name: &str, key: &ForeignKey) -> (String, Option<Key>) {
-    let number = |name: &String| name.strip_prefix(table_name)?.strip_prefix("_ibfk_")?.parse::<u32>().ok();
+pub(crate) fn put_foreign_key(
+    target: Target,
+    table: &mut Table,
+    table_name: &str,
+    key: &ForeignKey,
+) -> (String, Option<Key>) {
+    let prefix = if numbers_foreign_keys(target) { String::new() } else { format!("{table_name}_ibfk_") };
+    let number = |name: &String| name.strip_prefix(&prefix)?.parse::<u32>().ok();
     let last = table.constraints.keys().filter_map(number).max().unwrap_or(0);
-    let name = if key.name.is_empty() { format!("{table_name}_ibfk_{}", last + 1) } else { key.name.clone() };
+    let name = if key.name.is_empty() { format!("{prefix}{}", last + 1) } else { key.name.clone() };
     let needs_index = !has_index_for(table, &key.columns, None);
     let index_name = key.index_name.as_ref().unwrap_or(&key.name);
     let index = needs_index.then(|| put_key(table, &Key::on(KeyKind::Plain, index_name, &key.columns)));

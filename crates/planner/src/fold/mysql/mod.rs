@@ -52,10 +52,10 @@ pub(crate) fn typed(target: Target, statement: &ScriptStatement) -> Result<State
 
 fn apply_typed(target: Target, statement: &Statement, sql: &str, catalog: &mut Catalog) -> Result<(), Refused> {
     match statement {
-        Statement::CreateTable(create) => table::create(target.engine, catalog, create),
-        Statement::AlterTable(alter) => alter_table::apply(target.engine, catalog, alter),
+        Statement::CreateTable(create) => table::create(target, catalog, create),
+        Statement::AlterTable(alter) => alter_table::apply(target, catalog, alter),
         Statement::DropTables(drop) => table::drop_all(catalog, drop),
-        Statement::RenameTables(rename) => table::rename_all(target.engine, catalog, rename),
+        Statement::RenameTables(rename) => table::rename_all(target, catalog, rename),
         Statement::CreateObject(create) => object::create(catalog, create),
         Statement::CreateTrigger(create) => trigger::create(catalog, create),
         Statement::AlterView(view) => {

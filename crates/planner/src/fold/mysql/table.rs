@@ -5,6 +5,7 @@
 use crate::catalog::table::{ENGINE, Options};
 use crate::catalog::{Catalog, Known};
 use crate::fold::mysql::{clause, keys, object, schema};
+use crate::target::Target;
 use crate::wording::{Refused, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{ConstraintKind, Table};
@@ -13,8 +14,8 @@ use lockstep_sql::mysql::table::{CreateTable, DropTables, Rename, RenameTables, 
 use lockstep_sql::mysql::text::same;
 use std::mem::take;
 
-pub(super) fn create(engine: Engine, catalog: &mut Catalog, create: &CreateTable) -> Result<(), Refused> {
-    let Some(mut table) = defined(engine, catalog, create)? else { return Ok(()) };
+pub(super) fn create(target: Target, catalog: &mut Catalog, create: &CreateTable) -> Result<(), Refused> {
+    let Some(mut table) = defined(target, catalog, create)? else { return Ok(()) };
     if !keeps_foreign_keys(&table) {
         drop_foreign_keys(&mut table);
     }
@@ -23,14 +24,14 @@ pub(super) fn create(engine: Engine, catalog: &mut Catalog, create: &CreateTable
 }
 
 /// The table as the statement defines it. `None`: it already exists, and the statement allows that.
-pub(crate) fn defined(engine: Engine, catalog: &Catalog, create: &CreateTable) -> Result<Option<Table>, Refused> {
+pub(crate) fn defined(target: Target, catalog: &Catalog, create: &CreateTable) -> Result<Option<Table>, Refused> {
     let CreateTable { name, if_not_exists, body, .. } = create;
     if let Known::Table(_) = catalog.table(name) {
         return if *if_not_exists { Ok(None) } else { Err(refusal!(TableExists { name })) };
     }
     match body {
         TableBody::Elements { clauses, is_versioned } => {
-            Ok(Some(of_clauses(engine, name, clauses, *is_versioned)))
+            Ok(Some(of_clauses(target, name, clauses, *is_versioned)))
         }
         TableBody::Like(other) => {
             let mut table = schema::table(catalog, other)?.clone();
@@ -51,13 +52,13 @@ fn drop_foreign_keys(table: &mut Table) {
     table.constraints.retain(|_, known| known.kind != ConstraintKind::ForeignKey);
 }
 
-fn of_clauses(engine: Engine, name: &str, clauses: &[Clause], is_versioned: bool) -> Table {
+fn of_clauses(target: Target, name: &str, clauses: &[Clause], is_versioned: bool) -> Table {
     let mut table = Table::default();
     table.options.insert(ENGINE.to_owned(), "InnoDB".to_owned());
     if is_versioned {
         clause::add_versioning(&mut table);
     }
-    clause::apply_all(engine, name, &mut table, clauses);
+    clause::apply_all(target, name, &mut table, clauses);
     table
 }
 
@@ -73,7 +74,7 @@ pub(super) fn drop_all(
 }
 
 /// Each rename sees the names that the earlier ones have left. If one fails, none takes effect.
-pub(super) fn rename_all(engine: Engine, catalog: &mut Catalog, statement: &RenameTables) -> Result<(), Refused> {
+pub(super) fn rename_all(target: Target, catalog: &mut Catalog, statement: &RenameTables) -> Result<(), Refused> {
     let mut after = catalog.clone();
     for Rename { from, to } in &statement.renames {
         if after.object("view", from).is_some() {
@@ -82,7 +83,7 @@ pub(super) fn rename_all(engine: Engine, catalog: &mut Catalog, statement: &Rena
         } else if !statement.if_exists || after.table(from) != Known::Absent {
             schema::table(&after, from)?;
             require_free(&after, to)?;
-            rename(engine, &mut after, from, to);
+            rename(target, &mut after, from, to);
         }
     }
     *catalog = after;
@@ -96,13 +97,15 @@ pub(crate) fn require_free(catalog: &Catalog, name: &str) -> Result<(), Refused>
 }
 
 /// Foreign keys follow the table. Views and the bodies of triggers do not.
-pub(crate) fn rename(engine: Engine, catalog: &mut Catalog, from: &str, to: &str) {
+pub(crate) fn rename(target: Target, catalog: &mut Catalog, from: &str, to: &str) {
     let Some(table) = catalog.rename_table(from, to) else { return };
     // Names that the server made of the table's name follow it.
+    let is_derived = |rest: &str| {
+        (rest.starts_with("_ibfk_") && !keys::numbers_foreign_keys(target))
+            || (rest.starts_with("_chk_") && target.engine == Engine::Mysql)
+    };
     let renamed = |name: String| match name.strip_prefix(from) {
-        Some(rest) if rest.starts_with("_ibfk_") || (engine == Engine::Mysql && rest.starts_with("_chk_")) => {
-            format!("{to}{rest}")
-        }
+        Some(rest) if is_derived(rest) => format!("{to}{rest}"),
         _ => name,
     };
     table.constraints = take(&mut table.constraints).into_iter().map(|(name, key)| (renamed(name), key)).collect();

@@ -49,10 +49,7 @@ pub(super) fn apply(
         }
         ColumnChange::DropIdentity { .. } => drop_identity(catalog, table, column),
 
-        ColumnChange::SetExpression(expression) => {
-            let kept = known.generated.as_deref().and_then(|text| text.rsplit(' ').next()).ok_or(Unreadable)?;
-            edit(catalog, table, reach, column, |own| own.generated = Some(format!("({expression}) {kept}")));
-        }
+        ColumnChange::SetExpression(expression) => set_expression(catalog, table, reach, &known, expression)?,
         ColumnChange::DropExpression { .. } => drop_expression(catalog, table, reach, column),
         ColumnChange::Statistics(_) | ColumnChange::Storage(_) | ColumnChange::Parameters(_) => {}
     }
@@ -127,6 +124,18 @@ pub(crate) fn set_generation(catalog: &mut Catalog, table: &Name, column: &str, 
 pub(crate) fn drop_identity(catalog: &mut Catalog, table: &Name, column: &str) {
     edit(catalog, table, Reach::Only, column, |own| set_identity(own, None));
     catalog.drop_object("sequence", &sequence_of(table, column).key());
+}
+
+pub(crate) fn set_expression(
+    catalog: &mut Catalog,
+    table: &Name,
+    reach: Reach,
+    column: &Column,
+    expression: &Expression,
+) -> Result<(), Refused> {
+    let kept = column.generated.as_deref().and_then(|text| text.rsplit(' ').next()).ok_or(Unreadable)?;
+    edit(catalog, table, reach, &column.name, |own| own.generated = Some(format!("({expression}) {kept}")));
+    Ok(())
 }
 
 pub(crate) fn drop_expression(catalog: &mut Catalog, table: &Name, reach: Reach, column: &str) {

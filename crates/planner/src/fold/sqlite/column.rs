@@ -23,6 +23,7 @@ pub(crate) fn add_to(name: &str, table: &mut Table, new: &NewColumn) -> Result<(
     }
     table.columns.push(new.column.clone());
     table.constraints.extend(new.constraints.clone());
+    table.spelling.extend(&new.spelling);
     Ok(())
 }
 

@@ -1,6 +1,7 @@
 //! The effect of SQLite's statements.
 
 pub(crate) mod column;
+pub(crate) mod constraint;
 pub(crate) mod lookup;
 pub(crate) mod object;
 pub(crate) mod query;
@@ -31,6 +32,7 @@ pub(crate) fn statement(catalog: &mut Catalog, statement: &ScriptStatement) -> F
             Alteration::DropColumn(name) => column::drop(catalog, table, name),
             Alteration::RenameColumn(names) => rename::column(catalog, table, &names.from, &names.to),
             Alteration::RenameTo(name) => rename::table(catalog, table, name),
+            Alteration::Constraint(change) => constraint::change(catalog, table, change),
         }
         .map(|()| None),
         Statement::Pragma(pragma) if pragma.name == "legacy_alter_table" && !pragma.value.is_empty() => {

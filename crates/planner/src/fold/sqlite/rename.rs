@@ -4,7 +4,7 @@ use super::column::{check_free, existing};
 use super::lookup::{is_taken, known_table};
 use crate::catalog::Catalog;
 use crate::wording::{Refused, refusal};
-use lockstep_core::schema::{ConstraintKind, Table};
+use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use lockstep_sql::sqlite::clauses::{self, Clause};
 use lockstep_sql::sqlite::references::References;
 use lockstep_sql::sqlite::text::{self, render, uses};
@@ -36,7 +36,7 @@ pub(crate) fn table(catalog: &mut Catalog, from: &str, to: &str) -> Result<(), R
         for index in table.indexes.values_mut() {
             index.definition = render(&text::renamed_where(&index.definition, from, to, is_indexed));
         }
-        for check in table.constraints.values_mut().filter(|one| one.kind == ConstraintKind::Check) {
+        for check in constraints_mut(table).filter(|one| one.kind == ConstraintKind::Check) {
             check.definition = text::for_table(&check.definition, to);
         }
     }
@@ -111,12 +111,20 @@ pub(crate) fn rename_in_table(table: &mut Table, from: &str, to: &str) {
         rename_in(std::slice::from_mut(&mut column.name), from, to);
         column.generated.iter_mut().for_each(rename);
     }
-    for constraint in table.constraints.values_mut() {
+    if let Some(written) = table.spelling.types.remove(&from.to_ascii_lowercase()) {
+        table.spelling.types.insert(to.to_ascii_lowercase(), written);
+    }
+    for constraint in constraints_mut(table) {
         rename_in(&mut constraint.columns, from, to);
         if constraint.kind == ConstraintKind::Check {
             rename(&mut constraint.definition);
         }
     }
+}
+
+/// Those that have a name come twice.
+fn constraints_mut(table: &mut Table) -> impl Iterator<Item = &mut Constraint> {
+    table.constraints.values_mut().chain(table.spelling.constraints.values_mut())
 }
 
 pub(crate) fn rename_in(columns: &mut [String], from: &str, to: &str) {
@@ -140,11 +148,12 @@ fn rename_in_clauses(table: &mut Table, from: &str, to: &str) {
 
 /// Changes the table's foreign keys that point at `parent`. Every constraint is then listed under its new description.
 pub(crate) fn edit_keys_to(table: &mut Table, parent: &str, edit: impl Fn(&mut References)) {
-    for mut constraint in std::mem::take(&mut table.constraints).into_values() {
-        if let Some(mut key) = References::of(&constraint).filter(|key| key.parent.eq_ignore_ascii_case(parent)) {
+    for constraint in constraints_mut(table) {
+        if let Some(mut key) = References::of(constraint).filter(|key| key.parent.eq_ignore_ascii_case(parent)) {
             edit(&mut key);
             constraint.definition = key.definition();
         }
-        table.constraints.insert(constraint.describe(), constraint);
     }
+    table.constraints =
+        std::mem::take(&mut table.constraints).into_values().map(|one| (one.describe(), one)).collect();
 }

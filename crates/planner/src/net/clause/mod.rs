@@ -4,7 +4,7 @@ mod mysql;
 mod postgres;
 mod sqlite;
 
-pub(super) use postgres::plain_types;
+pub(super) use postgres::{only_adds_code, plain_types};
 
 use crate::catalog::Catalog;
 use crate::name::has_word;

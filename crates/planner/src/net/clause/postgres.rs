@@ -84,6 +84,15 @@ pub(in crate::net) fn plain_types(statement: &ScriptStatement) -> Option<Vec<Str
     Some(objects.iter().map(|object| object.name.name.to_lowercase()).collect())
 }
 
+/// True for a comment, a new label or a new object: no object that exists behaves otherwise afterwards.
+pub(in crate::net) fn only_adds_code(statement: &ScriptStatement) -> bool {
+    match statement.parsed() {
+        Some(Statement::CreateObject(create)) => !create.or_replace,
+        Some(Statement::AlterObject(alter)) => matches!(alter.change, ObjectChange::AddValue { .. }),
+        other => matches!(other, Some(Statement::Comment(_))),
+    }
+}
+
 fn moves_table(action: &TableAction) -> bool {
     matches!(
         action,

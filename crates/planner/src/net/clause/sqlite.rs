@@ -1,12 +1,12 @@
 //! The [clauses](Clause) of SQLite's statements.
 
-use super::{Action, Clause, Form};
+use super::{Action, Attribute, Clause, Form};
 use crate::catalog::Catalog;
 use crate::fold::sqlite::lookup::{column_of, find_index, named, view};
 use crate::script::ScriptStatement;
 use lockstep_sql::sqlite::Statement;
 use lockstep_sql::sqlite::object::ObjectKind;
-use lockstep_sql::sqlite::table::{AlterTable, Alteration, ColumnRename, TableBody};
+use lockstep_sql::sqlite::table::{AlterTable, Alteration, ColumnRename, ConstraintChange, TableBody};
 use lockstep_sql::sqlite::text::uses;
 
 /// The statements of a rebuild are read together, so nothing may come between them.
@@ -37,6 +37,7 @@ pub(super) fn read(statements: &[ScriptStatement], catalog: &Catalog) -> Form {
                 }
                 Alteration::RenameTo(_) if may_begin_rebuild() => return Form::Opaque,
                 Alteration::RenameTo(to) => Clause::of_table(name, Action::Rename(to.clone())),
+                Alteration::Constraint(change) => of_constraint(name, change),
                 _ => return Form::Opaque,
             }
         }
@@ -56,4 +57,15 @@ pub(super) fn read(statements: &[ScriptStatement], catalog: &Catalog) -> Form {
         _ => return Form::Opaque,
     };
     Form::Definition(vec![clause])
+}
+
+fn of_constraint(table: &str, change: &ConstraintChange) -> Clause {
+    let nullability =
+        |column, action| Clause { sets: Some(Attribute::Nullability), ..Clause::of_column(table, column, action) };
+    match change {
+        ConstraintChange::SetNotNull(column) => nullability(column, Action::Restrict),
+        ConstraintChange::DropNotNull(column) => nullability(column, Action::Loosen),
+        ConstraintChange::AddCheck { .. } => Clause::of_table(table, Action::AddCheck),
+        ConstraintChange::Drop(_) => Clause::of_table(table, Action::DropKey),
+    }
 }

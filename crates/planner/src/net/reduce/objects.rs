@@ -3,7 +3,7 @@
 
 use super::bring_together;
 use crate::net::change::Change;
-use crate::net::clause::Action;
+use crate::net::clause::{Action, only_adds_code};
 use crate::net::identity::Identities;
 use crate::net::object::{ObjectChange, ObjectKind, Verb};
 use crate::net::operation::{Kind, Operation};
@@ -70,7 +70,11 @@ fn makes_way_for_rebuild(old: &ObjectChange, between: &[Operation]) -> bool {
 }
 
 fn can_stay_beside(old: &ObjectChange, operation: &Operation, identities: &Identities) -> bool {
-    let is_added = operation.is_addition() || operation.kind == Kind::View;
+    let is_added = match operation.kind {
+        Kind::View => true,
+        Kind::Code => only_adds_code(&operation.statement),
+        Kind::Definition | Kind::Rows | Kind::Opaque => operation.is_addition(),
+    };
     let takes_no_room = operation.changes.iter().all(|change| change.action != Action::Enlarge);
     (is_added && takes_no_room && !operation.mentions.words.contains(&old.name))
         || can_precede(old, operation, identities)

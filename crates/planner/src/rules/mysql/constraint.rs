@@ -100,7 +100,7 @@ pub(crate) fn add_foreign_key(rule: &mut RuleContext<'_>, found: &TableInfo, key
     if rule.lacks_table(&key.target) {
         return Err(refusal!(NoParentTable { target: key.target }));
     }
-    let (name, index) = keys::put_foreign_key(rule.table_mut(found), &found.name, key);
+    let (name, index) = keys::put_foreign_key(rule.target, rule.table_mut(found), &found.name, key);
     let drops = [Some(key.named(&name).dropping()), index.as_ref().map(Key::dropping)];
     let revert = Vec::from_iter(drops.iter().flatten().map(|drop| rule.alter(found, drop, Algorithm::NoCopy)));
     let (forward, orphans) = (unchecked(rule, &found.name, &key.adding()), orphans(&found.name, key));

@@ -5,6 +5,7 @@ use crate::catalog::table::Options;
 use crate::fold::mysql::{clause, schema};
 use crate::rules::mysql::column::as_restored;
 use crate::rules::mysql::{column, constraint, index};
+use crate::target::Target;
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
 use lockstep_sql::Kind;
@@ -15,9 +16,9 @@ use lockstep_sql::mysql::table_option::OptionKind;
 use lockstep_sql::mysql::text::{self, quote};
 
 /// What brings the table back from `clause` to `before`; `None` when that is not known.
-pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause) -> Option<Vec<String>> {
+pub(crate) fn clause(target: Target, name: &str, before: &Table, clause: &Clause) -> Option<Vec<String>> {
     let mut after = before.clone();
-    clause::apply(engine, name, &mut after, clause);
+    clause::apply(target, name, &mut after, clause);
     let mut undone = match clause {
         Clause::AddColumn { new, .. } if schema::column(before, &new.name).is_none() => {
             vec![format!("DROP COLUMN {}", quote(&new.name))]
@@ -28,7 +29,7 @@ pub(crate) fn clause(engine: Engine, name: &str, before: &Table, clause: &Clause
         }
         Clause::RenameColumn { from, to } => vec![format!("RENAME COLUMN {} TO {}", quote(to), quote(from))],
         Clause::RenameIndex { from, to } => vec![format!("RENAME INDEX {} TO {}", quote(to), quote(from))],
-        Clause::Default { column, .. } => vec![default(engine, schema::column(before, column)?)],
+        Clause::Default { column, .. } => vec![default(target.engine, schema::column(before, column)?)],
         Clause::Visibility { column, .. } => vec![visibility(schema::column(before, column)?)],
         Clause::Convert(_) => vec![format!("CONVERT TO {}", column::with_charset(Options::of(before).collation?))],
         Clause::AddKey(key) if key.kind == KeyKind::Primary => {

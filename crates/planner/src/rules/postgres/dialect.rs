@@ -2,16 +2,16 @@
 
 use crate::catalog::Known;
 use crate::catalog::table::Options;
-use crate::draft::{Draft, Mode, Stall, assertion};
+use crate::draft::{Draft, Drafts, Mode, Stall, assertion};
 use crate::fold::postgres::lookup::{Reach, primary_key, table_of_index};
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::syntax::{self, literal};
 use crate::rules::dialect::Dialect;
-use crate::rules::rule::{self, Planned};
+use crate::rules::rule::{self, Planned, nothing_at_all};
 use crate::script::ScriptStatement;
 use crate::target::Target;
 use crate::wording::Refused::{self, Unreadable};
-use crate::wording::refusal;
+use crate::wording::{notice, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Constraint, Table};
 use lockstep_core::step::Assertion;
@@ -118,7 +118,18 @@ impl RuleContext<'_> {
 
     /// The table of a trigger, a policy or a rule.
     pub(crate) fn table_of(&self, object: &TableObject) -> Result<TableInfo, Refused> {
-        self.found(Name::of(&object.table))
+        let table = Name::of(&object.table);
+        if self.object("view", &table.key()).is_some() {
+            return Err(refusal!(PartOfView { name: object.name, view: table }));
+        }
+        self.found(table)
+    }
+
+    /// The plan for `DROP ... IF EXISTS` of a trigger, a policy or a rule, if its table does not exist.
+    pub(crate) fn without_table(&self, object: &TableObject) -> Option<Drafts> {
+        let table = Name::of(&object.table);
+        (self.lacks_table(&table) && self.object("view", &table.key()).is_none())
+            .then(|| nothing_at_all(notice!(Absent { kind: "table", name: table })))
     }
 
     /// The table that has an index or a constraint of this name.

@@ -1,4 +1,4 @@
-//! PostgreSQL 13 to 18.
+//! PostgreSQL 13 to 19.
 
 mod body;
 pub(crate) mod column;
@@ -145,6 +145,13 @@ fn dispatch(rule: &mut RuleContext<'_>, statement: &sql::Statement) -> Planned {
         sql::Statement::Analyze(tables) => statistics::analyze(tables),
         sql::Statement::Comment(target) => comment::plan(rule, target),
 
+        sql::Statement::DropTrigger { trigger: object, if_exists: true }
+        | sql::Statement::DropPolicy { policy: object, if_exists: true }
+        | sql::Statement::DropRule { rule: object, if_exists: true }
+            if let Some(skipped) = rule.without_table(object) =>
+        {
+            Ok(skipped)
+        }
         sql::Statement::CreateTrigger(create) => trigger::create(rule, create),
         sql::Statement::RenameTrigger { trigger, to } => trigger::rename(rule, trigger, to),
         sql::Statement::DropTrigger { trigger, if_exists } => trigger::drop(rule, trigger, *if_exists),

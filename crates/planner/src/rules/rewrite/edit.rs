@@ -77,7 +77,7 @@ impl<'a> Edit<'a> {
             Alteration::AddColumn(new) => ColumnEdit::Add(&new.column.name),
             Alteration::DropColumn(name) => ColumnEdit::Drop(name),
             Alteration::RenameColumn(ColumnRename { from, to }) => ColumnEdit::Rename { from, to },
-            Alteration::RenameTo(_) => return None,
+            Alteration::RenameTo(_) | Alteration::Constraint(_) => return None,
         };
         Some(Self { table: &alter.table, change })
     }

@@ -6,6 +6,7 @@
 mod analyze;
 pub(crate) mod cascade;
 mod column;
+mod constraint;
 pub(super) mod dialect;
 mod dml;
 mod full_text;
@@ -66,6 +67,7 @@ fn dispatch(rule: &mut RuleContext<'_>, statement: Statement) -> (usize, Planned
             }
             Alteration::RenameColumn(rename) => return rename_column::plan(rule, &table, rename),
             Alteration::RenameTo(name) => return rename_table::plan(rule, &table, &name),
+            Alteration::Constraint(change) => constraint::plan(rule, &table, &change),
         },
         Statement::Drop(object) => match object.kind {
             ObjectKind::Index => index::drop(rule, &object),

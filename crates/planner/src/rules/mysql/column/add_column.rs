@@ -18,7 +18,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, new: &NewColum
     refuse_copies(rule, found, new)?;
     let plain = new.without_keys();
     let mut drafts = base(rule, found, &plain)?.of_columns(&[&new.name]).with_hazards(rule.versions_hazard(found));
-    clause::add_column(rule.target.engine, &found.name, rule.table_mut(found), &plain);
+    clause::add_column(rule.target, &found.name, rule.table_mut(found), &plain);
     rule.catalog.create_column(&found.name, &new.name);
     rule.catalog.set_column_comment(&found.name, &new.name, new.comment.clone());
     for key in new.keys() {

@@ -209,15 +209,15 @@ fn on_unknown(rule: &mut RuleContext<'_>, name: &str, clauses: Vec<Clause>) -> P
 
 /// Nobody uses the table: the statement is run just so.
 fn at_once(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Clause]) -> Planned {
-    let (engine, mut now, mut undone) = (rule.target.engine, found.clone(), Vec::new());
+    let (target, mut now, mut undone) = (rule.target, found.clone(), Vec::new());
     for clause in clauses {
         // Each clause is reverted by itself, so each must fit the table that the earlier ones have left.
         names::check_columns(&found.name, &now.table, clause)?;
-        let reverts = revert_clause::clause(engine, &found.name, &now.table, clause).into_iter().flatten();
+        let reverts = revert_clause::clause(target, &found.name, &now.table, clause).into_iter().flatten();
         undone.splice(0..0, reverts.map(|clause| format!("ALTER TABLE {} {clause}", found.sql())));
-        clause::apply(engine, &found.name, &mut now.table, clause);
+        clause::apply(target, &found.name, &mut now.table, clause);
     }
-    alter_table::change(engine, rule.catalog, &found.name, clauses);
+    alter_table::change(target, rule.catalog, &found.name, clauses);
     let mut touches = vec![found.name.clone()];
     for clause in clauses {
         if let Clause::RenameTable { to } = clause {

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 pub(crate) fn plan(rule: &mut RuleContext<'_>, create: &CreateTable) -> Planned {
     let CreateTable { name, if_not_exists, text, .. } = create;
-    let Some(table) = table::defined(rule.target.engine, rule.catalog, create)? else {
+    let Some(table) = table::defined(rule.target, rule.catalog, create)? else {
         return Ok(nothing(name, notice!(Exists { kind: "table", name })));
     };
     let may_be_there = *if_not_exists && rule.catalog.table(name) == Known::Unknown;

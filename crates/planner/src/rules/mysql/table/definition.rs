@@ -9,6 +9,7 @@ use crate::rules::mysql::column::{self, conversion, types};
 use crate::rules::mysql::constraint;
 use crate::rules::mysql::dialect::TableInfo;
 use crate::rules::mysql::table::copy::Copy;
+use crate::target::Target;
 use crate::wording::{Hazard, Refused, refusal};
 use lockstep_core::Engine;
 use lockstep_core::schema::{Column, ConstraintKind, Table};
@@ -90,7 +91,7 @@ pub(super) fn collisions(found: &TableInfo, becomes: &Table) -> Vec<Assertion> {
 /// What the table becomes, and the statements that make it of the empty `copy`. They have the names that the server would make up
 /// of that of the table.
 pub(super) fn form(
-    engine: Engine,
+    target: Target,
     found: &TableInfo,
     clauses: &[Clause],
     copy: &str,
@@ -122,7 +123,7 @@ pub(super) fn form(
             }
             Clause::AddKey(key) => written.push(keys::with_name(&now.table, key).adding()),
             Clause::AddCheck { name, expression, is_enforced } => {
-                let name = quote(&keys::name_of_check(&now.table, engine, &found.name, name));
+                let name = quote(&keys::name_of_check(&now.table, target.engine, &found.name, name));
                 written
                     .push(format!("ADD CONSTRAINT {name} {}", keys::check_definition(expression, *is_enforced)));
             }
@@ -133,9 +134,9 @@ pub(super) fn form(
             Clause::Repartition { clause, .. } => partitions = Some(clause.text.clone()),
             _ => {}
         }
-        clause::apply(engine, &found.name, &mut now.table, clause);
+        clause::apply(target, &found.name, &mut now.table, clause);
     }
-    let checks = if engine == Engine::Mysql { numbering_checks(found, copy)? } else { Vec::new() };
+    let checks = if target.engine == Engine::Mysql { numbering_checks(found, copy)? } else { Vec::new() };
     let statements = checks.into_iter().chain((!written.is_empty()).then(|| written.join(", "))).chain(partitions);
     Ok((now.table, statements.map(|text| format!("ALTER TABLE {} {text}", quote(copy))).collect()))
 }

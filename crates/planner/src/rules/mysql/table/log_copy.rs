@@ -102,7 +102,7 @@ pub(super) fn plan(
     key: &[String],
 ) -> Result<Option<Drafts>, Refused> {
     let (name, names) = (&found.name, Names::of(rule, &found.name));
-    let (becomes, form) = definition::form(rule.target.engine, found, clauses, &names.copy)?;
+    let (becomes, form) = definition::form(rule.target, found, clauses, &names.copy)?;
     if !suits(rule, found) || !key.iter().all(|column| can_identify(found, &becomes, column)) {
         return Ok(None);
     }

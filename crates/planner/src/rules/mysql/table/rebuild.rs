@@ -75,7 +75,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, clauses: &[Cla
         log_copy::fallback_notice(rule, found).or_else(|| log_copy::suits(rule, found).then(of_key)),
     );
     let (name, names, rows) = (&found.name, Names::of(&found.name), found.rows);
-    let (becomes, mut form) = definition::form(rule.target.engine, found, clauses, &names.copy)?;
+    let (becomes, mut form) = definition::form(rule.target, found, clauses, &names.copy)?;
     definition::refuse_keys(found, &becomes, &key)?;
     definition::refuse_new_unique_key(found, &becomes)?;
     conversion::check_copy(rule.statement, found, &becomes)?;

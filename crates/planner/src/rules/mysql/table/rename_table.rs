@@ -37,7 +37,7 @@ pub(crate) fn one(rule: &mut RuleContext<'_>, from: &str, to: &str) -> Planned {
         true => removal::rename_new(&found, from, renaming(from, to), renaming(to, from)),
         false => both_names(&found, to)?,
     };
-    table::rename(rule.target.engine, rule.catalog, from, to);
+    table::rename(rule.target, rule.catalog, from, to);
     Ok(Drafts { touches: vec![from.to_owned(), to.to_owned()], ..drafts })
 }
 

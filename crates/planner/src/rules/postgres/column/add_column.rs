@@ -135,7 +135,7 @@ fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Ve
     Ok(match (default, directive) {
         (None, None) if new.not_null && found.is_empty_here() => {
             let why = "Only the catalog changes. The table is empty here, so no row needs a value yet.";
-            vec![add_bare(why), write, not_null::step(found, &new.name)]
+            vec![add_bare(why), write, not_null::step(rule.target, found, &new.name)]
         }
         (None, None) if new.not_null => {
             return Err(refusal!(NeedsBackfill {
@@ -151,7 +151,10 @@ fn base(rule: &RuleContext<'_>, found: &TableInfo, new: &NewColumn) -> Result<Ve
                     the default applies to new rows.",
                 );
             let filled = fill::backfill(rule, found, &new.name, directive.unwrap_or(&default))?;
-            [added, filled].into_iter().chain(new.not_null.then(|| not_null::step(found, &new.name))).collect()
+            [added, filled]
+                .into_iter()
+                .chain(new.not_null.then(|| not_null::step(rule.target, found, &new.name)))
+                .collect()
         }
         (_, None) => vec![
             expand(found, new, add_complete(found, new, default)).only_adding_if(new.generated.is_none()).why(
@@ -186,7 +189,11 @@ fn numbered(
     let added = expand(found, new, vec![by.create.clone(), add(found, new, ""), set_default, by.own.clone()]).why(
         "The column is added without values, so that no row is written; new rows get theirs from a sequence.",
     );
-    Ok(vec![added, fill::backfill(rule, found, &new.name, &by.next)?, not_null::step(found, &new.name)])
+    Ok(vec![
+        added,
+        fill::backfill(rule, found, &new.name, &by.next)?,
+        not_null::step(rule.target, found, &new.name),
+    ])
 }
 
 /// A sequence of our own numbers the column first; then the identity takes over from it.

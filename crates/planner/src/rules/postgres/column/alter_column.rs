@@ -55,7 +55,7 @@ pub(crate) fn plan(
         ColumnChange::AddIdentity(written) => identity::add(rule, found, column, &Identity::of(written)),
         ColumnChange::SetIdentity { is_always } => identity::set(rule, found, column, Generation::of(*is_always)),
         ColumnChange::DropIdentity { if_exists } => identity::drop(rule, found, column, *if_exists),
-        ColumnChange::SetExpression(_) => Err(refusal!(SetExpression { column: found.display_name(column) })),
+        ColumnChange::SetExpression(expression) => column_option::compute_as(rule, found, existing, expression),
         ColumnChange::DropExpression { if_exists: true } if existing.generated.is_none() => {
             Ok(nothing(found, notice!(AlreadySet { name: found.display_name(column), state: "a plain column" })))
         }
@@ -133,7 +133,7 @@ pub(crate) fn set_not_null(rule: &mut RuleContext<'_>, found: &TableInfo, column
         let revert = if is_new { Some(Action::Nothing) } else { backfill::directed_revert(rule)? };
         (fill::steps(rule, found, column, expression, revert)?, backfill::gaps(&shown, expression))
     } else {
-        let steps = vec![backfill::forbid_null(&shown), not_null::step(found, column)];
+        let steps = vec![backfill::forbid_null(&shown), not_null::step(rule.target, found, column)];
         (steps, Some(hazard!(NullStopsChange { column: shown, name: quote_if_needed(column) })))
     };
     Ok(on(found, steps).instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows)).with_hazards(unfilled))
@@ -145,6 +145,6 @@ fn drop_not_null(rule: &mut RuleContext<'_>, found: &TableInfo, column: &str) ->
         return Ok(nothing(found, notice!(AlreadySet { name: found.display_name(column), state: "nullable" })));
     }
     fold::not_null::set(rule.catalog, &found.name, NOTED_REACH, column, false);
-    Ok(on(found, vec![not_null::drop(found, column)])
+    Ok(on(found, vec![not_null::drop(rule.target, found, column)])
         .with_hazard(hazard!(UnexpectedNull { column: found.display_name(column) })))
 }

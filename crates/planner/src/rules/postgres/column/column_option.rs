@@ -13,6 +13,7 @@ use crate::rules::rule::{Planned, on};
 use crate::wording::{hazard, refusal};
 use lockstep_core::schema::Column;
 use lockstep_core::step::Phase;
+use lockstep_sql::postgres::Expression;
 
 /// A setting of a column that no schema shows.
 #[derive(Clone, Copy)]
@@ -88,6 +89,35 @@ pub(crate) fn collate(
     step.require((is_empty && !found.is_new).then(|| found.without_rows()));
     fold::alter_column::set_type(rule.catalog, &found.name, NOTED_REACH, column, &printed, Some(collation));
     Ok(on(found, vec![step]))
+}
+
+/// SET EXPRESSION. A virtual column stores nothing, but the server would check its constraints again under its lock.
+pub(crate) fn compute_as(
+    rule: &mut RuleContext<'_>,
+    found: &TableInfo,
+    column: &Column,
+    expression: &Expression,
+) -> Planned {
+    let shown = found.display_name(&column.name);
+    let Some((before, false)) = Attributes::of(column).generated else {
+        return Err(refusal!(SetExpression { column: shown }));
+    };
+    let mut constraints = found.table.constraints.values();
+    let is_constrained =
+        !column.nullable || constraints.any(|one| references::mentions(&one.definition, &column.name));
+    let has_heirs = !children(rule.catalog, &found.name.key()).is_empty();
+    if (is_constrained || has_heirs) && !found.is_new {
+        return Err(refusal!(SetExpressionScans { column: shown }));
+    }
+    fold::alter_column::set_expression(rule.catalog, &found.name, NOTED_REACH, column, expression)?;
+
+    let [forward, revert] = [&expression.to_string(), before]
+        .map(|expression| found.name.alter_column(&column.name, format!("SET EXPRESSION AS ({expression})")));
+    let step = found
+        .ddl(format!("set the expression of {shown}"), Phase::Expand, forward, revert)
+        .why("A virtual column stores no values, so only the catalog changes.");
+    let what = format!("the expression of {shown}");
+    Ok(on(found, vec![step]).with_hazards((!found.is_new).then(|| hazard!(DefinitionShared { what }))))
 }
 
 /// DROP EXPRESSION: the values stay as they are, and clients write them.

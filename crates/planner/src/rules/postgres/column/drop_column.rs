@@ -164,10 +164,11 @@ fn steps(
     let mut unused = dependents::no_trigger_uses(found, column);
     let why = "Clients that no longer write the column must be able to omit it.";
     let children = stricter_children(rule, found, known);
-    let mut steps: Vec<Draft> = children.iter().map(|child| not_null::drop(child, column).why(why)).collect();
+    let mut steps: Vec<Draft> =
+        children.iter().map(|child| not_null::drop(rule.target, child, column).why(why)).collect();
     let mut leave = removal::do_without(&shown);
     if needs_value(known) {
-        steps.push(not_null::drop(found, column).with_precondition(unused.clone()).why(why));
+        steps.push(not_null::drop(rule.target, found, column).with_precondition(unused.clone()).why(why));
         if let Some(expression) = rule.statement.backfill_of(column) {
             let (start, stop) = fill::until_drop(rule, found, column, expression)?;
             steps.extend(start);

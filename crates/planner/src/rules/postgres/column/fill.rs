@@ -27,7 +27,7 @@ pub(crate) fn steps(
         .why("From this step on, every client writes the column itself.");
     let check = Draft::proof(format!("check {shown} for NULL"), vec![found.no_null(column)])
         .why("Clients switch only if every row has a value.");
-    let not_null = not_null::step(found, column).in_contract().restored_at_once();
+    let not_null = not_null::step(rule.target, found, column).in_contract().restored_at_once();
     steps.extend([
         check,
         write,

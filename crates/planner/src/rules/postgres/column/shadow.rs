@@ -373,7 +373,7 @@ pub(crate) fn build(
         .holds(found, ACCESS_EXCLUSIVE)
         .why("The new column is added next to the old column; a trigger keeps the two in sync.")
         .scaffolding();
-    let mut not_null = not_null::step(found, &new.name).adding(format!("NOT NULL on {shown}"));
+    let mut not_null = not_null::step(rule.target, found, &new.name).adding(format!("NOT NULL on {shown}"));
     not_null.step.name = format!("set NOT NULL on {shown}");
     let not_null = (!there.nullable).then_some(not_null);
     let Carried { indexes, keys, pointing, .. } = carried;

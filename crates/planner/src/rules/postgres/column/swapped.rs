@@ -313,7 +313,7 @@ impl<'a> Swapped<'a> {
             swap.extend(&search.drop, &search.create);
             swap.step.needs_approval = false;
         }
-        if rule.target.version >= not_null::NAMED_SINCE && !there.nullable {
+        if rule.target.version >= fold::not_null::SINCE && !there.nullable {
             swap.append(
                 not_null::exchange_names(found, [name, going]),
                 not_null::exchange_names(found, [name, coming]),

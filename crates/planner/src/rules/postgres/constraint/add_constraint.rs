@@ -30,7 +30,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, written: &sql:
         ConstraintRule::KeyUsingIndex { is_primary, index } => {
             let name = written.name.as_ref().unwrap_or(index);
             let key = IndexAsKey { name, index, is_primary: *is_primary, deferral: written.deferral };
-            let drafts = using_index(found, key, outgoing)?;
+            let drafts = using_index(rule, found, key, outgoing)?;
             return fold::constraint::add(rule.catalog, &found.name, NOTED_REACH, written).map(|()| drafts);
         }
         ConstraintRule::NotNull { column } => return add_not_null::plan(rule, found, column, written),
@@ -48,11 +48,7 @@ pub(crate) fn plan(rule: &mut RuleContext<'_>, found: &TableInfo, written: &sql:
             found,
             vec![at_once(found, &new).why("The constraint is not enforced, so the table is not scanned.")],
         ),
-        ConstraintKind::Check => {
-            let broken = format!("NOT ({})", new.condition.as_deref().unwrap_or("true"));
-            let holds = found.no_row(format!("every row of {found} satisfies {}", new.name), broken);
-            validated_later(found, &new, ACCESS_EXCLUSIVE, holds)
-        }
+        ConstraintKind::Check => validated_later(found, &new, ACCESS_EXCLUSIVE, holds(found, &new)?),
         ConstraintKind::ForeignKey if found.table.is_partitioned() => {
             partitioned_foreign_key(rule, found, &new, written)?
         }
@@ -148,6 +144,12 @@ fn key_columns(new: &NewConstraint) -> Vec<String> {
     if passes_null { new.columns.clone() } else { Vec::new() }
 }
 
+/// Asserts that every row satisfies a check or a foreign key.
+pub(crate) fn holds(found: &TableInfo, new: &NewConstraint) -> Result<Assertion, Refused> {
+    let Some(condition) = &new.condition else { return no_orphans(found, new) };
+    Ok(found.no_row(format!("every row of {found} satisfies {}", new.name), format!("NOT ({condition})")))
+}
+
 /// Asserts that every row has its parent. A period may be covered by several rows of the parent together.
 pub(crate) fn no_orphans(found: &TableInfo, key: &NewConstraint) -> Result<Assertion, Refused> {
     let (parent, parent_columns) = key.refers_to.as_ref().ok_or(Unreadable)?;
@@ -211,7 +213,7 @@ fn key(rule: &RuleContext<'_>, found: &TableInfo, new: &NewConstraint, outgoing:
                     rule.target.version >= 18 && !rule.catalog.ignored.has(&partition.name.key())
                 };
                 let keeping = Vec::from_iter(partitions.iter().filter(keeps).cloned());
-                steps.push(not_null::step_over(found, &keeping, column));
+                steps.push(not_null::step_over(rule.target, found, &keeping, column));
             }
         }
     }
@@ -271,7 +273,7 @@ struct IndexAsKey<'a> {
     deferral: Deferral,
 }
 
-fn using_index(found: &TableInfo, key: IndexAsKey<'_>, outgoing: &[Key]) -> Planned {
+fn using_index(rule: &RuleContext<'_>, found: &TableInfo, key: IndexAsKey<'_>, outgoing: &[Key]) -> Planned {
     let IndexAsKey { name, index, is_primary, deferral } = key;
     let known = found.table.indexes.get(index).ok_or_else(|| refusal!(NoIndexForKey { table: found, index }))?;
     let (columns, head, deferral) = (columns_of(known, &found.table), key_keywords(is_primary), deferral.sql());
@@ -279,7 +281,7 @@ fn using_index(found: &TableInfo, key: IndexAsKey<'_>, outgoing: &[Key]) -> Plan
     let is_nullable =
         |column: &&String| is_primary && !found.is_new && found.column(column).is_ok_and(|known| known.nullable);
     let mut steps: Vec<Draft> =
-        columns.iter().filter(is_nullable).map(|column| not_null::step(found, column)).collect();
+        columns.iter().filter(is_nullable).map(|column| not_null::step(rule.target, found, column)).collect();
     let add = found.name.add_constraint(name, format!("{head} USING INDEX {}{deferral}", quote(index)));
     steps.push(if outgoing.is_empty() {
         let revert = vec![found.name.drop_constraint(name), build::concurrently(&known.definition)];

@@ -13,6 +13,7 @@ use crate::rules::postgres::sync;
 use crate::rules::rule::{Planned, nothing, on};
 use crate::wording::Refused::{self, Unreadable};
 use crate::wording::{hazard, notice, refusal};
+use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::Phase;
 use lockstep_sql::postgres::{self as sql, Deferral, TableAction};
 
@@ -26,7 +27,7 @@ pub(crate) fn rename(rule: &mut RuleContext<'_>, found: &TableInfo, from: &str, 
     Ok(on(found, vec![step.why("Clients name a constraint only in ON CONFLICT ON CONSTRAINT.")]))
 }
 
-/// Changes when a foreign key is checked, and whether it is.
+/// Changes when a foreign key is checked, and whether a foreign key or a check is enforced.
 pub(crate) fn plan(
     rule: &mut RuleContext<'_>,
     found: &TableInfo,
@@ -64,11 +65,20 @@ fn defer(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, deferral: De
     Ok(on(found, vec![step]).with_hazard(hazard!(CheckedAtOtherTime { constraint: name })))
 }
 
-/// As written, ENFORCED reads every row under its lock. So the key is added again as NOT VALID, and then validated online.
+/// Older servers enforce only foreign keys, or stop that, in place.
+const ENFORCES_CHECKS_SINCE: u32 = 19;
+
+/// As written, ENFORCED reads every row under its lock. So the constraint is added again as NOT VALID, and then validated online.
 fn enforce(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_enforced: bool) -> Planned {
     let known = found.constraint(name)?;
-    // The server can change this of foreign keys only.
-    let parent = target_of(known).ok_or(Unreadable)?;
+    match known.kind {
+        ConstraintKind::Check if rule.target.version < ENFORCES_CHECKS_SINCE => {
+            return Err(refusal!(EnforcedCheck { name, version: ENFORCES_CHECKS_SINCE }));
+        }
+        ConstraintKind::Check | ConstraintKind::ForeignKey => {}
+        _ => return Err(Unreadable),
+    }
+    let parent = target_of(known);
     let before = Checking::of(&known.definition);
     if before.is_enforced == is_enforced {
         return Ok(nothing(
@@ -87,7 +97,7 @@ fn enforce(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_enforce
         let step = found
             .ddl(format!("stop enforcing constraint {name} of {found}"), Phase::Expand, stop, None)
             .reverted_by(one_by_one(revert))
-            .holds(parent, ACCESS_EXCLUSIVE)
+            .holds_all(parent, ACCESS_EXCLUSIVE)
             .why("Relaxing a constraint does not scan the table.");
         let acts = ForeignKey::of(known).is_some_and(|key| key.has_actions());
         return Ok(on(found, vec![step])
@@ -95,19 +105,19 @@ fn enforce(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str, is_enforce
             .with_hazard(hazard!(ViolationsBlockRollback { name })));
     }
 
-    if found.table.is_partitioned() {
+    if parent.is_some() && found.table.is_partitioned() {
         return Err(refusal!(ForeignKeyOverPartitions { table: found }));
     }
     let start = found
         .ddl(format!("enforce constraint {name} for new rows"), Phase::Validate, for_new_rows.clone(), stop)
-        .holds(&parent, ACCESS_EXCLUSIVE)
-        .with_precondition(add_constraint::no_orphans(found, &as_new(rule, found, name, &enforced)?)?)
+        .holds_all(&parent, ACCESS_EXCLUSIVE)
+        .with_precondition(add_constraint::holds(found, &as_new(rule, found, name, &enforced)?)?)
         .can_follow_release()
         .why("From this step on, the server checks new writes; it does not scan existing rows.");
     let validation = add_constraint::validation(found, name, &enforced).reverted_by(together(for_new_rows));
     fold::constraint::set_enforced(rule.catalog, &found.name, name, true)?;
     Ok(on(found, vec![start, validation])
-        .touching([parent])
+        .touching(parent)
         .instead_of(ACCESS_EXCLUSIVE.scanning(found, found.rows))
         .with_hazard(hazard!(ViolationsFail { name })))
 }

@@ -56,6 +56,16 @@ pub(crate) fn naming(found: &TableInfo, column: &str, name: &str) -> Draft {
         .why("The NOT NULL constraint gets its name. Only the catalog changes.")
 }
 
+/// The statement that validates the constraint of a column, whichever name the server has given it.
+pub(crate) fn validate_on_column(found: &TableInfo, column: &str) -> String {
+    sync::do_block(&format!(
+        "\nBEGIN\n  EXECUTE pg_catalog.format('ALTER TABLE %s VALIDATE CONSTRAINT %I', {}, (SELECT conname {} AND attname = {}));\nEND ",
+        literal(&found.sql()),
+        constraints_of(found),
+        literal(column),
+    ))
+}
+
 /// VALIDATE CONSTRAINT. It only proves what is so, and a rollback keeps the proof.
 pub(crate) fn validate(found: &TableInfo, name: &str) -> Drafts {
     let step = Draft::traceless(

@@ -18,12 +18,12 @@ use lockstep_sql::sqlite::table::NewColumn;
 
 /// The statement that adds a column as it is.
 pub(crate) fn statement(found: &TableInfo, column: &Column) -> Result<String, Refused> {
-    Ok(format!("ALTER TABLE {} ADD COLUMN {}", found.sql(), write_column(column, &[])?))
+    Ok(format!("ALTER TABLE {} ADD COLUMN {}", found.sql(), write_column(column, &[], &found.table.spelling)?))
 }
 
 /// `ALTER TABLE table ADD [COLUMN] ...`.
 pub(crate) fn plan(rule: &mut RuleContext<'_>, table: &str, new: &NewColumn) -> Planned {
-    let NewColumn { column, constraints } = new;
+    let NewColumn { column, constraints, .. } = new;
     let found = rule.table(table)?;
     let (name, shown) = (&column.name, found.display_name(&column.name));
     let has = |kind| constraints.values().any(|constraint| constraint.kind == kind);
@@ -78,6 +78,7 @@ fn through_a_copy(rule: &RuleContext<'_>, mut found: TableInfo, column: &Column,
         let filled = directed.ok_or_else(|| refusal!(NeedsBackfill { column: shown, quoted: quote(name) }))?;
         // Releases that know the column must be able to write it before all others are gone.
         let optional = Column { nullable: true, ..column.clone() };
+        found.table.spelling.extend(&becomes.spelling);
         let (add, drop) = (statement(&found, &optional)?, found.drop_column(name));
         let why = "Older releases insert rows without the column, so it starts as nullable.";
         steps.push(found.ddl(format!("add {shown} as nullable"), Phase::Expand, add, drop).why(why));

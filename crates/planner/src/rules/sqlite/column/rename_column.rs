@@ -192,6 +192,8 @@ impl Rename<'_> {
         for (column, to) in self.renamed {
             table.columns.iter_mut().for_each(|other| other.nullable |= other.name == column.name);
             table.columns.push(Column { name: (*to).to_owned(), nullable: true, ..(*column).clone() });
+            let written = table.spelling.types.get(&column.name.to_ascii_lowercase()).cloned();
+            table.spelling.types.extend(written.map(|written| (to.to_ascii_lowercase(), written)));
             if !column.nullable {
                 let (from, to) = (quote(&column.name), quote(to));
                 let filled = format!("({from} IS NOT NULL OR {to} IS NOT NULL)");

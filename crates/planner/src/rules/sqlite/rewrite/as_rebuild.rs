@@ -108,6 +108,7 @@ fn with_required_column(statement: &ScriptStatement, table: &Table) -> Option<Ta
             let mut table = table.clone();
             table.columns.push(new.column.clone());
             table.constraints.extend(new.constraints.clone());
+            table.spelling.extend(&new.spelling);
             table
         },
     )

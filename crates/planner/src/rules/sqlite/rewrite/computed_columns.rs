@@ -136,7 +136,10 @@ fn filled_first(
         let default = added.default.clone().filter(|default| is_constant(default));
         let optional = Column { nullable: added.nullable || default.is_none(), default, ..added.clone() };
         *expression = quote(column);
-        fills.push(format!("ALTER TABLE {table} ADD COLUMN {}", write_column(&optional, &[]).ok()?));
+        fills.push(format!(
+            "ALTER TABLE {table} ADD COLUMN {}",
+            write_column(&optional, &[], &new.table.spelling).ok()?
+        ));
         fills.push(format!("UPDATE {table} SET {expression} = {value}"));
     }
 

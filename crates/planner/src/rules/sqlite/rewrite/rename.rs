@@ -44,7 +44,7 @@ impl Rename {
                 from: names.from.clone(),
                 to: names.to.clone(),
             })),
-            Alteration::AddColumn(_) | Alteration::DropColumn(_) => None,
+            Alteration::AddColumn(_) | Alteration::DropColumn(_) | Alteration::Constraint(_) => None,
         }
     }
 

@@ -5,11 +5,12 @@ pub(crate) use lockstep_sql::sqlite::column::primary_key;
 
 use crate::catalog::Catalog;
 use crate::catalog::column::Attributes;
+use crate::fold::sqlite::constraint::is_same_constraint;
 use crate::name::{joined, quote, quoted_list};
 use crate::rules::sqlite::table::key_clauses;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::ConstraintKind::{Check, ForeignKey, PrimaryKey, Unique};
-use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Table};
+use lockstep_core::schema::{Column, Constraint, ConstraintKind, Index, Spelling, Table};
 use lockstep_sql::sqlite::column::read_value;
 use lockstep_sql::sqlite::object::{CreateIndex, IndexKey};
 use lockstep_sql::sqlite::references::References;
@@ -116,8 +117,9 @@ pub(crate) fn write_table(name: &str, table: &Table) -> Result<String, Refused> 
     let (spelled, clauses): (Vec<_>, Vec<_>) = key_clauses::spelled_keys(table)?.into_iter().unzip();
     let plain = table.constraints.values().filter(|key| !spelled.contains(key));
     let (inline, others): (Vec<_>, Vec<_>) = plain.partition(is_inline);
-    let columns = table.columns.iter().map(|column| write_column(column, &inline));
-    let parts: Vec<String> = columns.chain(others.into_iter().map(write_constraint)).collect::<Result<_, _>>()?;
+    let columns = table.columns.iter().map(|column| write_column(column, &inline, &table.spelling));
+    let others = others.into_iter().map(|key| Ok(with_name(&table.spelling, key, write_constraint(key)?)));
+    let parts: Vec<String> = columns.chain(others).collect::<Result<_, Refused>>()?;
     let options = Vec::from_iter(key_clauses::effective_options(table).into_keys());
     let parts = joined([parts, clauses].concat(), ", ", |part| text::for_table(&part, name));
     Ok(format!("CREATE TABLE {} ({parts}) {}", quote(name), options.join(", ")).trim_end().to_owned())
@@ -150,16 +152,13 @@ fn with_tight_calls(expression: &str) -> String {
 }
 
 /// A column's definition, with those of the `keys` that are on it.
-pub(crate) fn write_column(column: &Column, keys: &[&Constraint]) -> Result<String, Refused> {
+pub(crate) fn write_column(column: &Column, keys: &[&Constraint], spelling: &Spelling) -> Result<String, Refused> {
     let own = |kind| keys.iter().filter(move |key| key.kind == kind && includes(&key.columns, &column.name));
     let is_deferrable = |option: &String| option.contains("deferrable") || option.contains("initially");
     let (mut deferrable, others): (Vec<_>, Vec<_>) = column.options.iter().cloned().partition(is_deferrable);
     let mut parts = vec![quote(&column.name)];
-    parts.extend(
-        (!column.data_type.is_empty())
-            .then(|| text::executable(&column.data_type).replace(" (", "(").replace(", ", ",")),
-    );
-    parts.extend(own(PrimaryKey).map(|_| "PRIMARY KEY".to_owned()));
+    parts.extend((!column.data_type.is_empty()).then(|| write_type(column, spelling)));
+    parts.extend(own(PrimaryKey).map(|key| with_name(spelling, key, "PRIMARY KEY".to_owned())));
     parts.extend(others.iter().find(|option| *option == "autoincrement").map(|option| option.to_uppercase()));
     parts.extend((!column.nullable).then(|| "NOT NULL".to_owned()));
     parts.extend(column.default.as_ref().map(|_| format!("DEFAULT {}", with_tight_calls(&default_of(column)))));
@@ -171,14 +170,29 @@ pub(crate) fn write_column(column: &Column, keys: &[&Constraint]) -> Result<Stri
         parts.push(option);
     }
     for check in keys.iter().filter(|key| key.kind == Check && text::uses(&key.definition, &column.name)) {
-        parts.push(write_constraint(check)?);
+        parts.push(with_name(spelling, check, write_constraint(check)?));
     }
     for key in own(ForeignKey) {
-        parts.push(write_references(key)?);
+        parts.push(with_name(spelling, key, write_references(key)?));
     }
     // Introspection has them in alphabetical order, which is the order in which SQL wants them.
     deferrable.sort_unstable();
     Ok([parts, deferrable].concat().join(" "))
+}
+
+/// The declared type as it was written, unless the column has got another since.
+fn write_type(column: &Column, spelling: &Spelling) -> String {
+    let tight = |data_type: &str| text::executable(data_type).replace(" (", "(").replace(", ", ",");
+    let (own, written) = (tight(&column.data_type), spelling.types.get(&column.name.to_ascii_lowercase()));
+    written.filter(|written| tight(written).eq_ignore_ascii_case(&own)).cloned().unwrap_or(own)
+}
+
+/// The text of a constraint, behind its name if it has one.
+fn with_name(spelling: &Spelling, constraint: &Constraint, sql: String) -> String {
+    match spelling.constraints.iter().find(|(_, named)| is_same_constraint(named, constraint)) {
+        Some((name, _)) => format!("CONSTRAINT {} {sql}", quote(name)),
+        None => sql,
+    }
 }
 
 fn write_constraint(constraint: &Constraint) -> Result<String, Refused> {

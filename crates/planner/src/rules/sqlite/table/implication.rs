@@ -1,39 +1,11 @@
-//! Whether one constraint says the same as another, or less. Where that is not plain from their words, it does not.
+//! Whether one constraint says less than another. Where that is not plain from their words, it does not.
 
+use crate::fold::sqlite::constraint::{condition, is_same_constraint};
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use lockstep_sql::sqlite::references::References;
-use lockstep_sql::sqlite::text::{self, tokens};
+use lockstep_sql::sqlite::text::tokens;
 use lockstep_sql::token::Reader;
 use std::collections::BTreeSet;
-
-pub(crate) fn is_same_constraint(one: &Constraint, other: &Constraint) -> bool {
-    let form = |constraint: &Constraint| match constraint.kind {
-        ConstraintKind::Check => condition(&constraint.definition),
-        _ => vec![text::executable(&constraint.describe()).to_lowercase()],
-    };
-    one.kind == other.kind && form(one) == form(other)
-}
-
-/// The tokens of a condition, without the brackets around all of it, the spelling of names, and the table before a column.
-fn condition(sql: &str) -> Vec<String> {
-    let mut tokens = tokens(sql);
-    while let Some(at) = (0..tokens.len()).find(|at| text::is_qualifier(&tokens, *at)) {
-        tokens.drain(at..at + 2);
-    }
-    let mut whole = Reader::new(&tokens);
-    loop {
-        let mut rest = whole;
-        match rest.group().filter(|_| rest.is_empty()) {
-            Some(inside) => whole = inside,
-            None => break,
-        }
-    }
-    whole
-        .rest
-        .iter()
-        .map(|token| if token.is_name() { token.value.to_lowercase() } else { token.text.clone() })
-        .collect()
-}
 
 /// True when every row that the table takes also meets the constraint.
 pub(crate) fn is_implied(constraint: &Constraint, table: &Table) -> bool {

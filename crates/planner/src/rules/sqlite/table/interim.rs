@@ -1,12 +1,13 @@
 //! The definition that a table has while both releases run: it takes the writes of both, and has the columns of both.
 
 use crate::catalog::column::set_collation;
+use crate::fold::sqlite::constraint::is_same_constraint;
 use crate::fold::sqlite::lookup::column_of;
 use crate::rules::sqlite::table::copy::Value;
 use crate::rules::sqlite::table::definition::{
     can_stand_in, collation, default_of, has_default, is_literal, is_mandatory, placeholder, primary_key,
 };
-use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
+use crate::rules::sqlite::table::implication::is_implied;
 use crate::rules::sqlite::table::key_clauses;
 use lockstep_core::schema::{Column, Constraint, ConstraintKind, Table};
 use lockstep_sql::sqlite::references::References;
@@ -19,7 +20,9 @@ pub(crate) fn between(old: &Table, new: &Table) -> Option<Table> {
     if key(old) != key(new) || key_clauses::effective_options(old) != options {
         return None;
     }
-    let mut table = Table { options, ..Table::default() };
+    let mut table = Table { options, spelling: new.spelling.clone(), ..Table::default() };
+    // A column in use keeps its type, and a name stays with the constraint that is in force.
+    table.spelling.extend(&old.spelling);
     for column in &new.columns {
         table.columns.push(match column_of(old, &column.name) {
             None => Column { nullable: column.nullable || is_mandatory(column), ..column.clone() },

@@ -1,7 +1,7 @@
 //! Doctrine ends each foreign key with `NOT DEFERRABLE INITIALLY IMMEDIATE`. That is the default, so no release can tell. But the
 //! fingerprint has the text, so a table that is written from the catalog keeps it.
 
-use crate::rules::sqlite::table::implication::is_same_constraint;
+use crate::fold::sqlite::constraint::is_same_constraint;
 use crate::wording::{Refused, refusal};
 use lockstep_core::schema::{Constraint, ConstraintKind, Table};
 use lockstep_sql::sqlite::clauses::{self, Clause};

@@ -1,6 +1,7 @@
 //! A table gets another definition: a copy that has it is filled beside it, and takes its place in one transaction.
 
 use crate::draft::{Draft, assertion, switch};
+use crate::fold::sqlite::constraint::is_same_constraint;
 use crate::fold::sqlite::lookup::column_of;
 use crate::name::{is_helper, own, quote, quoted_list};
 use crate::rules::sqlite::dialect::TableInfo;
@@ -9,7 +10,7 @@ use crate::rules::sqlite::table::definition::{
     self, Affinity, belongings, can_stand_in, collation, has_default, has_key, is_mandatory, is_row_id,
     unique_columns, write_table,
 };
-use crate::rules::sqlite::table::implication::{is_implied, is_same_constraint};
+use crate::rules::sqlite::table::implication::is_implied;
 use crate::rules::sqlite::table::interim::{acts_on_delete, only_clears};
 use crate::rules::sqlite::table::key_clauses;
 use crate::rules::strategy::shadow_column;

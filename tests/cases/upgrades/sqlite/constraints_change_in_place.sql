@@ -1,0 +1,10 @@
+CREATE TABLE member (id INTEGER PRIMARY KEY, name VARCHAR(40) NOT NULL, age INT, CONSTRAINT grown CHECK (age >= 18));
+INSERT INTO member VALUES (1, 'Ann', 30);
+-- file
+ALTER TABLE member ADD COLUMN login TEXT;
+UPDATE member SET login = lower(name);
+ALTER TABLE member ALTER COLUMN login SET NOT NULL;
+-- file
+ALTER TABLE member ALTER COLUMN name DROP NOT NULL;
+ALTER TABLE member DROP CONSTRAINT grown;
+ALTER TABLE member ADD CONSTRAINT grown CHECK (age >= 16);
