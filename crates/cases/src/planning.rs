@@ -92,7 +92,9 @@ impl Case {
     /// The plans that differ.
     pub fn check_other_catalogs(&self, reading: &Reading, planned: &Result<Plan, plan::Error>) -> Result<()> {
         agree(&self.plan_from_text(reading.target()), planned).context("planned from the text of its schema")?;
-        let mut without_facts = Catalog::of(reading.schema.clone(), self.sizes.clone());
+        // Nothing else has the names of SQLite's constraints.
+        let names = Facts { written_tables: reading.facts.written_tables.clone(), ..Facts::default() };
+        let mut without_facts = Catalog::of(reading.schema.clone(), self.sizes.clone()).with_facts(names);
         agree(&self.plan_with(reading.target(), &mut without_facts), planned).context("planned without facts")
     }
 

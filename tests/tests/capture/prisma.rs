@@ -18,6 +18,9 @@ async fn project() -> Shop {
     let mut shop = project_with(Postgres, &NODES).await;
     shop.variables
         .extend([("PRISMA_DISABLE_TELEMETRY", "1".to_owned()), ("npm_config_offline", "true".to_owned())]);
+    for node in NODES {
+        shop.sql(&[node], &format!("GRANT CREATE ON DATABASE {node} TO shop_owner")).await;
+    }
     copy_project(&shop, "prisma");
     std::os::unix::fs::symlink(tool("prisma/node_modules"), shop.root.join("node_modules")).unwrap();
     shop

@@ -38,7 +38,7 @@ const PACKAGE_LOCKS: [&str; 6] =
 /// The project's own files, relative to `root`.
 pub(crate) fn files(root: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut files = Vec::new();
-    collect(root, Path::new(""), &GENERATED_FOLDERS, &mut files)?;
+    collect(&Path::new(".").join(root), Path::new(""), &GENERATED_FOLDERS, &mut files)?;
     Ok(files)
 }
 

@@ -79,6 +79,13 @@ impl<'a> Upgrade<'a> {
             // A check takes a copy of the table, and the MODIFY that forbids NULL holds up a foreign key.
             crowded.extend(subjects(|action| matches!(action, Action::AddCheck | Action::AddForeignKey)));
         }
+        if engine == Engine::Sqlite {
+            // A removal rebuilds the table from the definition that it has found.
+            crowded.extend(
+                subjects(|action| matches!(action, Action::AddCheck | Action::DropKey | Action::Loosen))
+                    .map(|id| identities.table_of(id)),
+            );
+        }
         Self { engine, identities, renamed, replaced, crowded }
     }
 

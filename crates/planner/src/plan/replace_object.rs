@@ -188,7 +188,7 @@ fn exchanged(engine: Engine, mut group: Vec<Draft>) -> Draft {
     }
     match &mut step.revert {
         revert if !has_way_back => *revert = None,
-        Some(Action::Statements { statements, .. }) => join_alter_table(statements),
+        Some(Action::Statements { statements, .. }) if engine != Engine::Sqlite => join_alter_table(statements),
         _ => {}
     }
     (joined.joins, joined.effect, joined.index, joined.finish) = (false, None, None, None);

@@ -328,6 +328,6 @@ messages! {
          finish waits until you give those rows a value";
     StaleReturning { name }: "until `{name}` is dropped, RETURNING is stale if a statement writes one of the two names and returns the other";
     TakenTogether { count }: "the {count} statements from here on are planned as one rebuild; after a rollback the table \
-         lacks its comments and constraint names, and its triggers may fire in another order";
+         lacks its comments, and its triggers may fire in another order";
     UnknownUsers { name }: "the planner does not know whether foreign keys, views or triggers reference `{name}`";
 }
