@@ -1,5 +1,6 @@
 //! The operations that can move, and their ranks in the one order.
 
+use super::change::Change;
 use super::clause::Action;
 use super::identity::{Id, Identities};
 use super::operation::{Kind, Operation};
@@ -61,6 +62,8 @@ struct Upgrade<'a> {
     replaced: BTreeSet<Id>,
     /// The tables with an operation that cannot run beside an unfinished removal.
     crowded: BTreeSet<Id>,
+    /// SQLite's tables whose constraints change in place. The revert of a drop rebuilds the table as that drop has found it.
+    edited: BTreeSet<Id>,
 }
 
 impl<'a> Upgrade<'a> {
@@ -79,14 +82,17 @@ impl<'a> Upgrade<'a> {
             // A check takes a copy of the table, and the MODIFY that forbids NULL holds up a foreign key.
             crowded.extend(subjects(|action| matches!(action, Action::AddCheck | Action::AddForeignKey)));
         }
-        if engine == Engine::Sqlite {
-            // A removal rebuilds the table from the definition that it has found.
-            crowded.extend(
-                subjects(|action| matches!(action, Action::AddCheck | Action::DropKey | Action::Loosen))
-                    .map(|id| identities.table_of(id)),
-            );
-        }
-        Self { engine, identities, renamed, replaced, crowded }
+        let edited_table = |operation: &Operation| match &operation.changes[..] {
+            [Change { subject, action: Action::AddCheck | Action::DropKey | Action::Loosen, .. }]
+                if engine == Engine::Sqlite =>
+            {
+                Some(identities.table_of(*subject))
+            }
+            _ => None,
+        };
+        let edited = BTreeSet::from_iter(operations.iter().filter_map(edited_table));
+        crowded.extend(&edited);
+        Self { engine, identities, renamed, replaced, crowded, edited }
     }
 
     fn stage_of_definition(&self, operation: &Operation) -> Option<Stage> {
@@ -106,6 +112,9 @@ impl<'a> Upgrade<'a> {
             [Action::Rename(_)] if !self.renamed.contains(&subject) => None,
             [Action::Rename(_)] if subject == table => Some(Stage::TableRename),
             [Action::Rename(_)] => Some(Stage::ColumnRename),
+            [Action::Loosen, Action::Drop] if self.edited.contains(&table) && removes(&Action::Drop) => {
+                Some(Stage::Removal)
+            }
             _ if !actions.iter().all(|action| **action == Action::Widen || removes(action)) => None,
             _ if actions.contains(&&Action::Widen) => Some(Stage::Widening),
             _ => self.crowded.contains(&table).then_some(Stage::Removal),

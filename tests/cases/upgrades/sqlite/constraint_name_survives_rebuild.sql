@@ -1,7 +1,10 @@
--- The drop of a required column rebuilds the table from the catalog.
-CREATE TABLE member (id INTEGER PRIMARY KEY, name VARCHAR(40) NOT NULL, age INT, CONSTRAINT grown CHECK (age >= 18));
-INSERT INTO member VALUES (1, 'Ann', 30);
+-- The drop of a foreign key rebuilds the table from the catalog.
+CREATE TABLE team (id INTEGER PRIMARY KEY);
+CREATE TABLE member (id INTEGER PRIMARY KEY, team_id INT, age INT,
+    CONSTRAINT grown CHECK (age >= 18), CONSTRAINT of_team FOREIGN KEY (team_id) REFERENCES team (id));
+INSERT INTO team VALUES (1);
+INSERT INTO member VALUES (1, 1, 30);
 -- file
-ALTER TABLE member DROP COLUMN name;
+ALTER TABLE member DROP CONSTRAINT of_team;
 -- file
 ALTER TABLE member DROP CONSTRAINT grown;
