@@ -6,8 +6,8 @@ use crate::rules::usage::{self, is_keyword};
 use lockstep_sql::token::Token;
 
 /// Beside those that matter for batches.
-const OTHERS: &str =
-    "encrypt gen_salt pgp_pub_encrypt pgp_sym_encrypt random_normal uuid_generate_v1mc uuid_v4 uuid_v7";
+const OTHERS: &str = "array_sample array_shuffle encrypt gen_salt lo_creat lo_create lo_from_bytea lo_import pgp_pub_encrypt \
+    pgp_pub_encrypt_bytea pgp_sym_encrypt pgp_sym_encrypt_bytea random_normal uuid_generate_v1mc uuid_v4 uuid_v7";
 
 /// Functions that use the clock when they have fewer arguments than this.
 const CLOCKS: [(&str, usize); 2] =
