@@ -1,11 +1,11 @@
 //! Clusters that the program of commit 72faaf5 wrote are migrated, and scripts for that program keep working.
 
-use crate::unmigrated::{Fixture, OPERATOR_TOKEN, Ran, files, fixtures};
+use crate::unmigrated::{Fixture, Ran, files, fixtures};
 use lockstep_core::Engine;
 use lockstep_database::plain::{self, Value as Cell};
 use lockstep_tests::wait;
 use serde_json::Value;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const USAGE: i32 = 2;
-const DENIED: i32 = 6;
 const CONFLICT: i32 = 7;
 
 #[test]
@@ -123,7 +122,11 @@ fn assert_kept(old: &Value, new: &Value, path: &str) {
         (Value::Object(old), Value::Object(new)) => {
             for (key, value) in old.iter().filter(|(key, _)| !CHANGED.contains(&key.as_str())) {
                 let path = format!("{path} .{key}");
-                assert_kept(value, new.get(key).unwrap_or_else(|| panic!("{path} is missing")), &path);
+                let found = match (key.as_str(), new.get("write")) {
+                    ("set", Some(write)) => write.get("set").or(write.get("copy")),
+                    _ => new.get(key),
+                };
+                assert_kept(value, found.unwrap_or_else(|| panic!("{path} is missing")), &path);
             }
         }
         (Value::Array(old), Value::Array(new)) if old.len() == new.len() => {
@@ -328,7 +331,7 @@ async fn a_new_node_joins_as_a_copy_and_never_runs_old_steps() {
     fixture.wait_active(2).await;
 }
 
-/// A new cluster of one agent, which has `security.operator_token`.
+/// A new cluster of one agent.
 async fn new_cluster() -> Fixture {
     let mut fixture = Fixture::unpack("unfinished", Engine::Sqlite).await;
     fs::remove_dir_all(fixture.agent(1).data_directory()).unwrap();
@@ -337,67 +340,4 @@ async fn new_cluster() -> Fixture {
     fixture.start_first(&[("LOCKSTEP_CLUSTER_BOOTSTRAP", "true")]);
     fixture.wait_active(1).await;
     fixture
-}
-
-#[tokio::test]
-async fn old_flags_and_settings_work_with_a_warning() {
-    let fixture = new_cluster().await;
-    fs::write(fixture.path("token"), OPERATOR_TOKEN).unwrap();
-    let list = || fixture.command("change list");
-    for (ran, name) in [
-        (Ran::of(list().args(["--operator-token", OPERATOR_TOKEN])), "--operator-token"),
-        (Ran::of(list().args(["--operator-token-file", "token"])), "--operator-token-file"),
-        (Ran::of(list().env("LOCKSTEP_OPERATOR_TOKEN", OPERATOR_TOKEN)), "LOCKSTEP_OPERATOR_TOKEN"),
-        (Ran::of(list().env("LOCKSTEP_OPERATOR_TOKEN_FILE", "token")), "LOCKSTEP_OPERATOR_TOKEN_FILE"),
-        (fixture.call("change list --actor deploy-bot"), "--actor (LOCKSTEP_ACTOR)"),
-        (Ran::of(list().args(["--token-file", "token"]).env("LOCKSTEP_ACTOR", "bot")), "--actor (LOCKSTEP_ACTOR)"),
-        (Ran::of(&mut fixture.command("config print --config shard-2/agent.toml")), "`security.operator_token`"),
-        (
-            fixture.run_at(2, "config print --security-operator-token-file ../../token"),
-            "`security.operator_token`",
-        ),
-    ] {
-        let ran = ran.succeeds();
-        assert!(ran.stderr.contains(&format!("warning: {name} is deprecated")), "{name}: {ran:#?}");
-        assert!(!ran.stdout.contains(OPERATOR_TOKEN) && !ran.stderr.contains(OPERATOR_TOKEN), "{name}: {ran:#?}");
-    }
-
-    let both = [("LOCKSTEP_OPERATOR_TOKEN", OPERATOR_TOKEN), ("LOCKSTEP_TOKEN", OPERATOR_TOKEN)];
-    let unused = Ran::of(list().envs(both)).succeeds();
-    assert!(!unused.stderr.contains("deprecated"), "{unused:#?}");
-    let ignored = fixture.run_at(2, "config print --security-operator-token a.token.with.dots.in.it").succeeds();
-    assert!(ignored.stderr.contains("it is ignored"), "{ignored:#?}");
-    Ran::of(list().args(["--actor", "deploy-bot"])).fails(DENIED, "token");
-    let help = Ran::of(&mut fixture.command("agent --help")).succeeds().stdout;
-    assert!(!help.contains("operator-token") && !help.contains("--actor"), "{help}");
-}
-
-#[tokio::test]
-async fn answers_have_the_keys_of_the_first_format() {
-    let fixture = new_cluster().await;
-    let plan = "0001_users_email.toml";
-    fs::copy(fixture.source.join("migrations").join(plan), fixture.path(plan)).unwrap();
-    fixture
-        .call(&format!("change apply {plan} --detach --yes --throttle lock_waiters=30 --retention 1h"))
-        .succeeds();
-    fixture.call("change wait 0001_users_email --for awaiting-approval").succeeds();
-
-    for words in ["cluster status", "cluster why", "node list", "change show 0001_users_email"] {
-        let (old, new) = (keys(&fixture.answer(words)), keys(&fixture.call(words).json()));
-        let is_of_second_node = |key: &str| key.contains(".shard-2") || key.starts_with(".node_names.");
-        let missing: Vec<_> = old.difference(&new).filter(|key| !is_of_second_node(key)).collect();
-        assert!(missing.is_empty(), "{words}: {missing:?}");
-    }
-}
-
-/// The paths of all keys.
-fn keys(value: &Value) -> BTreeSet<String> {
-    let of_field = |(key, value): (&String, &Value)| -> Vec<String> {
-        keys(value).into_iter().chain([String::new()]).map(|inner| format!(".{key}{inner}")).collect()
-    };
-    match value {
-        Value::Object(object) => object.iter().flat_map(of_field).collect(),
-        Value::Array(items) => items.iter().flat_map(keys).collect(),
-        _ => BTreeSet::new(),
-    }
 }

@@ -88,15 +88,6 @@ pub fn check_identity(config: &Config, identity: &Identity) -> Result<(), Error>
     node::check_identity(config, identity)
 }
 
-/// Makes `security.operator_token` the administrator's token, unless the data directory has one. Call it before [`begin`].
-///
-/// # Errors
-///
-/// [`Error`]: the token's file cannot be written.
-pub fn adopt_operator_token(config: &Config) -> Result<(), Error> {
-    node::adopt_operator_token(config)
-}
-
 /// Makes the store that of the only voter of a cluster that goes on from the backup.
 ///
 /// # Errors

@@ -8,16 +8,12 @@ use std::process::Stdio;
 /// Lines of a failed command's output that are shown.
 const OUTPUT_LINES_MAX: usize = 20;
 
-/// They would colour the output, lead libpq to another server, or give the command access to the cluster.
-const REMOVED_VARIABLES: [&str; 7] = [
-    "FORCE_COLOR",
-    "PGHOSTADDR",
-    "PGSERVICE",
-    "LOCKSTEP_TOKEN",
-    "LOCKSTEP_TOKEN_FILE",
-    "LOCKSTEP_OPERATOR_TOKEN",
-    "LOCKSTEP_OPERATOR_TOKEN_FILE",
-];
+/// They would colour the output, or lead libpq to another server.
+const REMOVED_VARIABLES: [&str; 3] = ["FORCE_COLOR", "PGHOSTADDR", "PGSERVICE"];
+
+/// They would give a project's code access to the cluster. The pipelines in `deploy/ci` keep a secret in the last two.
+pub const TOKEN_VARIABLES: [&str; 4] =
+    ["LOCKSTEP_TOKEN", "LOCKSTEP_TOKEN_FILE", "LOCKSTEP_OPERATOR_TOKEN", "LOCKSTEP_OPERATOR_TOKEN_FILE"];
 
 const FIXED_VARIABLES: [(&str, &str); 7] = [
     // So that two runs send the same statements. Python's order of sets depends on the seed.
@@ -65,7 +61,7 @@ impl Command<'_> {
             .stdin(Stdio::null())
             .kill_on_drop(true);
         command.envs(FIXED_VARIABLES).envs(address.environment());
-        for name in REMOVED_VARIABLES {
+        for name in REMOVED_VARIABLES.into_iter().chain(TOKEN_VARIABLES) {
             command.env_remove(name);
         }
 

@@ -33,7 +33,7 @@ mod tools;
 
 pub use address::Address;
 pub use base_database::BaseDatabase;
-pub use command::Command;
+pub use command::{Command, TOKEN_VARIABLES};
 pub use error::Error;
 pub use folder::{File, State};
 pub use job::{Job, NewColumn};

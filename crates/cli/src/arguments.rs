@@ -2,7 +2,6 @@
 
 use crate::command;
 use crate::demo;
-use crate::deprecated::DeprecatedFlags;
 use crate::exit::Exit;
 use crate::output::Format;
 use std::path::PathBuf;
@@ -78,8 +77,6 @@ pub(crate) struct Global {
     /// Print more details; twice for even more
     #[arg(short, long, global = true, action = clap::ArgAction::Count)]
     pub(crate) verbose: u8,
-    #[command(flatten)]
-    pub(crate) deprecated: DeprecatedFlags,
 }
 
 /// The nouns.

@@ -1,7 +1,6 @@
 //! What every command is given: how to reach the cluster, as whom, and where output goes.
 
 use crate::arguments::Global;
-use crate::deprecated::{OPERATOR_TOKEN, OPERATOR_TOKEN_FILE};
 use crate::failure::Failure;
 use crate::local_agent::LocalAgent;
 use crate::output::Output;
@@ -18,7 +17,7 @@ use tokio::time::Instant;
 const PAGE_SIZE: u32 = 1_000;
 
 /// The variables for a token, and for a file that holds it.
-pub(crate) const VARIABLES: [&str; 2] = ["LOCKSTEP_TOKEN", "LOCKSTEP_TOKEN_FILE"];
+const VARIABLES: [&str; 2] = ["LOCKSTEP_TOKEN", "LOCKSTEP_TOKEN_FILE"];
 
 /// What every command is given.
 #[derive(Debug)]
@@ -133,31 +132,21 @@ impl Context {
         })
     }
 
-    /// The name that `--actor` gives.
-    pub(crate) fn actor(&self) -> Option<String> {
-        self.global.deprecated.actor.clone()
-    }
-
-    /// Flags before environment before the usual files; within each, today's names before the deprecated ones.
     /// True when the command line, the environment or a usual file has a token.
     pub(crate) fn has_token(&self) -> Result<bool, Failure> {
         Ok(self.token()?.is_some())
     }
 
+    /// Flags come before the environment, and that before the usual files.
     fn token(&self) -> Result<Option<String>, Failure> {
-        let Global { token, token_file, deprecated, .. } = &self.global;
-        for flags in [(token, token_file), (&deprecated.operator_token, &deprecated.operator_token_file)] {
-            match flags {
-                (Some(token), _) => return Ok(Some(token.clone())),
-                (None, Some(file)) => return read_token(file).map(Some),
-                (None, None) => {}
-            }
+        match (&self.global.token, &self.global.token_file) {
+            (Some(token), _) => return Ok(Some(token.clone())),
+            (None, Some(file)) => return read_token(file).map(Some),
+            (None, None) => {}
         }
-        for names in [VARIABLES, [OPERATOR_TOKEN, OPERATOR_TOKEN_FILE]] {
-            let [token, file] = names.map(|name| std::env::var(name).ok());
-            if let Some(token) = token_of_environment(names, token, file)? {
-                return Ok(Some(token));
-            }
+        let [token, file] = VARIABLES.map(|name| std::env::var(name).ok());
+        if let Some(token) = token_of_environment(token, file)? {
+            return Ok(Some(token));
         }
         if self.global.certificate_file.is_some() {
             return Ok(None);
@@ -177,14 +166,10 @@ fn usual_files() -> Vec<PathBuf> {
     own.into_iter().chain([PathBuf::from("/var/lib/lockstep/admin-token")]).collect()
 }
 
-fn token_of_environment(
-    names: [&str; 2],
-    token: Option<String>,
-    file: Option<String>,
-) -> Result<Option<String>, Failure> {
+fn token_of_environment(token: Option<String>, file: Option<String>) -> Result<Option<String>, Failure> {
     match (token, file) {
         (Some(_), Some(_)) => {
-            Err(Failure::usage(format!("{} are both set; keep one of them", names.join(" and "))))
+            Err(Failure::usage(format!("{} are both set; keep one of them", VARIABLES.join(" and "))))
         }
         (Some(token), None) => Ok(Some(token)),
         (None, Some(file)) => read_token(Path::new(&file)).map(Some),
@@ -228,7 +213,7 @@ where
 
 #[cfg(test)]
 mod tests {
-    use super::{VARIABLES, collect, token_of_environment};
+    use super::{collect, token_of_environment};
     use lockstep_client::{PageRequest, view::Page};
 
     #[tokio::test]
@@ -247,11 +232,11 @@ mod tests {
     #[test]
     fn a_token_has_one_source() {
         let set = |text: &str| Some(text.to_owned());
-        assert_eq!(token_of_environment(VARIABLES, None, None).unwrap(), None);
-        assert_eq!(token_of_environment(VARIABLES, set("t"), None).unwrap(), set("t"));
-        assert!(token_of_environment(VARIABLES, set("t"), set("f")).is_err());
+        assert_eq!(token_of_environment(None, None).unwrap(), None);
+        assert_eq!(token_of_environment(set("t"), None).unwrap(), set("t"));
+        assert!(token_of_environment(set("t"), set("f")).is_err());
         // Somebody gives the token itself.
-        let error = token_of_environment(VARIABLES, None, set("lockstep_secret")).unwrap_err().message;
+        let error = token_of_environment(None, set("lockstep_secret")).unwrap_err().message;
         assert!(error.contains("LOCKSTEP_TOKEN_FILE") && !error.contains("secret"), "{error}");
     }
 }

@@ -7,7 +7,6 @@ mod arguments;
 mod command;
 mod context;
 mod demo;
-mod deprecated;
 mod engine_version;
 mod exit;
 mod failure;
@@ -53,9 +52,7 @@ async fn start() -> ExitCode {
     if !matches!(command, Command::Agent(_) | Command::Demo(_) | Command::DemoApp(_)) {
         log_to_stderr(global.verbose);
     }
-    let warnings = global.deprecated.warnings();
     let context = Context::new(global);
-    warnings.iter().for_each(|warning| context.output.say(warning));
     let exit = run(command, &context).await.unwrap_or_else(|failure| {
         output::talk(&failure.text());
         failure.exit

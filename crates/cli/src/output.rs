@@ -1,6 +1,5 @@
 //! Where results and talk go: data on stdout in the format asked for, everything else on stderr.
 
-use crate::deprecated::with_first_keys;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use crate::render::Look;
@@ -54,7 +53,7 @@ impl Output {
     pub(crate) fn print<T: Serialize>(self, value: &T, text: impl FnOnce(Look) -> String) -> Result<(), Failure> {
         let printed = match self.format {
             Format::Table | Format::Markdown => text(stdout_look()),
-            Format::Json => escape_hidden(&serde_json::to_string_pretty(&data(value)?).map_err(unprintable)?),
+            Format::Json => escape_hidden(&serde_json::to_string_pretty(value).map_err(unprintable)?),
             Format::Yaml => yaml(value)?,
         };
         write(&printed)
@@ -68,7 +67,7 @@ impl Output {
     ) -> Result<(), Failure> {
         let printed = match self.format {
             Format::Table | Format::Markdown => text(stdout_look()),
-            Format::Json => escape_hidden(&serde_json::to_string(&data(value)?).map_err(unprintable)?),
+            Format::Json => escape_hidden(&serde_json::to_string(value).map_err(unprintable)?),
             Format::Yaml => format!("---\n{}", yaml(value)?),
         };
         write(&printed)
@@ -101,10 +100,6 @@ fn is_colour_wanted() -> bool {
     !is_set && std::env::var_os("TERM").is_none_or(|terminal| terminal != "dumb")
 }
 
-fn data<T: Serialize>(value: &T) -> Result<impl Serialize + use<T>, Failure> {
-    with_first_keys(value).map_err(unprintable)
-}
-
 /// Escapes invisible characters in JSON's own way. The escapes of [`harmless`] are not JSON.
 fn escape_hidden(json: &str) -> String {
     let escaped = |character: char| match character != '\n' && is_hidden(character) {
@@ -116,7 +111,7 @@ fn escape_hidden(json: &str) -> String {
 
 fn yaml<T: Serialize>(value: &T) -> Result<String, Failure> {
     // By way of JSON values: map keys are text in both, so that one description serves both formats.
-    let value = serde_json::to_value(data(value)?).map_err(unprintable)?;
+    let value = serde_json::to_value(value).map_err(unprintable)?;
     let yaml = serde_yaml_ng::to_string(&value).map_err(unprintable)?;
     if harmless(&yaml) == yaml {
         return Ok(yaml.trim_end().to_owned());

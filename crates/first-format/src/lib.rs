@@ -127,7 +127,6 @@ pub async fn migrate(config: &Config, options: &Options) -> Result<Migrated, Err
         directory.set_aside()?;
         if let Some(Beginning { backup, reason }) = beginning {
             let store = directory.create_store()?;
-            recovery::adopt_operator_token(config)?;
             checkpoint();
             recovery::begin(config, &store, backup, &options.actor, &reason).await?;
             checkpoint();

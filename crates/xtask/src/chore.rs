@@ -63,7 +63,7 @@ pub(crate) fn fix() -> Result<()> {
     let fix = ["clippy", "--workspace", "--all-targets", "--fix", "--allow-dirty", "--allow-staged"];
     cargo(&fix, &TEST_FEATURES)?;
     cargo(&["fmt", "--all"], &[])?;
-    for filter in ["the_reference_page_is_up_to_date", "only_grow"] {
+    for filter in ["the_reference_page_is_up_to_date", "interface_snapshot"] {
         let tests = ["test", "--workspace", "--lib", "--bins", "--test", "interfaces", filter];
         run(tools::add_node(&mut command("cargo", &tests, &TEST_FEATURES))?.env("LOCKSTEP_WRITE_REFERENCE", "1"))?;
     }

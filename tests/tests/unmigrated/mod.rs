@@ -14,9 +14,6 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 use tempfile::TempDir;
 
-/// `security.operator_token` of the old agents.
-pub(crate) const OPERATOR_TOKEN: &str = "the-operator-token-of-the-fixtures";
-
 pub(crate) fn fixtures() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("released/format-1")
 }
@@ -97,11 +94,7 @@ impl Fixture {
     /// The next agent, with an empty data directory.
     pub(crate) fn add_agent(&mut self) -> &Agent {
         let name = node(self.agents.len() + 1);
-        let mut settings = toml::toml! {
-            [security]
-            operator_token = OPERATOR_TOKEN
-        };
-        settings.insert("database".to_owned(), self.shards.settings(&name));
+        let settings = toml::Table::from_iter([("database".to_owned(), self.shards.settings(&name))]);
         let peer = free_address().expect("a port is free");
         let agent =
             Agent::prepare(&name, &self.path("agents").join(&name), peer, settings).expect("there is room");
@@ -146,9 +139,13 @@ impl Fixture {
         Ran::of(&mut self.command_at(number, words))
     }
 
-    /// Calls the cluster as an old script does.
+    fn admin_token(&self) -> PathBuf {
+        self.agent(1).data_directory().join("admin-token")
+    }
+
+    /// Calls the cluster as its administrator.
     pub(crate) fn call(&self, words: &str) -> Ran {
-        Ran::of(self.command(words).args(["--operator-token", OPERATOR_TOKEN, "--output", "json"]))
+        Ran::of(self.command(words).args(["--output", "json", "--token-file"]).arg(self.admin_token()))
     }
 
     /// Migrates all agents, starts the first, and lets the others join it.
@@ -199,7 +196,8 @@ impl Fixture {
     }
 
     async fn client(&self) -> Client {
-        let options = Options::new([self.agent(1).client_address.to_string()]).with_token(OPERATOR_TOKEN);
+        let token = wait::until("the first token", async || fs::read_to_string(self.admin_token())).await;
+        let options = Options::new([self.agent(1).client_address.to_string()]).with_token(token.trim());
         Client::connect(options.expect("a token")).await.expect("the options are right")
     }
 

@@ -9,7 +9,6 @@
 
 mod check;
 mod databases;
-mod deprecated;
 mod derived;
 mod dsn;
 mod error;
@@ -72,7 +71,6 @@ impl Config {
         }
         let config = Self::read(&values)?;
         check::together(&config, &values)?;
-        warnings.extend(config.security.deprecation_warning());
         warnings.extend(config.libpq_warning());
         Ok(Loaded { config, warnings })
     }

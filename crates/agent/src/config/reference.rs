@@ -23,7 +23,7 @@ fn page() -> String {
         let title =
             if prefix.is_empty() { "Agent".to_owned() } else { format!("`[{}]`", prefix.trim_end_matches('.')) };
         let _ = write!(page, "\n## {title}\n\n{about}\n\n| setting | value | default | |\n|---|---|---|---|\n");
-        for setting in settings.iter().filter(|setting| !setting.is_deprecated()) {
+        for setting in *settings {
             let _ = writeln!(page, "{}", row(setting));
         }
     }

@@ -236,7 +236,7 @@ settings! {
 }
 
 settings! {
-    /// How plans for MariaDB and MySQL copy tables; see [copies.md](../engines/copies.md).
+    /// How plans for MariaDB and MySQL copy tables; see [Table copies](../engines/mariadb.md#table-copies).
     struct TableCopy in "copy." {
         /// Follow the binary log where the server and the table allow it, instead of using triggers.
         by_log: bool = "false",
@@ -349,8 +349,6 @@ settings! {
         /// PEM file with the certificate and the private key of an authority of your own, for a new or restored cluster. By default, the
         /// cluster makes one. The agent keeps a copy: remove the file once the cluster runs.
         authority_file: Option<PathBuf>,
-        /// Deprecated. The first administrator's token of a cluster that this agent creates or migrates.
-        operator_token: Option<Secret>,
     }
 }
 

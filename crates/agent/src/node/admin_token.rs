@@ -1,7 +1,7 @@
 //! The first administrator's token: made with the cluster, in a file that only its owner can read. Whoever can read it administers
 //! the cluster; the cluster itself knows its hash only.
 
-use crate::{Config, Error};
+use crate::Error;
 use lockstep_proto::token::{SECRET_PREFIX, Token};
 use lockstep_tls::Fingerprint;
 use std::fs::OpenOptions;
@@ -26,14 +26,6 @@ pub(crate) fn hash(directory: &Path) -> Result<String, Error> {
     let token = Token { secret, authority: None };
     write(directory, &token).map_err(|error| failed(error.to_string()))?;
     Ok(lockstep_core::token::hash(&token.secret))
-}
-
-/// Makes `security.operator_token` the token of a new or migrated cluster, unless the file exists already.
-pub(crate) fn adopt_operator_token(config: &Config) -> Result<(), Error> {
-    let path = config.data_dir.join(FILE);
-    let Some(secret) = config.security.first_secret().filter(|_| !path.exists()) else { return Ok(()) };
-    let token = Token { secret: secret.to_owned(), authority: None };
-    write(&config.data_dir, &token).map_err(|error| Error::AdminToken { path, reason: error.to_string() })
 }
 
 /// Adds the fingerprint of the cluster's authority to the token, if the file still exists: then it can also be used from other machines.

@@ -38,7 +38,6 @@ pub(super) async fn admit(
             return Err(Error::MigratedToJoin { directory: config.data_dir.clone() });
         }
         None if config.cluster.bootstrap => {
-            admin_token::adopt_operator_token(config)?;
             let cluster_id = new_cluster_id(store).await?;
             let (candidate, _) = first(cluster_id.clone()).await?;
             put_meta(store, BASELINE_OPEN, "yes").await?;

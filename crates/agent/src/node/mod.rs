@@ -20,7 +20,7 @@ mod running;
 mod shutdown;
 mod waking;
 
-pub(crate) use admin_token::{adopt_operator_token, hash as admin_token_hash};
+pub(crate) use admin_token::hash as admin_token_hash;
 pub(crate) use fleet::{Fleet, Server};
 pub(crate) use identity::{check as check_identity, open as open_member, open_directory};
 pub(crate) use incarnation::take_over as take_over_database;

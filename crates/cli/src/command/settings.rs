@@ -70,9 +70,8 @@ fn flags(section: &'static Section) -> impl Iterator<Item = Arg> {
     let file = |key| flag(key).value_name("FILE").help("File that holds the same secret.");
     let command = |key| flag(key).value_name("COMMAND").help("Shell command that prints the same secret.");
     let all = move |setting: &Setting| {
-        let is_hidden = setting.is_deprecated();
         let others = setting.file_key.map(file).into_iter().chain(setting.command_key.map(command));
-        std::iter::once(value(setting)).chain(others).map(move |arg| arg.hide(is_hidden))
+        std::iter::once(value(setting)).chain(others)
     };
     section.settings.iter().flat_map(all).map(move |arg| arg.help_heading(heading))
 }

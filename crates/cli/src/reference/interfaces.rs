@@ -5,7 +5,6 @@ mod released;
 
 use super::errors::{failure, refusals};
 use crate::arguments::Cli;
-use crate::deprecated::first_keys;
 use clap::{Arg, ArgAction, Command, CommandFactory};
 use lockstep_client::Problem;
 use lockstep_core::Engine;
@@ -18,7 +17,7 @@ use std::any::TypeId;
 use std::str::FromStr;
 
 #[test]
-fn the_command_line_only_grows() {
+fn interface_snapshot_of_command_line() {
     let mut program = Cli::command().disable_help_subcommand(true);
     program.build();
     let mut facts = Facts::new();
@@ -26,13 +25,7 @@ fn the_command_line_only_grows() {
     released::check("commands", &facts);
 }
 
-#[test]
-fn json_keys_of_the_first_format_only_grow() {
-    let facts = first_keys().map(|(name, beside)| format!("{name} is beside {}", beside.join(" ")));
-    released::check("output-first-format", &facts.collect());
-}
-
-/// An alias counts like a name, so a command or flag can be renamed if it keeps the old one.
+/// An alias counts like a name.
 fn add_command(facts: &mut Facts, path: &str, command: &Command, parent: Option<&Command>) {
     facts.insert(format!("{path} is a {}", if command.has_subcommands() { "group" } else { "command" }));
     let is_inherited = |argument: &Arg| {
@@ -96,7 +89,7 @@ fn words<T: DeserializeOwned + FromStr + 'static>(argument: &Arg) -> Vec<String>
 }
 
 #[test]
-fn exit_codes_and_reasons_only_grow() {
+fn interface_snapshot_of_exit_codes_and_reasons() {
     let mut facts = Facts::from([format!("domain {DOMAIN}")]);
     for item in syn::parse_file(include_str!("../exit.rs")).unwrap().items {
         let syn::Item::Enum(exit) = item else { continue };

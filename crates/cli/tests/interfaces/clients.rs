@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 #[test]
-fn the_python_client_only_grows() {
+fn interface_snapshot_of_python_client() {
     let (client, tools) = folders("python");
     let python = || command(tools.join("bin/python"), &client);
     if !tools.join("bin/pip").exists() {
@@ -16,7 +16,7 @@ fn the_python_client_only_grows() {
 }
 
 #[test]
-fn the_typescript_client_only_grows() {
+fn interface_snapshot_of_typescript_client() {
     let (client, copy) = folders("typescript");
     lines(command("rm", &copy).args(["-rf", "src"]));
     let files =

@@ -16,7 +16,7 @@ use syn::{Expr, ExprCall, ExprLit, ExprMethodCall, ImplItemConst, Lit};
 
 /// The page is generated from a scrape that has every metric, and the agent's tests keep it current.
 #[test]
-fn metrics_only_grow() {
+fn interface_snapshot_of_metrics() {
     let mut facts = Facts::new();
     for row in include_str!("../../../../docs/reference/metrics.md").lines().filter(|line| line.starts_with("| `"))
     {
@@ -33,7 +33,7 @@ fn metrics_only_grow() {
 }
 
 #[test]
-fn routes_only_grow() {
+fn interface_snapshot_of_routes() {
     let cluster = Cluster::start("");
     cluster.create_table("users");
 
@@ -118,7 +118,7 @@ fn request(cluster: &Cluster, method: &str, path: &str, token: &str) -> (u16, St
 }
 
 #[test]
-fn webhooks_only_grow() {
+fn interface_snapshot_of_webhooks() {
     let source = Source::default();
     let mut facts =
         shape_of(&source, "lockstep_agent::notify::event::Event", Direction::Write).facts("json .data");

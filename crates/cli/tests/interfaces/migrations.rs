@@ -8,7 +8,7 @@ use lockstep_core::limits::Kind;
 use lockstep_planner::{plan_file, script};
 
 #[test]
-fn directives_only_grow() {
+fn interface_snapshot_of_directives() {
     let parse = |directive: &str| {
         let statement = "ALTER TABLE users ADD COLUMN mail text;";
         let engine = if directive == "copy" { Engine::Mysql } else { Engine::Sqlite };
@@ -35,12 +35,12 @@ fn directives_only_grow() {
 }
 
 #[test]
-fn codes_of_refusals_and_hazards_only_grow() {
+fn interface_snapshot_of_codes_of_refusals_and_hazards() {
     released::check("codes", &lockstep_planner::codes().map(|(kind, code)| format!("{kind} {code}")).collect());
 }
 
 #[test]
-fn plan_files_only_grow() {
+fn interface_snapshot_of_plan_files() {
     let shape = shape_of(&Source::default(), "lockstep_planner::plan_file::PlanFile", Direction::Read);
     let mut facts = shape.facts("plan .");
     // To serde, the keys of these tables are any text.

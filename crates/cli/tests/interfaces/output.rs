@@ -159,7 +159,7 @@ migrate = ["python3", "-c", "import sqlite3, sys; sqlite3.connect(sys.argv[1]).e
     "CREATE TABLE schema_migrations (version); INSERT INTO schema_migrations (version) VALUES ('1')"]"#;
 
 #[test]
-fn json_output_only_grows() {
+fn interface_snapshot_of_json_output() {
     let (source, mut facts) = (Source::default(), Facts::new());
     for (command, types) in PRINTED {
         for name in *types {
@@ -197,8 +197,7 @@ fn real_output_has_the_shape_of_its_type() {
         let (_, types) = PRINTED.iter().find(|(command, _)| line.starts_with(command)).unwrap();
         let shapes: Vec<(&str, Shape)> =
             types.iter().map(|name| (*name, shape_of(&source, name, Direction::Write))).collect();
-        for mut value in Deserializer::from_str(&cluster.run(line)).into_iter::<Value>().map(Result::unwrap) {
-            remove_first_keys(&mut value);
+        for value in Deserializer::from_str(&cluster.run(line)).into_iter::<Value>().map(Result::unwrap) {
             assert!(value.as_array().is_none_or(|list| !list.is_empty()), "an empty list shows nothing: {line}");
             let fitting = shapes.iter().find(|(_, shape)| shape.fits(&value));
             seen.insert(fitting.unwrap_or_else(|| panic!("`{line}` printed none of {types:?}: {value:#}")).0);
@@ -225,21 +224,4 @@ fn real_output_has_the_shape_of_its_type() {
 
     let unseen = Vec::from_iter(PRINTED.iter().flat_map(|(_, types)| *types).filter(|name| !seen.contains(*name)));
     assert!(unseen.is_empty(), "`EXAMPLES` in {} has none that prints {unseen:?}", file!());
-}
-
-/// The keys of the first format are in no type: the program adds them as it prints.
-fn remove_first_keys(value: &mut Value) {
-    let facts = include_str!("../../../../tests/released/interfaces/output-first-format.txt");
-    match value {
-        Value::Array(items) => items.iter_mut().for_each(remove_first_keys),
-        Value::Object(object) => {
-            for (name, beside) in facts.lines().filter_map(|fact| fact.split_once(" is beside ")) {
-                if beside.split(' ').all(|other| object.contains_key(other)) {
-                    assert!(object.remove(name).is_some(), "`{name}` is missing beside {beside}");
-                }
-            }
-            object.values_mut().for_each(remove_first_keys);
-        }
-        _ => {}
-    }
 }

@@ -6,7 +6,7 @@ use prost_types::field_descriptor_proto::Label;
 use prost_types::{DescriptorProto, EnumDescriptorProto, FileDescriptorSet};
 
 #[test]
-fn the_grpc_api_only_grows() {
+fn interface_snapshot_of_grpc_api() {
     let mut facts = Facts::new();
     for file in FileDescriptorSet::decode(FILE_DESCRIPTOR_SET).unwrap().file {
         let package = file.package();

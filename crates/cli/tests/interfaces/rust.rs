@@ -14,7 +14,7 @@ use syn::{Attribute, Fields, FnArg, ImplItem, Item, ItemImpl, Signature, Token, 
 const CLIENT: &str = "lockstep_client";
 
 #[test]
-fn the_rust_client_only_grows() {
+fn interface_snapshot_of_rust_client() {
     let source = Source::default();
     let mut index = Index::default();
     for name in [CLIENT, "lockstep_core", "lockstep_proto", "lockstep_tls"] {

@@ -7,7 +7,7 @@ use lockstep_agent::config::{Form, variable};
 use syn::visit::Visit;
 
 #[test]
-fn settings_only_grow() {
+fn interface_snapshot_of_settings() {
     let mut facts = Facts::from(["agent".to_owned()]);
     for setting in Config::SECTIONS.iter().flat_map(|section| section.settings) {
         let key = setting.key;
@@ -28,7 +28,7 @@ fn settings_only_grow() {
 
 /// Some variables are read without the parser of the command line, which therefore does not list them.
 #[test]
-fn variables_only_grow() {
+fn interface_snapshot_of_variables() {
     struct Variables(Facts);
 
     impl Visit<'_> for Variables {

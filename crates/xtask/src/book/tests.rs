@@ -6,24 +6,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Pages that have moved, and whose old paths a released program or alert prints. Each links to the new page.
-const SIGNPOSTS: [&str; 14] = [
-    "alerts.md",
-    "cdc.md",
-    "connections.md",
-    "grants.md",
-    "guide/pgbouncer.md",
-    "guide/prepared.md",
-    "guide/rails.md",
-    "guide/schemas.md",
-    "guide/subscribers.md",
-    "guide/tenants.md",
-    "guide/upgrade.md",
-    "mariadb.md",
-    "recipes.md",
-    "throttle.md",
-];
-
 fn pages(root: &Path, folder: &str) -> Vec<PathBuf> {
     files(root, Path::new(folder)).unwrap().into_iter().filter(|file| is_page(file)).collect()
 }
@@ -66,12 +48,11 @@ fn broken(root: &Path, pages: &[PathBuf]) -> Vec<String> {
     broken
 }
 
-/// The pages of a book that its summary does not list, except signposts. mdBook would leave them out.
+/// The pages of a book that its summary does not list. mdBook would leave them out.
 fn unlisted(root: &Path, folder: &str) -> Vec<PathBuf> {
     let summary = Path::new(folder).join("SUMMARY.md");
     let links = links::relative(&fs::read_to_string(root.join(&summary)).unwrap());
-    let mut known: Vec<PathBuf> = links.iter().filter_map(|link| link.target(&summary)).collect();
-    known.extend(SIGNPOSTS.map(|page| Path::new(folder).join(page)));
+    let known: Vec<PathBuf> = links.iter().filter_map(|link| link.target(&summary)).collect();
     pages(root, folder).into_iter().filter(|page| *page != summary && !known.contains(page)).collect()
 }
 
@@ -79,13 +60,6 @@ fn unlisted(root: &Path, folder: &str) -> Vec<PathBuf> {
 fn every_page_is_in_the_summary() {
     let unlisted = unlisted(root(), "docs");
     assert!(unlisted.is_empty(), "add these to docs/SUMMARY.md: {unlisted:#?}");
-}
-
-#[test]
-fn every_path_that_a_release_prints_exists() {
-    for page in SIGNPOSTS {
-        assert!(root().join("docs").join(page).exists(), "docs/{page} must stay");
-    }
 }
 
 #[test]

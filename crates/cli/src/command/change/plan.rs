@@ -54,7 +54,7 @@ pub(crate) struct Arguments {
     #[arg(long)]
     as_upgrade: bool,
     /// Exit with 8 instead of 0 if the plan needs a decision: it has hazards, waits for an approval, or cannot be reverted
-    #[arg(long, alias = "detailed-exitcode")]
+    #[arg(long)]
     detailed_exit_code: bool,
 }
 

@@ -1,6 +1,6 @@
 //! `lockstep cluster migrate`
 
-use super::restore::user;
+use super::actor::Actor;
 use crate::command::settings::Settings;
 use crate::context::Context;
 use crate::exit::Exit;
@@ -21,13 +21,15 @@ pub(crate) struct Arguments {
     #[arg(long)]
     dry_run: bool,
     #[command(flatten)]
+    actor: Actor,
+    #[command(flatten)]
     settings: Settings,
 }
 
 pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit, Failure> {
-    let Arguments { first, accept_schema, dry_run, settings } = arguments;
+    let Arguments { first, accept_schema, dry_run, actor, settings } = arguments;
     let options =
-        Options { is_first: first, accepts_schema: accept_schema, is_dry_run: dry_run, actor: user(context) };
+        Options { is_first: first, accepts_schema: accept_schema, is_dry_run: dry_run, actor: actor.name() };
     let migrated = migrate(&settings.load()?, &options).await;
     let migrated = migrated.map_err(|error| Failure::new(error.class().into(), error.to_string()))?;
 

@@ -1,5 +1,6 @@
 //! `lockstep cluster ...`
 
+mod actor;
 mod audit;
 mod backup;
 mod invite;

@@ -1,6 +1,7 @@
 //! `lockstep cluster recover`
 
-use super::restore::{print, user};
+use super::actor::Actor;
+use super::restore::print;
 use crate::command::settings::Settings;
 use crate::context::Context;
 use crate::exit::Exit;
@@ -16,11 +17,13 @@ pub(crate) struct Arguments {
     #[arg(long)]
     others_are_lost: bool,
     #[command(flatten)]
+    actor: Actor,
+    #[command(flatten)]
     settings: Settings,
 }
 
 pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit, Failure> {
-    let Arguments { reason, others_are_lost, settings } = arguments;
+    let Arguments { reason, others_are_lost, actor, settings } = arguments;
     let config = settings.load()?;
-    print(&lockstep_agent::recovery::recover(&config, &user(context), &reason, others_are_lost).await?, context)
+    print(&lockstep_agent::recovery::recover(&config, &actor.name(), &reason, others_are_lost).await?, context)
 }

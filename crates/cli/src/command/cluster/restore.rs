@@ -1,5 +1,6 @@
 //! `lockstep cluster restore`
 
+use super::actor::Actor;
 use crate::command::settings::Settings;
 use crate::context::Context;
 use crate::exit::Exit;
@@ -18,18 +19,14 @@ pub(crate) struct Arguments {
     #[arg(long, value_name = "TEXT")]
     reason: String,
     #[command(flatten)]
+    actor: Actor,
+    #[command(flatten)]
     settings: Settings,
 }
 
 pub(crate) async fn run(arguments: Arguments, context: &Context) -> Result<Exit, Failure> {
-    let Arguments { file, reason, settings } = arguments;
-    print(&lockstep_agent::recovery::restore(&settings.load()?, &file, &user(context), &reason).await?, context)
-}
-
-/// Whom the audit log names: whoever can write an agent's data directory needs no token.
-pub(super) fn user(context: &Context) -> String {
-    let user = ["SUDO_USER", "USER", "LOGNAME"].into_iter().find_map(|name| std::env::var(name).ok());
-    context.actor().or(user).unwrap_or_else(|| "the owner of the data directory".to_owned())
+    let Arguments { file, reason, actor, settings } = arguments;
+    print(&lockstep_agent::recovery::restore(&settings.load()?, &file, &actor.name(), &reason).await?, context)
 }
 
 /// Prints from which node the cluster goes on, and what is left to do.

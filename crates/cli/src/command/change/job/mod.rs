@@ -6,14 +6,13 @@ mod catch_up;
 pub(crate) use catch_up::{fill_required, offer_repeats};
 
 use crate::command::release::refuse_request_id;
-use crate::context::{Context, VARIABLES};
-use crate::deprecated::{OPERATOR_TOKEN, OPERATOR_TOKEN_FILE};
+use crate::context::Context;
 use crate::exit::Exit;
 use crate::failure::Failure;
 use captured::{Captured, URL_VARIABLE};
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use lockstep_capture::NewColumn;
+use lockstep_capture::{NewColumn, TOKEN_VARIABLES};
 use lockstep_client::Client;
 use lockstep_client::view::{ClusterStatus, Job, JobRun, JobStatus};
 use lockstep_core::Engine;
@@ -253,7 +252,7 @@ impl Arguments {
         }
         let mut command = tokio::process::Command::new(&program);
         command.args(words).stdin(Stdio::null());
-        for variable in VARIABLES.into_iter().chain([OPERATOR_TOKEN, OPERATOR_TOKEN_FILE]) {
+        for variable in TOKEN_VARIABLES {
             command.env_remove(variable);
         }
 
