@@ -458,3 +458,26 @@ async fn twenty_renames_fit_into_one_upgrade() {
     shop.write("migrations/0001_times.sql", &for_each("ALTER TABLE events_# RENAME created_on TO created_at;"));
     prepare_with_all_accepted(&shop, 0, "shop 2 may start");
 }
+
+#[tokio::test]
+async fn a_key_gets_another_sequence_without_a_duplicate() {
+    let shop = Shop::new(Engine::Postgres, &["eu"]).await;
+    shop.sql(&["eu"], "SET ROLE shop_owner; CREATE TABLE t (id serial PRIMARY KEY, a int); INSERT INTO t (a) VALUES (1), (2), (3)").await;
+    shop.init(&["--release", "1"], 0, "");
+    shop.write(
+        "migrations/0001_s.sql",
+        "CREATE SEQUENCE s OWNED BY public.t.id CACHE 1; ALTER TABLE t ALTER id SET DEFAULT nextval('s');
+         CREATE UNIQUE INDEX by_a ON t (a); SELECT setval('s', (SELECT max(id) FROM t));",
+    );
+    shop.accepting("release prepare 2", 0);
+    let shown = shop.run("change show upgrade-0001_s -v", 0, "");
+    assert!(shown.find("setval") < shown.find("CREATE UNIQUE INDEX"), "{shown}");
+    let linked = "SELECT relowner::regrole::text FROM pg_class JOIN pg_depend ON objid = oid AND deptype = 'a' WHERE relname = 's'";
+    assert_eq!(texts(&shop, "eu", linked).await, ["shop_owner"]);
+    shop.sql(&["eu"], "INSERT INTO t (a) VALUES (4)").await;
+
+    // As Kysely's and MikroORM's migrators do.
+    let sequences = "SET ROLE shop_owner; SELECT pg_get_serial_sequence(attrelid::regclass::text, attname) FROM pg_attribute \
+        JOIN pg_class ON oid = attrelid WHERE relnamespace = 'lockstep'::regnamespace AND relkind = 'r' AND attnum = 1";
+    shop.sql(&["eu"], sequences).await;
+}

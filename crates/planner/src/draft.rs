@@ -181,7 +181,11 @@ pub(crate) fn step(name: impl Display, phase: Phase, forward: impl Sql, revert: 
 
 /// A condition on the data: the query finds the rows that break it.
 pub(crate) fn assertion(name: impl Display, violations_query: String) -> Assertion {
-    Assertion { name: name.to_string(), violations_query, names_remedies: false }
+    // It may quote a statement of several lines.
+    let name =
+        Vec::from_iter(name.to_string().split(['\n', '\r', '\t']).map(str::trim).filter(|part| !part.is_empty()))
+            .join(" ");
+    Assertion { name, violations_query, names_remedies: false }
 }
 
 /// A condition on the server's catalog: each row of the query is a problem and its remedy.

@@ -36,7 +36,7 @@ pub struct Keep {
     pub object: Object,
     /// Where the values are now.
     pub source: Object,
-    /// True: the migration has filled the column, so a default in it may be a client's own value.
+    /// True: the migration has filled the column beside the [`Self::fills`], so any default in it may be a client's own value.
     pub keeps_defaults: bool,
     /// MariaDB, MySQL: only the rows of these partitions are kept. The call moves them, and drops the partitions.
     pub partitions: Vec<String>,

@@ -120,7 +120,7 @@ impl Tool {
 
         let urls = shop.urls.clone();
         shop.urls.truncate(1);
-        migrate(&shop, &format!("MIKRO_ORM_MIGRATIONS_SNAPSHOT_ON_MIGRATE=false {}", self.migrate));
+        migrate(&shop, self.migrate);
         shop.urls = urls;
         assert!(shop.accepting("release prepare 2", 0)[0].contains("already_migrated"));
         shop.run("release deployed 2", 0, "");

@@ -69,7 +69,10 @@ async fn copy(
     let mut is_written =
         column.map_or_else(|| "1 = 1".to_owned(), |column| format!("NOT {}", is_default(engine, TARGET, column)));
     let mut is_clients = String::new();
-    for Noted { has_row, has_value } in noted(session, keep, source, column).await? {
+    let noted = noted(session, keep, source, column).await?;
+    // Otherwise a default that no journal has is that of a row which the migration has not seen.
+    let keeps_defaults = keep.keeps_defaults || noted.len() < keep.fills.len();
+    for Noted { has_row, has_value } in noted {
         // A client may also have put the default back.
         is_written = format!("({is_written} OR {has_row})");
         is_clients += &format!(" AND NOT {has_value}");
@@ -80,7 +83,7 @@ async fn copy(
 
     let kept = session.table(&keep.kept);
     let mut copied = copied(keep, source, column);
-    let mut wanted = format!("{}{is_clients}", if keep.keeps_defaults { "1 = 1" } else { &is_written });
+    let mut wanted = format!("{}{is_clients}", if keeps_defaults { "1 = 1" } else { &is_written });
     let (mut creation, mut rows_before) = (Vec::new(), 0);
     match Definition::read(session, &kept).await? {
         None => creation = self::creation(session, &kept, &copied),

@@ -14,9 +14,20 @@ use tokio_postgres::GenericClient;
 
 const OWN_SCHEMA: &str = "lockstep";
 
+/// Migration tools look up every table of the database by name, and fail at a schema that their role may not use.
+const SHOW_NAMES_TO_OWNERS: &str = "DO $$ DECLARE other regrole; BEGIN
+    FOR other IN SELECT relowner FROM (SELECT DISTINCT relowner FROM pg_catalog.pg_class WHERE relkind IN ('r', 'p') AND oid >= 16384) AS owners
+        WHERE pg_catalog.pg_has_role(relowner, 'USAGE') AND NOT pg_catalog.has_schema_privilege(relowner, 'lockstep', 'USAGE')
+    LOOP
+        EXECUTE 'GRANT USAGE ON SCHEMA lockstep TO ' || other;
+    END LOOP;
+END $$";
+
 /// Protects the objects beside the node's ledger.
 pub(super) async fn apply(server: &Server, client: &impl GenericClient) -> Result<(), Error> {
-    let applied = client.batch_execute(&block(server.tenant.as_deref().unwrap_or(OWN_SCHEMA))).await;
+    let sql =
+        server.tenant.as_deref().map_or_else(|| format!("{}; {SHOW_NAMES_TO_OWNERS}", of_own_schema()), block);
+    let applied = client.batch_execute(&sql).await;
     applied.map_err(|error| meaning(&server.place, "protecting Lockstep's tables and routines", &error))
 }
 

@@ -13,7 +13,7 @@ use crate::name::{has_word, own, words_in};
 use effect::Effect;
 use identity::{Id, Identities, is_own};
 use lockstep_core::kept::KeepingRevert;
-use lockstep_core::step::{Action, Backfill, RowWrite};
+use lockstep_core::step::{Action, Backfill, BatchScript, RowWrite};
 use lockstep_core::{ChangeId, Engine, Step};
 use lockstep_sql::kept::{Call, Fill, Keep, Object};
 use lockstep_sql::postgres::{self, DEFAULT_SCHEMA};
@@ -138,12 +138,12 @@ impl Rollback {
                 Effect::DropPartitions { names, .. } => names.clone(),
                 _ => Vec::new(),
             };
-            let keeps_defaults =
-                object.column.as_ref().is_some_and(|column| may_be_filled(engine, &steps, column));
             let kept = table_name(change, &shown(engine, &object));
             rollback.kept.entry(step.name.clone()).or_default().insert(shown(engine, &object));
             let is_it = |(_, column): &&(Fill, Object)| shown(engine, column) == shown(engine, &source);
-            let fills = fills.iter().filter(is_it).map(|(fill, _)| fill.clone()).collect();
+            let fills = Vec::from_iter(fills.iter().filter(is_it).map(|(fill, _)| fill.clone()));
+            let keeps_defaults =
+                object.column.as_ref().is_some_and(|column| may_be_filled(engine, &steps, column, &fills));
             transaction.keep(effect, Keep { kept, object, source, keeps_defaults, partitions, fills });
         }
         for (step, transactions) in steps.iter().zip(reverts) {
@@ -229,13 +229,23 @@ fn is_converted(engine: Engine, steps: &[&Step], column: &str) -> bool {
     })
 }
 
-/// May also be true for another table's column: that only keeps more rows.
-fn may_be_filled(engine: Engine, steps: &[&Step], column: &str) -> bool {
+/// True when a step gives the column values that the journals of `fills` do not show. May also be true for another table's column: that
+/// only keeps more rows.
+fn may_be_filled(engine: Engine, steps: &[&Step], column: &str, fills: &[Fill]) -> bool {
     let names_it = |sql: &str| tokens(engine, sql).iter().any(|token| token.names(column));
     let is_update =
         |sql: &&String| words_in(sql).first().is_some_and(|first| first.eq_ignore_ascii_case("update"));
+    let is_noted = |step: &Step, script: Option<&BatchScript>| match script {
+        Some(script) => {
+            script.statements.iter().flatten().any(|sql| fills.iter().any(|fill| sql.contains(&fill.journal)))
+        }
+        // The finish fills a required column again, and no client can put NULL back afterwards.
+        None => !fills.is_empty() && !step.is_needed_by_new_release(),
+    };
     steps.iter().any(|step| match &step.forward {
-        Action::Backfill(Backfill { write: RowWrite::Set(set) | RowWrite::Copy(set), .. }) => names_it(set),
+        Action::Backfill(Backfill { write: RowWrite::Set(set) | RowWrite::Copy(set), script, .. }) => {
+            names_it(set) && !is_noted(step, script.as_ref())
+        }
         action => statements_of(action).iter().filter(is_update).any(|sql| names_it(sql)),
     })
 }

@@ -2,11 +2,13 @@
 
 use super::statements;
 use crate::catalog::Catalog;
+use crate::catalog::default::normalized;
 use crate::net::change::Change;
 use crate::net::clause::{Action, Attribute, Binds};
 use crate::net::identity::{Id, Identities};
 use crate::net::operation::{Kind, Operation};
 use lockstep_core::Engine;
+use lockstep_core::schema::Column;
 
 /// `after` is the catalog after all operations.
 pub(in crate::net) fn reduce(
@@ -44,12 +46,13 @@ fn is_superseded(engine: Engine, operations: &[Operation], identities: &Identiti
     let is_dropped = drops_it(&later[end]);
     let is_unneeded = match attribute {
         _ if is_dropped => own.action == Action::Restrict,
-        // The old release's inserts may need a default until the finish, unless they have always given the column.
+        // The old release's inserts may need a default until the finish, unless they have one, or have always given the column.
         Attribute::Default
             if own.action != Action::Restrict && later[end].changes[0].action == Action::Restrict =>
         {
-            own.before.as_ref().is_some_and(|old| !old.nullable && old.default.is_none())
-                && !identities[*column].is_new
+            let has_default =
+                |old: &Column| old.default.as_ref().is_some_and(|default| normalized(engine, default) != "null");
+            own.before.as_ref().is_some_and(|old| !old.nullable || has_default(old)) && !identities[*column].is_new
         }
         Attribute::Default | Attribute::Nullability => true,
     };

@@ -3,9 +3,11 @@
 use crate::draft::{Draft, Drafts, together};
 use crate::fold::postgres::syntax::lex;
 use crate::name;
-use crate::rules::postgres::dialect::RuleContext;
+use crate::rules::postgres::dialect::{RuleContext, TableInfo};
 use crate::rules::rule::anywhere;
+use crate::script::ScriptStatement;
 use crate::wording::hazard;
+use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::Phase;
 use lockstep_sql::token::{Reader, Token};
 
@@ -53,4 +55,26 @@ pub(super) fn plan(rule: &RuleContext<'_>) -> Option<Drafts> {
         Draft::traceless(format!("set sequence {shown}"), Phase::Backfill, together(sql.trim_end().to_owned()))
             .why(why);
     Some(anywhere(vec![step]).with_hazard(hazard!(RollbackKeepsSequence { sequence: shown })))
+}
+
+/// The statement that moves the sequence of a key's new `default` past the key's values, if a later statement does that. Clients would
+/// draw numbers that rows have until that statement runs.
+pub(super) fn catch_up(rule: &RuleContext<'_>, found: &TableInfo, column: &str, default: &str) -> Option<String> {
+    let default = lex(default);
+    let sequence = Reader::new(&default).after("nextval")?.group()?.text();
+    let moves_it = |later: &ScriptStatement| {
+        let tokens = lex(&later.sql);
+        ["setval", "max", column, &found.name.name].iter().all(|name| tokens.iter().any(|token| token.names(name)))
+    };
+    // Its index has the highest value at once.
+    let is_key = found.table.constraints.values().any(|key| {
+        matches!(key.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique) && key.columns == [column]
+    });
+    let highest = format!("max({})", name::quote(column));
+    (is_key && !found.is_new && rule.later.iter().any(moves_it)).then(|| {
+        format!(
+            "SELECT CASE WHEN {highest} > pg_catalog.nextval({sequence}) THEN pg_catalog.setval({sequence}, {highest}) END FROM {}",
+            found.name.sql()
+        )
+    })
 }

@@ -8,8 +8,8 @@ use crate::fold::postgres::{self as fold, types};
 use crate::rules::postgres::column::alter_type::{self, NewDefault, Retyping};
 use crate::rules::postgres::column::column_option::{self, Collating, Setting};
 use crate::rules::postgres::column::{fill, identity, not_null, time_zone};
-use crate::rules::postgres::dependents;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, NOTED_REACH, RuleContext, TableInfo};
+use crate::rules::postgres::{dependents, set_sequence};
 use crate::rules::rule::{Planned, nothing, on};
 use crate::rules::strategy::backfill;
 use crate::wording::Refused::Unreadable;
@@ -93,7 +93,9 @@ fn set_default(
     let is_unused =
         found.is_new || (known.nullable && rule.catalog.is_column_created_here(&found.name.key(), column));
     let is_missed = value.is_none() && known.default.is_some() && !is_unused;
-    let forward = change(value.map(ToString::to_string));
+    let default = value.map(ToString::to_string);
+    let catch_up = default.as_ref().and_then(|default| set_sequence::catch_up(rule, found, column, default));
+    let forward = Vec::from_iter([change(default)].into_iter().chain(catch_up));
     let phase = if is_missed { Phase::Contract } else { Phase::Expand };
     let step = found
         .ddl(format!("{verb} the default of {shown}"), phase, forward, change(known.default))

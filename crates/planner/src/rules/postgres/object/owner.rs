@@ -6,7 +6,7 @@ use crate::draft::{Draft, Drafts, Role, catalog_assertion, together};
 use crate::fold::postgres::name::Name;
 use crate::fold::postgres::new_column::sequence_of;
 use crate::fold::postgres::object::Object;
-use crate::fold::postgres::syntax::literal;
+use crate::fold::postgres::syntax::{lex, literal};
 use crate::name::quote;
 use crate::rules::postgres::dialect::{ACCESS_EXCLUSIVE, RuleContext};
 use crate::rules::postgres::{body, sync, undo_log};
@@ -16,7 +16,7 @@ use lockstep_core::step::{Action, Phase};
 use lockstep_sql::postgres::{
     self as sql, AlterObject, Definition, ObjectChange, ObjectKind, ObjectName, RowSecurity, TableAction,
 };
-use lockstep_sql::token::Reader;
+use lockstep_sql::token::{Reader, verbatim};
 
 /// An agent may log in as the owner of all tables. Unless their policies are forced, no view of that owner obeys them anyway.
 const UNLESS_SOLE_OWNER: &str = " AND (SELECT bool_and(relowner = pg_roles.oid AND NOT relforcerowsecurity) FROM pg_catalog.pg_class \
@@ -98,8 +98,23 @@ pub(crate) fn follow_other_tables(rule: &RuleContext<'_>, statement: &sql::State
          GROUP BY 1 ORDER BY count(*) DESC, pg_get_userbyid(relowner) = current_user, 1 LIMIT 1);\n\
          BEGIN\n  IF other IS NOT NULL THEN EXECUTE {alter} || other; END IF;\nEND\n"
     ));
-    statements.push(block.clone());
+    // A sequence can belong only to a table of its own owner.
+    let create = statements.iter_mut().find(|sql| is_create(sql)).filter(|_| created.kind == ObjectKind::Sequence);
+    let link = create.and_then(take_owned_by).map(|clause| created.alter(clause));
+    statements.extend([block.clone()].into_iter().chain(link));
     drafts.follow_ups.push(block);
+}
+
+/// Removes `OWNED BY table.column` from a statement, and returns it.
+fn take_owned_by(create: &mut String) -> Option<String> {
+    let mut tokens = lex(create);
+    let start = (0..tokens.len()).find(|at| Reader::new(&tokens[*at..]).is_word("owned by"))?;
+    let last_name = (start + 2..tokens.len())
+        .step_by(2)
+        .find(|at| !tokens.get(at + 1).is_some_and(|next| next.is_symbol(".")))?;
+    let clause = Vec::from_iter(tokens.drain(start..=last_name));
+    *create = verbatim(&tokens);
+    Some(verbatim(&clause))
 }
 
 fn is_create(sql: &str) -> bool {
