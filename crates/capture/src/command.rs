@@ -75,10 +75,22 @@ impl Command<'_> {
 }
 
 fn last_lines(text: &str) -> String {
-    // Ruby and Rake print the error first, and then its callers.
+    // Node.js, Ruby and Rake print the error first, and then its callers.
     let is_caller = |line: &str| {
-        line.starts_with("\tfrom ") || (line.contains(":in ") && line.ends_with('\'') && !line.contains("': "))
+        line.starts_with("    at ")
+            || line.starts_with("\tfrom ")
+            || (line.contains(":in ") && line.ends_with('\'') && !line.contains("': "))
     };
     let lines = Vec::from_iter(text.trim().lines().filter(|line| !is_caller(line)));
     lines[lines.len().saturating_sub(OUTPUT_LINES_MAX)..].join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_long_stack_does_not_hide_the_error() {
+        for caller in ["    at load (node:internal/modules:1:2)\n", "\tfrom a.rb:1:in 'up'\n"] {
+            assert_eq!(super::last_lines(&format!("Error: no module\n{}", caller.repeat(50))), "Error: no module");
+        }
+    }
 }

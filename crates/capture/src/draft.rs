@@ -6,6 +6,7 @@ use crate::effect::Effect;
 use crate::job::{self, trial::Candidate};
 use crate::migration::Migration;
 use crate::recording::Statement;
+use crate::syntax::Tokens;
 use lockstep_core::Engine;
 use lockstep_planner::script::Text;
 use lockstep_planner::source::{UNDECIDED, UNDECIDED_ADVICE};
@@ -30,6 +31,11 @@ pub(crate) struct Draft {
     pub(crate) job: Option<Candidate>,
 }
 
+/// Such a query has an effect, so whoever decides must see it.
+fn sets_sequence(engine: Engine, statement: &Statement) -> bool {
+    Tokens::of(engine, &statement.text.sql).calls().any(|name| name == "setval")
+}
+
 impl Draft {
     pub(crate) fn of(engine: Engine, migration: &Migration, reruns: Reruns<'_>) -> Self {
         let (statements, twins) = (&migration.statements, reruns.twins);
@@ -39,7 +45,9 @@ impl Draft {
             lines.extend(positions.clone().filter_map(|at| match (&statements[at].effect, doubt) {
                 (Effect::Read { .. }, None) => None,
                 (_, None) => Some(terminated(engine, &statements[at].text)),
-                (Effect::Read { tables }, Some(_)) => Some(comment(&format!("a query of {}", tables.join(", ")))),
+                (Effect::Read { tables }, Some(_)) if !sets_sequence(engine, &statements[at]) => {
+                    Some(comment(&format!("a query of {}", tables.join(", "))))
+                }
                 (_, Some(_)) => {
                     Some(comment(&without_differences(engine, &statements[at].text.sql, twins.get(at))))
                 }

@@ -81,6 +81,11 @@ fn statements_that_may_depend_on_the_copy_are_not_run() {
             "DELETE FROM a;\nb;\n?? reads rows of a\n--   | UPDATE a\n--   | SET b = 2\n--   | a query of a\nc;\n\
              ?? writes rows after an undecided part\n--   | DELETE FROM d",
         ),
+        (
+            Postgres,
+            "SELECT setval('s', max(id)) FROM a",
+            "?? reads rows of a\n--   | SELECT setval('s', max(id)) FROM a",
+        ),
         // Whoever skips the query must not lose the rows of a table that is rebuilt.
         (
             Sqlite,
