@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Counts the changes within one format that no stored byte shows, such as a renamed Rust type.
-const REVISION: u32 = 2;
+const REVISION: u32 = 3;
 
 /// An entry of the log, the state, and what the history digest covers.
 const ROOTS: [&str; 3] = ["Stamped", "State", "Applied"];

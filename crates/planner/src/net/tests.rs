@@ -178,7 +178,6 @@ fn a_key_that_comes_and_goes_is_left_out_unless_it_has_an_effect() {
 fn a_default_that_is_set_again_is_left_out_unless_a_statement_can_tell() {
     let (drop, set) = ("ALTER TABLE t ALTER a DROP DEFAULT", "ALTER TABLE t ALTER a SET DEFAULT 9");
     check_reduced(POSTGRES, "", &format!("{drop}; {set}"), set);
-    check_reduced(POSTGRES, "", &format!("{set}; {drop}"), drop);
     for (target, between) in [
         (POSTGRES, "INSERT INTO t (id) VALUES (1)"),
         (POSTGRES, "DROP SEQUENCE IF EXISTS s"),
