@@ -40,16 +40,16 @@ pub struct Keep {
     pub keeps_defaults: bool,
     /// MariaDB, MySQL: only the rows of these partitions are kept. The call moves them, and drops the partitions.
     pub partitions: Vec<String>,
-    /// The values that these have are the migration's own, and are not kept: it computes them again.
+    /// These have the rows that the migration has filled.
     pub fills: Vec<Fill>,
 }
 
-/// Where a journal has the values that its statement gave a new column.
+/// The journal of a statement that has filled a new column.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fill {
     pub journal: String,
-    /// The journal's column.
-    pub values: String,
+    /// The journal's column, if the next attempt computes these values again. They are then not kept.
+    pub values: Option<String>,
 }
 
 /// Moves kept values back into their object.
@@ -119,10 +119,9 @@ impl Call {
     #[must_use]
     pub fn sql(&self, engine: Engine) -> String {
         let name = |name: &str| quote(engine, name);
-        let object = |Object { table, column }: &Object| {
-            format!("{table}, {}", column.as_deref().map_or_else(|| "NULL".to_owned(), name))
-        };
-        let fill = |Fill { journal, values }: &Fill| format!("({}, {})", name(journal), name(values));
+        let name_or_null = |column: &Option<String>| column.as_deref().map_or_else(|| "NULL".to_owned(), name);
+        let object = |Object { table, column }: &Object| format!("{table}, {}", name_or_null(column));
+        let fill = |Fill { journal, values }: &Fill| format!("({}, {})", name(journal), name_or_null(values));
         let (verb, arguments) = match self {
             Self::Keep(Keep { kept, object: known, source, keeps_defaults, partitions, fills }) => {
                 let fills = joined(fills, "", |one| format!(", {}", fill(one)));
@@ -221,7 +220,10 @@ fn read_journal(mut argument: Reader<'_>) -> Option<(String, String)> {
 
 fn read_fill(mut argument: Reader<'_>) -> Option<Fill> {
     let [journal, values] = argument.group()?.items().try_into().ok()?;
-    Some(Fill { journal: read_kept(journal)?, values: unquoted(&values.text()) })
+    Some(Fill {
+        journal: read_kept(journal)?,
+        values: (!values.is_word("null")).then(|| unquoted(&values.text())),
+    })
 }
 
 fn read_filled(mut argument: Reader<'_>) -> Option<(Fill, Object)> {

@@ -251,15 +251,21 @@ async fn more_precision_stays_on_mariadb_or_mysql() {
 }
 
 #[tokio::test]
-async fn a_restore_leaves_the_old_releases_later_rows_filled() {
+async fn a_restore_leaves_later_rows_filled_from_another_table() {
+    a_restore_leaves_later_rows_filled("UPDATE t SET v = p.v FROM p WHERE p.id = t.p_id").await;
+}
+
+#[tokio::test]
+async fn a_restore_leaves_later_rows_filled_by_a_volatile_function() {
+    a_restore_leaves_later_rows_filled("UPDATE t SET v = 'filled' || left(random()::text, 0)").await;
+}
+
+async fn a_restore_leaves_later_rows_filled(update: &str) {
     let shop = crate::project::Shop::new(Engine::Postgres, &["eu"]).await;
     shop.sql(&["eu"], "SET ROLE shop_owner; CREATE TABLE p (id int PRIMARY KEY, v text); CREATE TABLE t (id int PRIMARY KEY, p_id int);
         INSERT INTO p VALUES (1, 'filled'); INSERT INTO t VALUES (1, 1), (2, 1)").await;
     shop.init(&["--release", "1"], 0, "");
-    shop.write(
-        "migrations/0001_v.sql",
-        "ALTER TABLE t ADD v text; UPDATE t SET v = p.v FROM p WHERE p.id = t.p_id;",
-    );
+    shop.write("migrations/0001_v.sql", &format!("ALTER TABLE t ADD v text; {update};"));
     shop.accepting("release prepare 2", 0);
     shop.sql(&["eu"], "UPDATE t SET v = NULL WHERE id = 2; INSERT INTO t VALUES (3, 1, 'own'); INSERT INTO t (id, p_id) VALUES (4, 1)").await;
     shop.run("release rollback 2 --reason test", 0, "");

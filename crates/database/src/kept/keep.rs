@@ -75,7 +75,7 @@ async fn copy(
     for Noted { has_row, has_value } in noted {
         // A client may also have put the default back.
         is_written = format!("({is_written} OR {has_row})");
-        is_clients += &format!(" AND NOT {has_value}");
+        is_clients.extend(has_value.map(|has_value| format!(" AND NOT {has_value}")));
     }
     if !has_rows(session, &format!("{from} WHERE {is_written}{is_clients}")).await? {
         return Ok(None);
@@ -122,7 +122,8 @@ async fn copy(
 /// Conditions that a journal has a row of the source, and that it has the row's present value.
 struct Noted {
     has_row: String,
-    has_value: String,
+    /// `None` if the values are kept anyway.
+    has_value: Option<String>,
 }
 
 /// For each of the [`Keep::fills`] whose journal is still there.
@@ -142,8 +143,9 @@ async fn noted(
                 format!("{} = {}", of(engine, &row, &part.name), of(engine, TARGET, &part.name))
             });
             let has = |more: &str| format!("EXISTS (SELECT 1 FROM {journal} WHERE {is_of} AND {more})");
-            let is_same = is_same(engine, &of(engine, TARGET, &column.name), &of(engine, &row, values));
-            all.push(Noted { has_row: has("1 = 1"), has_value: has(&is_same) });
+            let has_value =
+                |values: &str| has(&is_same(engine, &of(engine, TARGET, &column.name), &of(engine, &row, values)));
+            all.push(Noted { has_row: has("1 = 1"), has_value: values.as_deref().map(has_value) });
         }
     }
     Ok(all)

@@ -33,7 +33,9 @@ pub(super) struct Update {
     /// Its first values are the assigned columns. The others are changed by triggers, or by `ON UPDATE`.
     pub(super) journal: Journal,
     pub(super) assigned: usize,
-    /// The positions of the new columns whose values the next attempt computes again.
+    /// The positions of the new columns that it assigns.
+    filled: Vec<usize>,
+    /// Those of them whose values the next attempt computes again.
     recomputed: Vec<usize>,
     /// True when a second run would change a row again, as `n = n * 100` does. Rows that the journal has are then left out.
     pub(super) skips_noted: bool,
@@ -79,6 +81,9 @@ impl Update {
         let skips_noted = builds_on_old_values(engine, change) && data.statement.reverts().is_empty();
         let update = Self {
             is_predictable: journal.values.len() == assigned && is_predictable(data, change, &journal),
+            filled: (0..assigned)
+                .filter(|at| data.is_new_column(table, &journal.values[*at].column.name))
+                .collect(),
             recomputed: recomputed(data, table, change).into_iter().filter(|at| *at < assigned).collect(),
             table: table.clone(),
             table_sql: data.table_sql(table),
@@ -144,12 +149,15 @@ impl Update {
         format!("CASE WHEN {key} IS NOT NULL THEN {old} ELSE {present} END AS {column_sql}")
     }
 
-    /// Where its journal has the values that a rollback need not keep.
+    /// Its journal, for each new column that it fills.
     pub(super) fn fills(&self) -> impl Iterator<Item = (Fill, Object)> {
-        self.recomputed.iter().map(|at| {
+        self.filled.iter().map(|at| {
             let column = Some(self.journal.values[*at].column.name.clone());
             (
-                Fill { journal: self.journal.name.clone(), values: new(*at) },
+                Fill {
+                    journal: self.journal.name.clone(),
+                    values: self.recomputed.contains(at).then(|| new(*at)),
+                },
                 Object { table: self.table_sql.clone(), column },
             )
         })
