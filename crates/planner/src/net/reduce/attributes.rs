@@ -46,13 +46,16 @@ fn is_superseded(engine: Engine, operations: &[Operation], identities: &Identiti
     let is_dropped = drops_it(&later[end]);
     let is_unneeded = match attribute {
         _ if is_dropped => own.action == Action::Restrict,
-        // The old release's inserts may need a default until the finish, unless they have one, or have always given the column.
+        // The old release's inserts need this default until the finish only if they would write a NULL that is forbidden.
         Attribute::Default
             if own.action != Action::Restrict && later[end].changes[0].action == Action::Restrict =>
         {
             let has_default =
                 |old: &Column| old.default.as_ref().is_some_and(|default| normalized(engine, default) != "null");
-            own.before.as_ref().is_some_and(|old| !old.nullable || has_default(old)) && !identities[*column].is_new
+            let mut changes = later.iter().flat_map(|one| &one.changes);
+            let stays_nullable = !changes.any(|change| change.subject == *column && change.forbids_null());
+            own.before.as_ref().is_some_and(|old| !old.nullable || has_default(old) || stays_nullable)
+                && !identities[*column].is_new
         }
         Attribute::Default | Attribute::Nullability => true,
     };
