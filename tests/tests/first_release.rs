@@ -471,7 +471,10 @@ async fn a_key_gets_another_sequence_without_a_duplicate() {
     );
     shop.accepting("release prepare 2", 0);
     let shown = shop.run("change show upgrade-0001_s -v", 0, "");
-    assert!(shown.find("setval") < shown.find("CREATE UNIQUE INDEX"), "{shown}");
+    assert!(
+        shown.split_once("CREATE UNIQUE INDEX").is_some_and(|(before, _)| before.contains("setval(")),
+        "{shown}"
+    );
     let linked = "SELECT relowner::regrole::text FROM pg_class JOIN pg_depend ON objid = oid AND deptype = 'a' WHERE relname = 's'";
     assert_eq!(texts(&shop, "eu", linked).await, ["shop_owner"]);
     shop.sql(&["eu"], "INSERT INTO t (a) VALUES (4)").await;
@@ -480,4 +483,24 @@ async fn a_key_gets_another_sequence_without_a_duplicate() {
     let sequences = "SET ROLE shop_owner; SELECT pg_get_serial_sequence(attrelid::regclass::text, attname) FROM pg_attribute \
         JOIN pg_class ON oid = attrelid WHERE relnamespace = 'lockstep'::regnamespace AND relkind = 'r' AND attnum = 1";
     shop.sql(&["eu"], sequences).await;
+}
+
+#[tokio::test]
+async fn rows_that_got_large_objects_are_not_late() {
+    let shop = Shop::new(Engine::Postgres, &["eu"]).await;
+    shop.sql(
+        &["eu"],
+        "SET ROLE shop_owner; CREATE TABLE t (id int PRIMARY KEY, bytes bytea); INSERT INTO t VALUES (1, 'a')",
+    )
+    .await;
+    shop.init(&["--release", "1"], 0, "");
+    shop.run("connection ignore --user postgres --reason test", 0, "");
+    shop.write(
+        "migrations/0001_o.sql",
+        "ALTER TABLE t ADD o oid; UPDATE t SET o = lo_from_bytea(0, bytes); ALTER TABLE t DROP bytes;",
+    );
+    shop.accepting("release prepare 2", 0);
+    shop.run("release deployed 2", 0, "");
+    shop.run("release finish 2 --now --reason test --old-release-stopped", 0, " is finished");
+    assert_eq!(texts(&shop, "eu", "SELECT convert_from(lo_get(o), 'UTF8') FROM t").await, ["a"]);
 }

@@ -18,6 +18,8 @@ pub(crate) struct Attributes<'a> {
     pub(crate) auto_increment: bool,
     /// MariaDB and MySQL: what the server writes into it on every update.
     pub(crate) on_update: Option<&'a str>,
+    /// SQLite's action for a value that a constraint of the column rejects.
+    pub(crate) on_conflict: Option<&'a str>,
     /// MariaDB: its own check, in brackets.
     pub(crate) check: Option<&'a str>,
     /// MariaDB and MySQL: `SELECT *` leaves it out.
@@ -37,6 +39,7 @@ impl<'a> Attributes<'a> {
             identity: option(IDENTITY).and_then(Generation::read),
             auto_increment: option("auto_increment").or(option("autoincrement")).is_some(),
             on_update: option("on update"),
+            on_conflict: option("on conflict"),
             check: option("check"),
             invisible: option("invisible").is_some(),
             srid: option("srid"),

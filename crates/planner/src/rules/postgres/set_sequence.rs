@@ -11,25 +11,56 @@ use lockstep_core::schema::ConstraintKind;
 use lockstep_core::step::Phase;
 use lockstep_sql::token::{Reader, Token};
 
+/// A query that only calls `setval`.
+struct SetValue<'a> {
+    call: String,
+    sequence: Reader<'a>,
+    value: Reader<'a>,
+    /// `FROM table`, or nothing.
+    source: Reader<'a>,
+    reads_highest: bool,
+}
+
+impl<'a> SetValue<'a> {
+    fn read(tokens: &'a [Token]) -> Option<Self> {
+        let mut reader = Reader::new(tokens).after("select")?;
+        if reader.word("pg_catalog") {
+            reader.symbol(".");
+        }
+        let start = reader;
+        let arguments = reader.word("setval").then(|| reader.group())??.items();
+        let call = Reader::new(&start.rest[..start.rest.len() - reader.rest.len()]).text();
+        let [sequence, value, ..] = arguments[..] else { return None };
+        let reads_highest = value.rest.iter().any(|token| token.is_word("max"));
+        let is_table = |from: Reader<'_>| {
+            matches!(from.rest, [_] | [_, _, _])
+                && from.rest.iter().all(|token| token.is_name() || token.is_symbol("."))
+        };
+        (reader.is_empty() || (reads_highest && reader.after("from").is_some_and(is_table))).then_some(Self {
+            call,
+            sequence,
+            value,
+            source: reader,
+            reads_highest,
+        })
+    }
+
+    /// True when its value comes from the highest one of this column.
+    fn follows(&self, table: &str, column: &str) -> bool {
+        let names = |name: &str| self.value.rest.iter().chain(self.source.rest).any(|token| token.names(name));
+        self.reads_highest && names(table) && names(column)
+    }
+}
+
+/// A query that makes the `call` of `setval` only if its `value` is ahead of the sequence.
+fn only_forward(sequence: &str, value: &str, call: &str, source: &str) -> String {
+    format!("SELECT CASE WHEN ({value}) > pg_catalog.nextval({sequence}) THEN pg_catalog.{call} END {source}")
+}
+
 /// `None` for any other query.
 pub(super) fn plan(rule: &RuleContext<'_>) -> Option<Drafts> {
     let tokens = lex(&rule.statement.sql);
-    let mut reader = Reader::new(&tokens).after("select")?;
-    if reader.word("pg_catalog") {
-        reader.symbol(".");
-    }
-    let start = reader;
-    let arguments = reader.word("setval").then(|| reader.group())??.items();
-    let call = Reader::new(&start.rest[..start.rest.len() - reader.rest.len()]).text();
-    let [sequence, value, ..] = arguments[..] else { return None };
-    let reads_highest = value.rest.iter().any(|token| token.is_word("max"));
-    let is_table = |from: Reader<'_>| {
-        matches!(from.rest, [_] | [_, _, _])
-            && from.rest.iter().all(|token| token.is_name() || token.is_symbol("."))
-    };
-    if !(reader.is_empty() || (reads_highest && reader.after("from").is_some_and(is_table))) {
-        return None;
-    }
+    let SetValue { call, sequence, value, source, reads_highest } = SetValue::read(&tokens)?;
 
     // The highest stored number lags behind those of open transactions, and behind deleted rows.
     let is_read = |table: &str| tokens.iter().any(|token| token.names(name::bare(table)));
@@ -37,12 +68,7 @@ pub(super) fn plan(rule: &RuleContext<'_>) -> Option<Drafts> {
         rule.catalog.schema.tables.keys().any(|table| is_read(table) && !rule.catalog.is_created_here(table));
     let (sql, why) = match reads_highest && is_in_use {
         true => (
-            format!(
-                "SELECT CASE WHEN ({}) > pg_catalog.nextval({}) THEN pg_catalog.{call} END {}",
-                value.text(),
-                sequence.text(),
-                reader.text()
-            ),
+            only_forward(&sequence.text(), &value.text(), &call, &source.text()),
             "The sequence only moves forward: clients may hold higher values than the table shows.",
         ),
         false => (rule.statement.sql.clone(), "The sequence continues from the new value."),
@@ -63,18 +89,13 @@ pub(super) fn catch_up(rule: &RuleContext<'_>, found: &TableInfo, column: &str, 
     let default = lex(default);
     let sequence = Reader::new(&default).after("nextval")?.group()?.text();
     let moves_it = |later: &ScriptStatement| {
-        let tokens = lex(&later.sql);
-        ["setval", "max", column, &found.name.name].iter().all(|name| tokens.iter().any(|token| token.names(name)))
+        SetValue::read(&lex(&later.sql)).is_some_and(|query| query.follows(&found.name.name, column))
     };
     // Its index has the highest value at once.
     let is_key = found.table.constraints.values().any(|key| {
         matches!(key.kind, ConstraintKind::PrimaryKey | ConstraintKind::Unique) && key.columns == [column]
     });
-    let highest = format!("max({})", name::quote(column));
-    (is_key && !found.is_new && rule.later.iter().any(moves_it)).then(|| {
-        format!(
-            "SELECT CASE WHEN {highest} > pg_catalog.nextval({sequence}) THEN pg_catalog.setval({sequence}, {highest}) END FROM {}",
-            found.name.sql()
-        )
-    })
+    let (highest, source) = (format!("max({})", name::quote(column)), format!("FROM {}", found.name.sql()));
+    (is_key && !found.is_new && rule.later.iter().any(moves_it))
+        .then(|| only_forward(&sequence, &highest, &format!("setval({sequence}, {highest})"), &source))
 }

@@ -1,6 +1,7 @@
 //! SET and DROP NOT NULL, ADD CHECK and DROP CONSTRAINT. SQLite only edits the table's text, so a table is rebuilt only where no
 //! statement could revert that.
 
+use crate::catalog::column::Attributes;
 use crate::draft::{Drafts, Finish};
 use crate::fold::sqlite::constraint as fold;
 use crate::name::quote;
@@ -62,8 +63,8 @@ impl Alteration<'_> {
         }
 
         // It may belong to the NOT NULL, and would go with it.
-        if let Some(option) = column.options.iter().find(|option| option.starts_with("on conflict")) {
-            return Err(refusal!(Unwritable { what: format!("{} {option}", column.name) }));
+        if let Some(action) = Attributes::of(column).on_conflict {
+            return Err(refusal!(Unwritable { what: format!("{} on conflict {action}", column.name) }));
         }
         let [set, drop] = self.not_null_statements(column);
         let step = found.step(format!("drop NOT NULL on {shown}"), Phase::Expand, drop, set).why(EDITS_TEXT);
@@ -135,7 +136,7 @@ impl Alteration<'_> {
         on(found, vec![step]).with_hazards((!found.is_new).then(|| hazard!(ViolationsBlockRollback { name })))
     }
 
-    /// `filled` takes the place of its column's values.
+    /// `filled` replaces the values of its column.
     fn rebuild(&self, purpose: String, filled: Option<Value>) -> Planned {
         let (found, becomes) = (self.before, &self.after.table);
         let mut values = values_with_rowid(becomes);

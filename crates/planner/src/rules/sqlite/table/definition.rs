@@ -180,7 +180,7 @@ pub(crate) fn write_column(column: &Column, keys: &[&Constraint], spelling: &Spe
     Ok([parts, deferrable].concat().join(" "))
 }
 
-/// The declared type as it was written, unless the column has got another since.
+/// The type in the table's own spelling, unless the column's type has changed.
 fn write_type(column: &Column, spelling: &Spelling) -> String {
     let tight = |data_type: &str| text::executable(data_type).replace(" (", "(").replace(", ", ",");
     let (own, written) = (tight(&column.data_type), spelling.types.get(&column.name.to_ascii_lowercase()));
