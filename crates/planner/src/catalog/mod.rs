@@ -72,6 +72,8 @@ pub struct Catalog {
     created: BTreeSet<String>,
     /// Columns that this change adds, with their tables: no client uses them yet.
     created_columns: BTreeSet<(String, String)>,
+    /// Columns in use to which this upgrade has given their first default, with their tables: no running release relies on it.
+    pub(crate) unknown_defaults: BTreeSet<(String, String)>,
     /// Objects that are no tables and that this change makes, by kind and name.
     created_objects: BTreeSet<(String, String)>,
     /// The views and functions in use that this change has dropped, without arguments. Running releases use whatever takes such a name.
@@ -285,6 +287,7 @@ impl Catalog {
     /// Notes that a column has another name. A new column stays new.
     pub(crate) fn rename_column(&mut self, table: &str, from: &str, to: &str) {
         self.created_columns.remove(&(table.to_owned(), to.to_owned()));
+        self.unknown_defaults.remove(&(table.to_owned(), to.to_owned()));
         if self.created_columns.remove(&(table.to_owned(), from.to_owned())) {
             self.create_column(table, to);
         }
@@ -293,6 +296,12 @@ impl Catalog {
     /// True for a column that this change itself added.
     pub(crate) fn is_column_created_here(&self, table: &str, column: &str) -> bool {
         self.created_columns.contains(&(table.to_owned(), column.to_owned()))
+    }
+
+    /// True when the running releases know no default of the column.
+    pub(crate) fn is_default_unknown(&self, table: &str, column: &str) -> bool {
+        self.is_column_created_here(table, column)
+            || self.unknown_defaults.contains(&(table.to_owned(), column.to_owned()))
     }
 
     /// The columns that this change itself made, each after its table.
@@ -376,6 +385,7 @@ impl Catalog {
         self.created.clear();
         self.sharing_rows = None;
         self.created_columns.clear();
+        self.unknown_defaults.clear();
         self.created_objects.clear();
         self.names_in_use.clear();
         self.dropped.clear();

@@ -1,5 +1,6 @@
 //! Has each statement planned by its engine's rules, and joins those that only make sense together.
 
+use super::interim_defaults::InterimDefaults;
 use super::narrowed_view::OldViews;
 use super::own_objects::NamesInUse;
 use super::{
@@ -50,6 +51,7 @@ pub(super) fn draft<'a>(
     let names_in_use = NamesInUse::of(target.engine, catalog);
     let is_upgrade = statements.iter().any(ScriptStatement::is_of_upgrade);
     let (before, mut data) = (is_upgrade.then(|| catalog.clone()), Vec::new());
+    let mut defaults = before.as_ref().map(|before| InterimDefaults::new(target.engine, before));
     let mut rest = statements;
     while let Some(statement) = rest.first() {
         let boundary = Boundary::of(statement, catalog);
@@ -70,6 +72,7 @@ pub(super) fn draft<'a>(
             drafts.steps.iter_mut().for_each(|draft| draft.widens = None);
         }
         names_in_use.iter().for_each(|names| names.drop_others_at_once(&mut drafts));
+        defaults.iter_mut().for_each(|defaults| defaults.follow(drafted.len(), &drafts, catalog));
         after_each(&rest[..taken], &drafts, catalog);
         let now =
             self::names(drafts.touches.iter().filter_map(|table| catalog.schema.tables.get_key_value(table)));
@@ -100,6 +103,7 @@ pub(super) fn draft<'a>(
         drafted.extend(rest[1..taken].iter().map(|statement| (statement, Drafts::default())));
         rest = &rest[taken..];
     }
+    defaults.into_iter().for_each(|defaults| defaults.warn(&mut drafted));
     let journals = Journals::of(&data, &drafted, [before.as_ref().unwrap_or(catalog), catalog]);
     copies.guard(&mut drafted, catalog, &journals);
     journals.attach(&data, &mut drafted);

@@ -16,6 +16,7 @@ mod explain;
 mod fleet;
 mod graph;
 mod insert_runs;
+mod interim_defaults;
 mod moment;
 mod narrowed_view;
 mod new_keys;

@@ -184,7 +184,7 @@ fn swaps_after_deployment(drafts: &Drafts, name: &str) -> bool {
 }
 
 /// Both defaults, if they differ and the running release can omit the column.
-fn changed_default(engine: Engine, old: &Column, new: &Column) -> Option<[String; 2]> {
+pub(super) fn changed_default(engine: Engine, old: &Column, new: &Column) -> Option<[String; 2]> {
     // MySQL gives a required enum its first label.
     let default = |column: &Column| {
         column

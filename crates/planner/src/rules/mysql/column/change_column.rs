@@ -275,7 +275,7 @@ pub(crate) fn default(rule: &mut RuleContext<'_>, found: &TableInfo, name: &str,
     let name = format!("{} the default of {shown}", if value.is_some() { "set" } else { "drop" });
     let why = "A default applies to new rows only: the table is not scanned.";
     let changed = rule.instant(found, name, Phase::Expand, clauses).why(why);
-    let is_unused = there.nullable && rule.catalog.is_column_created_here(&found.name, &there.name);
+    let is_unused = there.nullable && rule.catalog.is_default_unknown(&found.name, &there.name);
     if value.is_some() || is_unused || there.default.is_none() {
         return Ok(on(found, vec![changed]));
     }

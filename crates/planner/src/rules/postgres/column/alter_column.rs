@@ -90,8 +90,7 @@ fn set_default(
     };
     let shown = found.display_name(column);
     let verb = if value.is_some() { "set" } else { "drop" };
-    let is_unused =
-        found.is_new || (known.nullable && rule.catalog.is_column_created_here(&found.name.key(), column));
+    let is_unused = found.is_new || (known.nullable && rule.catalog.is_default_unknown(&found.name.key(), column));
     let is_missed = value.is_none() && known.default.is_some() && !is_unused;
     let default = value.map(ToString::to_string);
     let catch_up = default.as_ref().and_then(|default| set_sequence::catch_up(rule, found, column, default));
