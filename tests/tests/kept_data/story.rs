@@ -273,3 +273,43 @@ async fn a_restore_leaves_later_rows_filled(update: &str) {
     let values = rows(&shop.shards.connect("eu").await, "SELECT id, v FROM t ORDER BY id").await;
     assert_eq!(values, "1 filled, 2 null, 3 own, 4 filled");
 }
+
+async fn a_kept_default_replaces_no_value_of_a_job(engine: Engine) {
+    const VALUES: &str = "SELECT id, nick FROM users WHERE id IN (1, 2, 900) ORDER BY id";
+    let scene = Scene::start(engine, 1).await;
+    let application = scene.application(1).await;
+    let sql = "ALTER TABLE users ADD nick varchar(20);\n-- lockstep: job nicks touches users\n";
+    let prepare_and_fill = async |version: u32| {
+        scene.prepare(version, sql, ",job --kept-data leave", 4, "change job").await;
+        application.batch("UPDATE users SET nick = 'filled'").await.unwrap();
+        scene.run("change job nicks -- true", 0, "").await;
+        scene.prepare(version, sql, ",job --kept-data leave", 0, "may start").await;
+    };
+    prepare_and_fill(2).await;
+    let writes = "UPDATE users SET nick = 'own' WHERE id = 1; UPDATE users SET nick = NULL WHERE id = 2;
+        INSERT INTO users (id, name) VALUES (900, 'late')";
+    application.batch(writes).await.unwrap();
+    scene.run("release rollback shop 2 --reason slow --yes", 0, "are rolled back").await;
+
+    prepare_and_fill(3).await;
+    scene.prepare(3, sql, ",job --kept-data restore", 8, "other values").await;
+    assert_eq!(rows(&application, VALUES).await, "1 own, 2 filled, 900 filled");
+    scene.run("kept restore upgrade-0001_orders --overwrite", 0, "(2 rows)").await;
+    assert_eq!(rows(&application, VALUES).await, "1 own, 2 null, 900 null");
+    scene.cluster.finish().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_kept_default_replaces_no_value_of_a_job_on_postgres() {
+    a_kept_default_replaces_no_value_of_a_job(Engine::Postgres).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_kept_default_replaces_no_value_of_a_job_on_mariadb_or_mysql() {
+    a_kept_default_replaces_no_value_of_a_job(lockstep_rehearsal::local_mysql::chosen()).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_kept_default_replaces_no_value_of_a_job_on_sqlite() {
+    a_kept_default_replaces_no_value_of_a_job(Engine::Sqlite).await;
+}

@@ -2,7 +2,7 @@
 
 use super::definition::{self, Column, Definition, Write};
 use super::spelling::{TARGET, is_among, is_default, is_same, of, unpublished};
-use super::{CAUSE, ROW, Session, fence, has_rows, last_row};
+use super::{CAUSE, ROW, Session, UNCERTAIN, fence, has_rows, last_row};
 use crate::Error;
 use lockstep_core::Engine;
 use lockstep_sql::kept::{Fill, Keep};
@@ -84,10 +84,12 @@ async fn copy(
     let kept = session.table(&keep.kept);
     let mut copied = copied(keep, source, column);
     let mut wanted = format!("{}{is_clients}", if keeps_defaults { "1 = 1" } else { &is_written });
+    let mut marks_defaults = keeps_defaults && column.is_some();
     let (mut creation, mut rows_before) = (Vec::new(), 0);
     match Definition::read(session, &kept).await? {
-        None => creation = self::creation(session, &kept, &copied),
+        None => creation = self::creation(session, &kept, &copied, marks_defaults),
         Some(earlier) => {
+            marks_defaults = earlier.column(UNCERTAIN).is_some();
             let lacking = copied.iter().find(|one| earlier.column(one.name).is_none());
             if let Some(one) = lacking.filter(|_| !keep.partitions.is_empty()) {
                 // The rows of partitions are moved, so a column that is not copied would be lost.
@@ -111,10 +113,15 @@ async fn copy(
     }
     let key = joined(source.key(), ", ", |column| of(engine, TARGET, &column.name));
     let order = if key.is_empty() { key } else { format!("ORDER BY {key}") };
+    let mut values =
+        Vec::from_iter(copied.iter().map(|one| (quote(engine, one.name), of(engine, TARGET, &one.column.name))));
+    if marks_defaults {
+        values.push((UNCERTAIN.to_owned(), format!("CASE WHEN {is_written} THEN 0 ELSE 1 END")));
+    }
     let insert = format!(
         "INSERT INTO {kept} ({ROW}, {}) SELECT {rows_before} + row_number() OVER ({order}), {} FROM {from} WHERE {wanted}",
-        joined(&copied, ", ", |one| quote(engine, one.name)),
-        joined(&copied, ", ", |one| of(engine, TARGET, &one.column.name))
+        joined(&values, ", ", |(name, _)| name.clone()),
+        joined(&values, ", ", |(_, value)| value.clone())
     );
     Ok(Some(Copy { creation, insert }))
 }
@@ -161,12 +168,14 @@ fn copied<'a>(keep: &'a Keep, source: &'a Definition, kept_column: Option<&Colum
     columns.map(|column| Copied { column, name: name(column) }).collect()
 }
 
-fn creation(session: &impl Session, kept: &str, copied: &[Copied<'_>]) -> Vec<String> {
+fn creation(session: &impl Session, kept: &str, copied: &[Copied<'_>], marks_defaults: bool) -> Vec<String> {
     let engine = session.engine();
     let columns = joined(copied, ", ", |one| format!("{} {}", quote(engine, one.name), one.column.kept_type));
     let number = if engine == Engine::Sqlite { "integer" } else { "bigint" };
-    let create =
-        format!("CREATE TABLE IF NOT EXISTS {kept} ({ROW} {number} PRIMARY KEY, {CAUSE} varchar(32), {columns})");
+    let mark = if marks_defaults { format!(", {UNCERTAIN} smallint") } else { String::new() };
+    let create = format!(
+        "CREATE TABLE IF NOT EXISTS {kept} ({ROW} {number} PRIMARY KEY, {CAUSE} varchar(32), {columns}{mark})"
+    );
     match engine {
         Engine::Postgres => {
             // The rollback removes the policies that guarded the rows. A subscriber of all tables needs each one, if only empty.

@@ -22,6 +22,9 @@ const ROW: &str = "lockstep_row";
 /// The column that says why a row was not restored.
 const CAUSE: &str = "lockstep_cause";
 
+/// The column that marks a kept default of unknown origin: a client has put it back, or the migration has not seen the row.
+const UNCERTAIN: &str = "lockstep_uncertain";
+
 /// Of one table on one node, so that a list takes seconds.
 const COUNTED_ROWS_MAX: u64 = 2_000_000;
 

@@ -243,6 +243,7 @@ fn may_be_filled(engine: Engine, steps: &[&Step], column: &str, fills: &[Fill]) 
         None => !fills.is_empty() && !step.is_needed_by_new_release(),
     };
     steps.iter().any(|step| match &step.forward {
+        _ if step.job.is_some() => true,
         Action::Backfill(Backfill { write: RowWrite::Set(set) | RowWrite::Copy(set), script, .. }) => {
             names_it(set) && !is_noted(step, script.as_ref())
         }

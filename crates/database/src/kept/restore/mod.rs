@@ -7,7 +7,7 @@ mod statements;
 
 use super::definition::{self, Column, Definition, ForeignKey, Write};
 use super::spelling::unpublished;
-use super::{CAUSE, ROW, Session, discard, has_rows, last_row, number};
+use super::{CAUSE, ROW, Session, UNCERTAIN, discard, has_rows, last_row, number};
 use crate::Error;
 use held::{Held, is_same_table};
 use lockstep_core::Engine;
@@ -88,6 +88,8 @@ struct Move<'a> {
     restore: &'a Restore,
     /// True: a kept value replaces any other.
     replaces: bool,
+    /// True: the defaults that are marked as [`UNCERTAIN`] replace nothing.
+    doubts_defaults: bool,
     /// As SQL.
     kept: String,
     /// Empty if the target has no primary key, or one that was not kept.
@@ -146,6 +148,7 @@ impl<'a> Move<'a> {
             engine,
             restore,
             replaces: mode == RestoreMode::Overwrite || mode == RestoreMode::Columns && object.column.is_some(),
+            doubts_defaults: mode != RestoreMode::Overwrite && definition.column(UNCERTAIN).is_some(),
             kept,
             key,
             values,

@@ -1,9 +1,9 @@
 //! The SQL of a [`Move`]. It calls the kept table by its own name, because MariaDB's `DELETE` takes no alias.
 
 use super::{Move, Pair, name};
-use crate::kept::ROW;
 use crate::kept::definition::{Column, ForeignKey, Write};
 use crate::kept::spelling::{TARGET, as_stored, has_value, is_among, is_default, is_same, of};
+use crate::kept::{ROW, UNCERTAIN};
 use lockstep_core::Engine;
 use lockstep_core::kept::Cause;
 use lockstep_sql::name::joined;
@@ -66,6 +66,10 @@ impl Move<'_> {
             })
         };
         all_of(self.values.iter().filter(|pair| pair.kept.data_type != pair.target.data_type).filter_map(fits))
+    }
+
+    fn is_doubted(&self) -> Option<String> {
+        self.doubts_defaults.then(|| format!("{} = 1", self.kept_column(UNCERTAIN)))
     }
 
     pub(super) fn has_row(&self) -> String {
@@ -169,6 +173,7 @@ impl Move<'_> {
             self.has_parents(Some(Write::Update)),
         ];
         conditions.extend(values.filter(|_| !self.replaces).map(|pair| is_default(engine, TARGET, &pair.target)));
+        conditions.extend(self.is_doubted().map(|is_doubted| format!("NOT ({is_doubted})")));
         let (verb, set, conditions) = (self.verb("UPDATE"), set.join(", "), conditions.join(" AND "));
         Some(match is_mysql(engine) {
             true => format!("{verb} {kept} STRAIGHT_JOIN {target} ON {has_key} SET {set} WHERE {conditions}"),
@@ -199,6 +204,7 @@ impl Move<'_> {
         let (has_row, is_column) = (self.has_row(), self.restore.object.column.is_some());
         let cases = [
             is_column.then(|| (format!("NOT {has_row}"), Cause::RowGone)),
+            self.is_doubted().map(|is_doubted| (is_doubted, Cause::OtherValues)),
             Some((format!("NOT ({})", self.has_parents(None)), Cause::ParentGone)),
             differs.then(|| ("1 = 1".to_owned(), Cause::DefinitionDiffers)),
             // Its columns have no types to compare, and its casts cannot fail.
