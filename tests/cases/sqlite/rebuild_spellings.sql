@@ -1,5 +1,5 @@
 -- A rebuild keeps what a definition says, however it is spelled.
--- hazard: loses its comments and constraint names
+-- hazard: loses its comments
 -- one way
 CREATE TABLE t ('id' INTEGER, 'a' TEXT COLLATE NOCASE, b$ TEXT COLLATE NOCASE, "current_date" TEXT, g AS ("current_date" || '!'), junk TEXT NOT NULL, PRIMARY KEY ("id" AUTOINCREMENT));
 CREATE TABLE log (line TEXT);

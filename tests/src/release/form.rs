@@ -189,7 +189,8 @@ impl Around<'_> {
         let other = self.other_column(table_name, &column.name, is_new);
         let other_kind =
             other.map(|(_, other)| Kind::of(self.engine, if is_new { self.before } else { self.after }, other));
-        let is_strict = self.engine == Engine::Sqlite;
+        let is_in_place = ["SET NOT NULL", "DROP NOT NULL"].iter().any(|clause| self.change.contains(clause));
+        let is_strict = self.engine == Engine::Sqlite && !is_in_place;
         // A column that takes other values is another column.
         let is_same = other.is_none_or(|(_, other)| {
             !is_strict || (other_kind.as_ref() == Some(&kind) && other.nullable == column.nullable)

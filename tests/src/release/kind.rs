@@ -63,7 +63,11 @@ impl Kind {
             Self::Range => format!("[{number},{})", number + 1),
             Self::OneOf(values) => {
                 let index = usize::try_from(number).unwrap_or_default() % values.len().max(1);
-                values.get(index).cloned().unwrap_or_default()
+                let value = values.get(index).cloned().unwrap_or_default();
+                match value.parse() {
+                    Ok(number) if engine == Engine::Sqlite => return Value::Integer(number),
+                    _ => value,
+                }
             }
         };
         Value::Text(text)

@@ -9,6 +9,7 @@ use super::witness::{self, Witness};
 use super::work::RunningRelease;
 use crate::golden::{Golden, Ground, Stand, check_before, run_script};
 use anyhow::{Context as _, Result};
+use lockstep_core::facts::Facts;
 use lockstep_core::step::{Action, ClientRequirement, Phase};
 use lockstep_core::{Engine, Step};
 use lockstep_database::plain::Value;
@@ -174,7 +175,10 @@ async fn read(
     prepare(&stand, golden).await?;
     let script = witness::script(target.engine, &golden.name, &stand.database.schema().await?);
     stand.owner().await?.batch(&script).await.context("the witness")?;
-    let mut catalog = Catalog::of(stand.database.schema().await?, golden.sizes.clone());
+    let (schema, Facts { written_tables, .. }) = stand.database.schema_with_facts().await?;
+    // Nothing else has the names of SQLite's constraints.
+    let names = Facts { written_tables, ..Facts::default() };
+    let mut catalog = Catalog::of(schema, golden.sizes.clone()).with_facts(names);
     catalog.silences_triggers = stand.database.sizes(None).await?.silences_triggers;
     catalog.acts_for_owner = stand.database.sizes(None).await?.acts_for_owner;
     let before = witness::without_log(catalog.schema.clone());

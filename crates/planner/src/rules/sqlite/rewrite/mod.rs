@@ -29,7 +29,7 @@ use crate::target::Target;
 use lockstep_core::Engine;
 use lockstep_core::schema::{ConstraintKind, Index, Table};
 use lockstep_sql::sqlite::dml::{Insert, Source, Write, WriteRows};
-use lockstep_sql::sqlite::object::ObjectKind;
+use lockstep_sql::sqlite::object::{CreateTrigger, ObjectKind};
 use lockstep_sql::sqlite::table::Alteration;
 use lockstep_sql::sqlite::{self as syntax, text};
 use lockstep_sql::token::Token;
@@ -53,6 +53,8 @@ struct Rewriter {
     /// After the rewritten ones.
     actual: Catalog,
     pending: BTreeMap<String, Pending>,
+    /// Those that the written statements create, in their order.
+    triggers: Vec<CreateTrigger>,
     statements: Vec<ScriptStatement>,
 }
 
@@ -68,7 +70,12 @@ pub(crate) fn simplified(
         *table = catalog.as_written(name, std::mem::take(table));
     }
     let actual = plain.clone();
-    let mut rewriter = Rewriter { target, plain, actual, pending: BTreeMap::new(), statements: Vec::new() };
+    let triggers = Vec::from_iter(statements.iter().filter_map(|statement| match statement.sqlite()? {
+        syntax::Statement::CreateTrigger(trigger) => Some(trigger.clone()),
+        _ => None,
+    }));
+    let mut rewriter =
+        Rewriter { target, plain, actual, pending: BTreeMap::new(), triggers, statements: Vec::new() };
     while !rest.is_empty() {
         normalize(&mut rest, 0, &rewriter.plain);
         if let Some((count, rebuild)) = as_rebuild::of(&rewriter, &rest) {
@@ -253,7 +260,7 @@ impl Rewriter {
             let indexes = belongings(&Table { indexes: added, ..Table::default() });
             indexes.iter().map(|sql| origin.with_sql(Engine::Sqlite, sql)).collect()
         } else {
-            rebuilding(origin, name, &table, None, &values)?
+            self.rebuilding(origin, name, &table, None, &values)?
         };
 
         let is_fill = |value: &&Value| match (column_of(before, &value.column), column_of(after, &value.column)) {
@@ -314,8 +321,29 @@ impl Rewriter {
             }
         }
         let is_as_written = has_same_definition(&then, table);
-        let statements = rebuilding(&origin, name, table, is_as_written.then_some(&text), &values)?;
+        let statements = self.rebuilding(&origin, name, table, is_as_written.then_some(&text), &values)?;
         self.push(&statements)
+    }
+
+    /// As [`rebuilding`]. The triggers of the written statements come last, in their order: SQLite fires the newest one first.
+    fn rebuilding(
+        &self,
+        origin: &ScriptStatement,
+        name: &str,
+        table: &Table,
+        text: Option<&String>,
+        values: &[Value],
+    ) -> Option<Vec<ScriptStatement>> {
+        let mut rest = table.clone();
+        let as_written = |CreateTrigger { object, sql, .. }: &CreateTrigger| {
+            let present = rest.triggers.remove(&object.name)?;
+            let sql = if present == *sql { present } else { text::definition_of(&object.name, &present) };
+            Some(origin.with_sql(Engine::Sqlite, &sql))
+        };
+        let newest_first = Vec::from_iter(self.triggers.iter().rev().filter_map(as_written));
+        let mut statements = rebuilding(origin, name, &rest, text, values)?;
+        statements.extend(newest_first.into_iter().rev());
+        Some(statements)
     }
 }
 
