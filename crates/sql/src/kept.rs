@@ -50,6 +50,9 @@ pub struct Fill {
     pub journal: String,
     /// The journal's column, if the next attempt computes these values again. They are then not kept.
     pub values: Option<String>,
+    /// PostgreSQL: the value that the next attempt gives a row whose column has its default. Such values are not kept either: a trigger
+    /// may have computed them from the old release's writes, of which the journal knows nothing.
+    pub expression: Option<String>,
 }
 
 /// Moves kept values back into their object.
@@ -121,7 +124,10 @@ impl Call {
         let name = |name: &str| quote(engine, name);
         let name_or_null = |column: &Option<String>| column.as_deref().map_or_else(|| "NULL".to_owned(), name);
         let object = |Object { table, column }: &Object| format!("{table}, {}", name_or_null(column));
-        let fill = |Fill { journal, values }: &Fill| format!("({}, {})", name(journal), name_or_null(values));
+        let fill = |Fill { journal, values, expression }: &Fill| {
+            let expression = joined(expression, "", |expression| format!(", {expression}"));
+            format!("({}, {}{expression})", name(journal), name_or_null(values))
+        };
         let (verb, arguments) = match self {
             Self::Keep(Keep { kept, object: known, source, keeps_defaults, partitions, fills }) => {
                 let fills = joined(fills, "", |one| format!(", {}", fill(one)));
@@ -219,9 +225,11 @@ fn read_journal(mut argument: Reader<'_>) -> Option<(String, String)> {
 }
 
 fn read_fill(mut argument: Reader<'_>) -> Option<Fill> {
-    let [journal, values] = argument.group()?.items().try_into().ok()?;
+    let items = argument.group()?.items();
+    let [journal, values, expression @ ..] = &items[..] else { return None };
     Some(Fill {
-        journal: read_kept(journal)?,
+        journal: read_kept(*journal)?,
+        expression: expression.first().map(|expression| expression.text()),
         values: (!values.is_word("null")).then(|| unquoted(&values.text())),
     })
 }
@@ -269,6 +277,7 @@ mod tests {
             "CALL lockstep.restore_data((`lockstep_kept_a`, `t`, `o``k`, columns, false), (`lockstep_kept_b`, `u`, NULL, stays, true))",
             "CALL lockstep.discard_data(`lockstep_kept_a`, `lockstep_kept_b`)",
             "CALL lockstep.keep_data(`lockstep_kept_a`, `t`, `c`, `t`, `c`, true, (`lockstep_kept_journal_a`, `v`))",
+            "CALL lockstep.keep_data(`lockstep_kept_a`, `t`, `c`, `t`, `c`, false, (`lockstep_kept_journal_a`, `v`, f(a, ',')))",
             "CALL lockstep.forget_data(((`lockstep_kept_journal_a`, `v`), `t`, `c`))",
             "CALL lockstep.close_data((`lockstep_kept_journal_a`, `t`))",
         ] {

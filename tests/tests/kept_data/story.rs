@@ -274,6 +274,30 @@ async fn a_restore_leaves_later_rows_filled(update: &str) {
     assert_eq!(values, "1 filled, 2 null, 3 own, 4 filled");
 }
 
+#[tokio::test]
+async fn a_restore_brings_back_no_value_that_a_trigger_has_computed() {
+    let shop = crate::project::Shop::new(Engine::Postgres, &["eu"]).await;
+    let setup = "SET ROLE shop_owner; CREATE TABLE t (id int PRIMARY KEY, tag text);
+        INSERT INTO t VALUES (1, 'a'), (2, 'a'), (3, 'a'), (4, 'a')";
+    shop.sql(&["eu"], setup).await;
+    shop.init(&["--release", "1"], 0, "");
+    shop.write(
+        "migrations/0001_tags.sql",
+        "ALTER TABLE t ADD tags text; UPDATE t SET tags = '[' || t.tag || ']' WHERE tag <> ''; ALTER TABLE t DROP tag;",
+    );
+    shop.accepting("release prepare 2", 0);
+    let old_release =
+        "UPDATE t SET tag = 'b' WHERE id = 1; UPDATE t SET tag = '' WHERE id = 2; INSERT INTO t VALUES (5, 'b')";
+    let new_release = "UPDATE t SET tags = 'own' WHERE id = 3; UPDATE t SET tags = NULL WHERE id = 4";
+    shop.sql(&["eu"], &format!("{old_release}; {new_release}")).await;
+    shop.run("release rollback 2 --reason test", 0, "");
+
+    shop.sql(&["eu"], "UPDATE t SET tag = 'c' WHERE id IN (1, 2, 5)").await;
+    shop.accepting("release prepare 2 --kept-data restore", 0);
+    let values = rows(&shop.shards.connect("eu").await, "SELECT id, tags FROM t ORDER BY id").await;
+    assert_eq!(values, "1 [c], 2 [c], 3 own, 4 null, 5 [c]");
+}
+
 async fn a_kept_default_replaces_no_value_of_a_job(engine: Engine) {
     const VALUES: &str = "SELECT id, nick FROM users WHERE id IN (1, 2, 900) ORDER BY id";
     let scene = Scene::start(engine, 1).await;

@@ -129,6 +129,15 @@ const NOTES: Case = Case {
     rows: "1 x, 2 long title, 3 x",
 };
 
+/// A single change has no journal.
+const FILLED: Case = Case {
+    change: "ALTER TABLE users ADD nick varchar(20) DEFAULT 'none'; UPDATE users SET nick = name",
+    writes: "UPDATE users SET nick = 'none' WHERE id = 2",
+    kept: "users.nick 3",
+    rows: "1 a, 2 none, 3 c",
+    ..NICK
+};
+
 const NICK: Case = Case {
     change: "ALTER TABLE users ADD nick varchar(20) DEFAULT 'none'",
     writes: "UPDATE users SET nick = 'NONE' WHERE id = 1; UPDATE users SET nick = NULL WHERE id = 2",
@@ -205,16 +214,8 @@ async fn on_all_engines(engine: Engine, own: &[(&str, Case<'_>)]) {
             "only_defaults",
             Case { writes: "UPDATE users SET nick = 'none'", kept: "", rows: "1 none, 2 none, 3 none", ..NICK },
         ),
-        (
-            "default_over_a_fill",
-            Case {
-                change: "ALTER TABLE users ADD nick varchar(20) DEFAULT 'none'; UPDATE users SET nick = name",
-                writes: "UPDATE users SET nick = 'none' WHERE id = 2",
-                kept: "users.nick 3",
-                rows: "1 a, 2 none, 3 c",
-                ..NICK
-            },
-        ),
+        ("default_over_a_fill", Case { left: "users.nick 1 other_values", rows: "1 a, 2 b, 3 c", ..FILLED }),
+        ("default_overwrites_a_fill", Case { mode: RestoreMode::Overwrite, ..FILLED }),
         (
             "row_gone",
             Case {

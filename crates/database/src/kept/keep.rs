@@ -1,13 +1,14 @@
 //! Copies the values of a table or column into a table of kept data.
 
-use super::definition::{self, Column, Definition, Write};
+use super::definition::{self, Column, Default, Definition, Write};
 use super::spelling::{TARGET, is_among, is_default, is_same, of, unpublished};
-use super::{CAUSE, ROW, Session, UNCERTAIN, fence, has_rows, last_row};
+use super::{CAUSE, ROW, Session, UNCERTAIN, attempt, fence, has_rows, last_row};
 use crate::Error;
 use lockstep_core::Engine;
 use lockstep_sql::kept::{Fill, Keep};
 use lockstep_sql::name::joined;
 use lockstep_sql::quote;
+use lockstep_sql::token::tokens;
 
 /// A column of the source, and the name of its copy.
 struct Copied<'a> {
@@ -77,6 +78,9 @@ async fn copy(
         is_written = format!("({is_written} OR {has_row})");
         is_clients.extend(has_value.map(|has_value| format!(" AND NOT {has_value}")));
     }
+    if let Some(is_computed) = is_computed(session, keep, source, column).await? {
+        is_clients = format!("{is_clients} AND NOT {is_computed}");
+    }
     if !has_rows(session, &format!("{from} WHERE {is_written}{is_clients}")).await? {
         return Ok(None);
     }
@@ -141,7 +145,7 @@ async fn noted(
     column: Option<&Column>,
 ) -> Result<Vec<Noted>, Error> {
     let (engine, mut all) = (session.engine(), Vec::new());
-    for Fill { journal, values } in &keep.fills {
+    for Fill { journal, values, .. } in &keep.fills {
         let (row, journal) = (quote(engine, journal), session.table(journal));
         let Some((definition, column)) = Definition::read(session, &journal).await?.zip(column) else { continue };
         let key = definition.key();
@@ -156,6 +160,34 @@ async fn noted(
         }
     }
     Ok(all)
+}
+
+/// A condition that a row has the value of [`Fill::expression`]. `None` also if that fails for a row, or needs what the rollback has dropped.
+async fn is_computed(
+    session: &mut impl Session,
+    keep: &Keep,
+    source: &Definition,
+    column: Option<&Column>,
+) -> Result<Option<String>, Error> {
+    let engine = session.engine();
+    let ([Fill { expression: Some(expression), .. }], Some(column)) = (&keep.fills[..], column) else {
+        return Ok(None);
+    };
+    let (Default::Value(default), Some(table)) = (&column.default, tokens(engine, &keep.source.table).pop())
+    else {
+        return Ok(None);
+    };
+    let unfilled_row = joined(&source.columns, ", ", |one| match one.name == column.name {
+        true => format!("CAST({default} AS {}) AS {}", one.data_type, quote(engine, &one.name)),
+        false => of(engine, TARGET, &one.name),
+    });
+    let value = format!(
+        "(SELECT CAST({expression} AS {}) FROM (SELECT {unfilled_row}) AS {})",
+        column.data_type, table.text
+    );
+    let is_computed = is_same(engine, &of(engine, TARGET, &column.name), &value);
+    let trial = format!("SELECT count(*) FROM {} AS {TARGET} WHERE {is_computed}", keep.source.table);
+    Ok(attempt(session.rows(&trial).await)?.map(|_| is_computed))
 }
 
 /// All columns of a table. A column comes with the primary key, or with its whole row if no key tells rows apart for good.

@@ -156,6 +156,14 @@ pub async fn contents(
     Ok(contents)
 }
 
+/// `None` if the server has rejected values.
+fn attempt<T>(result: Result<T, Error>) -> Result<Option<T>, Error> {
+    match result {
+        Err(Error::Statement { .. } | Error::ForeignKey { .. }) => Ok(None),
+        result => result.map(Some),
+    }
+}
+
 /// 0 for NULL.
 fn number(text: &Option<String>) -> u64 {
     text.as_deref().and_then(|text| text.parse().ok()).unwrap_or_default()

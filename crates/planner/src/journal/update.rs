@@ -157,6 +157,7 @@ impl Update {
                 Fill {
                     journal: self.journal.name.clone(),
                     values: self.recomputed.contains(at).then(|| new(*at)),
+                    expression: None,
                 },
                 Object { table: self.table_sql.clone(), column },
             )

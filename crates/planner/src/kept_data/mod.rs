@@ -17,7 +17,7 @@ use lockstep_core::step::{Action, Backfill, BatchScript, RowWrite};
 use lockstep_core::{ChangeId, Engine, Step};
 use lockstep_sql::kept::{Call, Fill, Keep, Object};
 use lockstep_sql::postgres::{self, DEFAULT_SCHEMA};
-use lockstep_sql::token::{Reader, Token, tokens};
+use lockstep_sql::token::{Reader, Token, tokens, verbatim};
 use revert::Transaction;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -141,9 +141,12 @@ impl Rollback {
             let kept = table_name(change, &shown(engine, &object));
             rollback.kept.entry(step.name.clone()).or_default().insert(shown(engine, &object));
             let is_it = |(_, column): &&(Fill, Object)| shown(engine, column) == shown(engine, &source);
-            let fills = Vec::from_iter(fills.iter().filter(is_it).map(|(fill, _)| fill.clone()));
+            let mut fills = Vec::from_iter(fills.iter().filter(is_it).map(|(fill, _)| fill.clone()));
             let keeps_defaults =
                 object.column.as_ref().is_some_and(|column| may_be_filled(engine, &steps, column, &fills));
+            if let ([fill], Engine::Postgres, false) = (&mut fills[..], engine, keeps_defaults) {
+                fill.expression = expression_of(&steps, fill);
+            }
             transaction.keep(effect, Keep { kept, object, source, keeps_defaults, partitions, fills });
         }
         for (step, transactions) in steps.iter().zip(reverts) {
@@ -218,6 +221,29 @@ fn fills(engine: Engine, steps: &[&Step]) -> Vec<(Fill, Object)> {
     calls.flat_map(|call| if let Call::Forget(all) = call { all } else { Vec::new() }).collect()
 }
 
+/// See [`Fill::expression`]. `None` unless the statement computes one column from its own row.
+fn expression_of(steps: &[&Step], fill: &Fill) -> Option<String> {
+    let (set, only_where) = steps.iter().find_map(|step| match &step.forward {
+        Action::Backfill(Backfill { write: RowWrite::Set(set), only_where, script: Some(script), .. }) => {
+            is_noted_in(script, fill).then_some((set, only_where))
+        }
+        _ => None,
+    })?;
+    let set = tokens(Engine::Postgres, set);
+    let [Reader { rest: [column, equals, value @ ..], .. }] = Reader::new(&set).items()[..] else { return None };
+    let condition = only_where.as_deref().unwrap_or("true");
+    let expression = tokens(
+        Engine::Postgres,
+        &format!("CASE WHEN {condition}\nTHEN {} ELSE {} END", verbatim(value), column.text),
+    );
+    let is_of_row = equals.is_symbol("=") && !expression.iter().any(|token| token.is_word("select"));
+    (is_of_row && fill.values.is_some()).then(|| verbatim(&expression))
+}
+
+fn is_noted_in(script: &BatchScript, fill: &Fill) -> bool {
+    script.statements.iter().flatten().any(|sql| sql.contains(&fill.journal))
+}
+
 /// True when a backfill computes the copy of a column. Its way back may round what the new release wrote.
 fn is_converted(engine: Engine, steps: &[&Step], column: &str) -> bool {
     let computes = |assignment: &Reader<'_>| assignment.rest.len() > 3 && assignment.rest[0].names(column);
@@ -236,9 +262,7 @@ fn may_be_filled(engine: Engine, steps: &[&Step], column: &str, fills: &[Fill]) 
     let is_update =
         |sql: &&String| words_in(sql).first().is_some_and(|first| first.eq_ignore_ascii_case("update"));
     let is_noted = |step: &Step, script: Option<&BatchScript>| match script {
-        Some(script) => {
-            script.statements.iter().flatten().any(|sql| fills.iter().any(|fill| sql.contains(&fill.journal)))
-        }
+        Some(script) => fills.iter().any(|fill| is_noted_in(script, fill)),
         // The finish fills a required column again, and no client can put NULL back afterwards.
         None => !fills.is_empty() && !step.is_needed_by_new_release(),
     };

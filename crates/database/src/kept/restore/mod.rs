@@ -7,7 +7,7 @@ mod statements;
 
 use super::definition::{self, Column, Definition, ForeignKey, Write};
 use super::spelling::unpublished;
-use super::{CAUSE, ROW, Session, UNCERTAIN, discard, has_rows, last_row, number};
+use super::{CAUSE, ROW, Session, UNCERTAIN, attempt, discard, has_rows, last_row, number};
 use crate::Error;
 use held::{Held, is_same_table};
 use lockstep_core::Engine;
@@ -54,14 +54,6 @@ pub(super) async fn run(session: &mut impl Session, all: &[Restore]) -> Result<(
         }
     }
     Ok(())
-}
-
-/// `None` if the server has rejected values.
-fn attempt<T>(result: Result<T, Error>) -> Result<Option<T>, Error> {
-    match result {
-        Err(Error::Statement { .. } | Error::ForeignKey { .. }) => Ok(None),
-        result => result.map(Some),
-    }
 }
 
 fn name(cause: Cause) -> String {
