@@ -1,5 +1,5 @@
 -- A rebuild keeps what a definition says, however it is spelled.
--- hazard: loses its comments
+-- hazard: loses its comments, and its triggers may fire in another order
 -- one way
 CREATE TABLE t ('id' INTEGER, 'a' TEXT COLLATE NOCASE, b$ TEXT COLLATE NOCASE, "current_date" TEXT, g AS ("current_date" || '!'), junk TEXT NOT NULL, PRIMARY KEY ("id" AUTOINCREMENT));
 CREATE TABLE log (line TEXT);

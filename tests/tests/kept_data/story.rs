@@ -28,7 +28,7 @@ impl Scene {
 
     async fn run(&self, line: &str, code: i32, expected: &str) -> String {
         let output =
-            self.cluster.program_output(&Vec::from_iter(line.split(' ').chain(["--timeout", "300s"]))).await;
+            self.cluster.program_output(&Vec::from_iter(line.split(' ').chain(["--timeout", "100s"]))).await;
         let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
         assert!(
             output.status.code() == Some(code) && said.contains(expected),
